@@ -43,9 +43,10 @@ impl Actor for Clock {
             Msg::Set(count, soon, reply) => {
                 let start = Instant::now();
                 for number in 0..count {
-                    let delay = match soon {
-                        true => Duration::from_millis(number.wrapping_mul(7919) % 60_000),
-                        false => 1000 * HOUR + Duration::from_millis(number % 1_000_000),
+                    let delay = if soon {
+                        Duration::from_millis(number.wrapping_mul(7919) % 60_000)
+                    } else {
+                        1000 * HOUR + Duration::from_millis(number % 1_000_000)
                     };
                     cx.send_after(delay, Msg::Tick);
                 }

@@ -203,8 +203,9 @@ fn checked_value(act: &Act, verb: &str, input: &Value) -> Result<String, ActErro
 /// Describes the value of an action, with the current value if there is one.
 fn describe(input: &Value) -> String {
     let [label, now] = ["label", "now"].map(|name| plain(input[name].as_str().unwrap_or("")));
-    match now.is_empty() {
-        true => label,
-        false => format!("{label}; now {now}"),
+    if now.is_empty() {
+        label
+    } else {
+        format!("{label}; now {now}")
     }
 }

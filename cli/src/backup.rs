@@ -135,11 +135,12 @@ impl BackupArgs {
         let all = escape::line(&services.join(", ")).to_string();
         services.retain(|name| self.service.as_ref().is_none_or(|wanted| wanted == name));
         let [service] = &services[..] else {
-            return Err(ActError::Usage(match all.is_empty() {
-                true => "the service has no app, and no sharding that is set up for backups; for \
+            return Err(ActError::Usage(if all.is_empty() {
+                "the service has no app, and no sharding that is set up for backups; for \
                          a single store, use `treewarden store backup`"
-                    .into(),
-                false => format!("choose one of these with --service: {all}"),
+                    .into()
+            } else {
+                format!("choose one of these with --service: {all}")
             })
             .into());
         };
@@ -284,9 +285,10 @@ impl ProgressLine {
     }
 
     fn show(&mut self, text: impl FnOnce() -> String) {
-        let (every, start, end) = match self.is_terminal {
-            true => (POLL_EVERY, "\r\x1b[K", ""),
-            false => (LOG_EVERY, "", "\n"),
+        let (every, start, end) = if self.is_terminal {
+            (POLL_EVERY, "\r\x1b[K", "")
+        } else {
+            (LOG_EVERY, "", "\n")
         };
         if self.shown_at.elapsed() >= every {
             self.shown_at = Instant::now();

@@ -149,9 +149,10 @@ pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosEr
 }
 
 fn ended(reports: &[Report]) -> Ended {
-    match reports.iter().all(Report::has_held) {
-        true => Ended::Fine,
-        false => Ended::WithProblems,
+    if reports.iter().all(Report::has_held) {
+        Ended::Fine
+    } else {
+        Ended::WithProblems
     }
 }
 
@@ -235,18 +236,15 @@ fn write_reports(args: &Args, reports: &[Report]) -> Result<(), ChaosError> {
         let is_json = path
             .extension()
             .is_some_and(|is| is.eq_ignore_ascii_case("json"));
-        let text = match is_json {
-            true => {
-                let all: Vec<_> = reports.iter().map(Report::to_json).collect();
-                match &all[..] {
-                    [one] => format!("{one}\n"),
-                    all => format!("[{}]\n", all.join(",\n")),
-                }
+        let text = if is_json {
+            let all: Vec<_> = reports.iter().map(Report::to_json).collect();
+            match &all[..] {
+                [one] => format!("{one}\n"),
+                all => format!("[{}]\n", all.join(",\n")),
             }
-            false => {
-                let all: Vec<_> = reports.iter().map(Report::to_markdown).collect();
-                all.join("\n")
-            }
+        } else {
+            let all: Vec<_> = reports.iter().map(Report::to_markdown).collect();
+            all.join("\n")
         };
         std::fs::write(path, text).map_err(|error| ChaosError::Report(path.clone(), error))?;
     }

@@ -23,15 +23,14 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
     let kinds = act::subjects(addr, "entities/", "inspect")?;
     if !kinds.iter().any(|it| it == kind) {
-        return Err(ActError::Usage(match kinds.is_empty() {
-            true => {
-                "the service is not an app, or runs an earlier release; use `treewarden entities`"
-                    .into()
-            }
-            false => format!(
+        return Err(ActError::Usage(if kinds.is_empty() {
+            "the service is not an app, or runs an earlier release; use `treewarden entities`"
+                .into()
+        } else {
+            format!(
                 "the app has no entity type {kind:?}; it has: {}",
                 escape::line(&kinds.join(", "))
-            ),
+            )
         }));
     }
     let request = |target: &str, body: Option<&str>| {
@@ -40,14 +39,17 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
             why: error.to_string(),
         })
     };
-    let checked = |report: Value, response: &client::Response| match report["problems"].is_array() {
-        true => Ok(report),
-        false => Err(ActError::Refused(
-            response
-                .outcome()
-                .err()
-                .unwrap_or_else(|| response.describe()),
-        )),
+    let checked = |report: Value, response: &client::Response| {
+        if report["problems"].is_array() {
+            Ok(report)
+        } else {
+            Err(ActError::Refused(
+                response
+                    .outcome()
+                    .err()
+                    .unwrap_or_else(|| response.describe()),
+            ))
+        }
     };
     let mut refused = None;
     if wants_content {
@@ -280,9 +282,12 @@ fn quoted(word: &str) -> String {
     if word.chars().all(|c| escape::is_plain(c) && c != '\'') {
         return format!("'{word}'");
     }
-    let bytes = word.bytes().map(|byte| match is_safe(byte) {
-        true => char::from(byte).to_string(),
-        false => format!("\\{byte:03o}"),
+    let bytes = word.bytes().map(|byte| {
+        if is_safe(byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("\\{byte:03o}")
+        }
     });
     format!("$'{}'", String::from_iter(bytes))
 }

@@ -56,9 +56,10 @@ impl Args {
             let status = act::send(&order.addr, &order.by, (&order.path, "progress", ""))?;
             return writeln!(out, "{status}").map_err(ActError::Terminal);
         };
-        (order.verb, order.value) = match ignore.is_empty() {
-            true => (Some("upgrade".into()), None),
-            false => (Some("upgrade-ignoring".into()), Some(ignore.join(" "))),
+        (order.verb, order.value) = if ignore.is_empty() {
+            (Some("upgrade".into()), None)
+        } else {
+            (Some("upgrade-ignoring".into()), Some(ignore.join(" ")))
         };
         order.is_confirmed = yes;
         act::run(&order, answers, out)?;

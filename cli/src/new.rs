@@ -185,12 +185,15 @@ impl Words {
 
 /// Returns the dependency's source for `Cargo.toml`, and the local checkout that it needs, if any.
 fn dependency(source: &Source) -> Result<(String, Option<String>), NewError> {
-    let quoted = |text: &str| match text
-        .chars()
-        .any(|c| c.is_control() || c == '"' || c == '\\')
-    {
-        true => Err(NewError::Text(text.to_owned())),
-        false => Ok(format!("\"{text}\"")),
+    let quoted = |text: &str| {
+        if text
+            .chars()
+            .any(|c| c.is_control() || c == '"' || c == '\\')
+        {
+            Err(NewError::Text(text.to_owned()))
+        } else {
+            Ok(format!("\"{text}\""))
+        }
     };
     match source {
         Source::Git { url, rev: None } => Ok((format!("git = {}", quoted(url)?), None)),
@@ -235,9 +238,10 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     if name.contains("__") || name.contains("--") || name.ends_with(['-', '_']) {
         return Err("it must not contain -- or __, or end with - or _");
     }
-    match TAKEN.contains(&&*name.replace('-', "_")) {
-        true => Err("Rust or the service itself uses this word"),
-        false => Ok(()),
+    if TAKEN.contains(&&*name.replace('-', "_")) {
+        Err("Rust or the service itself uses this word")
+    } else {
+        Ok(())
     }
 }
 
@@ -257,9 +261,10 @@ fn better_name(name: &str) -> Option<String> {
         }
     }
     let better = better.trim_end_matches('-');
-    let better = match TAKEN.contains(&&*better.replace('-', "_")) {
-        true => format!("my-{better}"),
-        false => better.to_owned(),
+    let better = if TAKEN.contains(&&*better.replace('-', "_")) {
+        format!("my-{better}")
+    } else {
+        better.to_owned()
     };
     check_name(&better).is_ok().then_some(better)
 }
@@ -296,14 +301,15 @@ pub fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError>
 
 /// Returns the names and texts of a template's files.
 fn template(is_durable: bool) -> Vec<(&'static str, String)> {
-    match is_durable {
-        false => FILES.map(|(file, text)| (file, text.to_owned())).into(),
+    if is_durable {
         // The two templates need different crate names to be built in one workspace. They share
         // the systemd unit, but an app takes no settings file as its argument.
-        true => Vec::from(DURABLE_FILES.map(|(file, text)| {
+        Vec::from(DURABLE_FILES.map(|(file, text)| {
             let text = text.replace("my_durable_service", "my_service");
             (file, text.replace(" /etc/my-service.toml", ""))
-        })),
+        }))
+    } else {
+        FILES.map(|(file, text)| (file, text.to_owned())).into()
     }
 }
 
@@ -315,9 +321,10 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
     if fs::symlink_metadata(folder).is_ok() {
         return Err(NewError::Exists(folder.to_owned()));
     }
-    let checked = match is_durable && name.len() > DURABLE_NAME_MAX {
-        true => Err("the name of a durable service has at most 48 characters"),
-        false => check_name(&name),
+    let checked = if is_durable && name.len() > DURABLE_NAME_MAX {
+        Err("the name of a durable service has at most 48 characters")
+    } else {
+        check_name(&name)
     };
     checked.map_err(|wrong| NewError::Name {
         name: name.clone().into_owned(),

@@ -109,9 +109,10 @@ impl From<lexopt::Error> for StoreError {
             ParsingFailed { value, .. } => value.as_ref(),
             _ => OsStr::new(""),
         };
-        Self::Usage(match is_address(value) {
-            true => "a URL is not allowed in this position".into(),
-            false => error.to_string(),
+        Self::Usage(if is_address(value) {
+            "a URL is not allowed in this position".into()
+        } else {
+            error.to_string()
         })
     }
 }
@@ -178,9 +179,10 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             scratch,
         } => drill(&backup, live.map(locate).transpose()?, scratch)?,
     };
-    let text = match json {
-        true => text::json(&answer.json) + "\n",
-        false => answer.text,
+    let text = if json {
+        text::json(&answer.json) + "\n"
+    } else {
+        answer.text
     };
     out.write_all(text.as_bytes())?;
     out.flush()?;
@@ -319,11 +321,12 @@ fn must_be_directory_or_new(directory: &Path) -> Result<(), StoreError> {
 /// Rejects a backup into the store's own directory.
 fn must_be_apart(directory: &Path, backup: &Path) -> Result<(), StoreError> {
     let same = |a: &Path, b: &Path| matches!((a.canonicalize(), b.canonicalize()), (Ok(a), Ok(b)) if a == b);
-    match same(directory, backup) {
-        true => Err(directory_error(
+    if same(directory, backup) {
+        Err(directory_error(
             backup,
             "this is the store itself; choose a directory on another disk",
-        )),
-        false => Ok(()),
+        ))
+    } else {
+        Ok(())
     }
 }

@@ -394,9 +394,12 @@ fn path_of(value: &Value) -> String {
 /// Returns the start of a text, without control characters.
 fn shown(value: &Value, most: usize) -> String {
     let text = value.as_str().unwrap_or("");
-    let printed = text.chars().map(|character| match character.is_control() {
-        true => ' ',
-        false => character,
+    let printed = text.chars().map(|character| {
+        if character.is_control() {
+            ' '
+        } else {
+            character
+        }
     });
     printed.take(most).collect()
 }

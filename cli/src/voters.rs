@@ -204,18 +204,18 @@ fn directory(args: &Args) -> Result<PathBuf, VotersError> {
 
 fn tell(report: &Report, as_json: bool, out: &mut dyn Write) -> Result<Ended, VotersError> {
     let is_well = report.is_healthy();
-    let text = match as_json {
-        true => {
-            let mut all = serde_json::to_value(report).unwrap_or_default();
-            all["is_well"] = json!(is_well);
-            format!("{all}\n")
-        }
-        false => report.to_string(),
+    let text = if as_json {
+        let mut all = serde_json::to_value(report).unwrap_or_default();
+        all["is_well"] = json!(is_well);
+        format!("{all}\n")
+    } else {
+        report.to_string()
     };
     write(&text, out)?;
-    Ok(match is_well {
-        true => Ended::Fine,
-        false => Ended::WithProblems,
+    Ok(if is_well {
+        Ended::Fine
+    } else {
+        Ended::WithProblems
     })
 }
 
@@ -225,9 +225,10 @@ fn tell_recovered(
     as_json: bool,
     out: &mut dyn Write,
 ) -> Result<Ended, VotersError> {
-    let text = match as_json {
-        true => format!("{}\n", serde_json::to_value(recovered).unwrap_or_default()),
-        false => format!("{}: {recovered}\n", dir.display()),
+    let text = if as_json {
+        format!("{}\n", serde_json::to_value(recovered).unwrap_or_default())
+    } else {
+        format!("{}: {recovered}\n", dir.display())
     };
     write(&text, out)?;
     Ok(Ended::Fine)

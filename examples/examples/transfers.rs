@@ -198,9 +198,10 @@ fn run(plan: &Plan) -> Outcome {
     if total != expected {
         return Err(format!("the total should be {expected}").into());
     }
-    match plan.has_budget {
-        true => check_budget(&waits),
-        false => Ok(()),
+    if plan.has_budget {
+        check_budget(&waits)
+    } else {
+        Ok(())
     }
 }
 

@@ -32,9 +32,10 @@ async fn measure(name: &str, mailbox: Mailbox) -> Result<(), Failure> {
     for number in 0..5000 {
         let packer = packer.clone();
         let is_express = number % 11 == 0;
-        let criticality = match is_express {
-            true => Criticality::Critical,
-            false => Criticality::Default,
+        let criticality = if is_express {
+            Criticality::Critical
+        } else {
+            Criticality::Default
         };
         orders.spawn(async move {
             let order = packer

@@ -61,11 +61,12 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
         let start = (Verb::Start, format!("Starts {with_whom}."));
         return Vec::from_iter(is_kept.then_some(start));
     }
-    let stop = match is_kept {
-        true => format!(
+    let stop = if is_kept {
+        format!(
             "Stops {with_whom}, in order. It stays stopped until it is started explicitly, or its supervisor restarts.{queue}"
-        ),
-        false => format!("Stops {with_whom}, in order. It is then removed permanently.{queue}"),
+        )
+    } else {
+        format!("Stops {with_whom}, in order. It is then removed permanently.{queue}")
     };
     let restart = format!(
         "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"

@@ -30,9 +30,10 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
         Report::Exited {
             generation, reason, ..
         } => {
-            let severity = match reason.is_orderly() {
-                true => Severity::Info,
-                false => Severity::Warn,
+            let severity = if reason.is_orderly() {
+                Severity::Info
+            } else {
+                Severity::Warn
             };
             ("child.exited", severity, Some(reason), *generation)
         }
@@ -100,9 +101,10 @@ pub(crate) fn tree_stopping(path: &Arc<str>) -> SystemEvent {
 
 /// A tree has ended.
 pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> SystemEvent {
-    let severity = match reason.is_orderly() {
-        true => Severity::Info,
-        false => Severity::Error,
+    let severity = if reason.is_orderly() {
+        Severity::Info
+    } else {
+        Severity::Error
     };
     let text = in_words(|| format!("the tree has ended: {reason}"));
     SystemEvent::new(path.clone(), "tree.ended", text)

@@ -85,10 +85,11 @@ impl fmt::Display for TreeEvent {
 
 /// Formats an escalation. `limit` describes the exceeded limit.
 pub(crate) fn escalation(limit: &dyn fmt::Display, reason: &ExitReason) -> String {
-    let hint = match reason.is_orderly() {
+    let hint = if reason.is_orderly() {
         // This is a common mistake, so add a hint.
-        true => "; a permanent child is restarted also when it is done, see Restart::Transient",
-        false => "",
+        "; a permanent child is restarted also when it is done, see Restart::Transient"
+    } else {
+        ""
     };
     format!("was restarted too often: {limit}; its supervisor gives up; last: {reason}{hint}")
 }

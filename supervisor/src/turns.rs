@@ -90,9 +90,10 @@ impl<T> FairMutex<T> {
             && self.served.load(Ordering::SeqCst) == served
         {
             looks += 1;
-            match looks < LOOKS_MAX {
-                true => std::thread::yield_now(),
-                false => std::thread::sleep(Duration::from_micros(50)),
+            if looks < LOOKS_MAX {
+                std::thread::yield_now();
+            } else {
+                std::thread::sleep(Duration::from_micros(50));
             }
         }
         self.locked()

@@ -464,9 +464,10 @@ async fn permanent_start_failure_stops_only_that_child() {
             let is_first = init.incarnation() == 1;
             async move {
                 log.note("start");
-                match is_first {
-                    true => Ok(Labelled(log)),
-                    false => Err(Failure::permanent("its data cannot be read")),
+                if is_first {
+                    Ok(Labelled(log))
+                } else {
+                    Err(Failure::permanent("its data cannot be read"))
                 }
             }
         }

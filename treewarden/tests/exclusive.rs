@@ -77,9 +77,10 @@ async fn a_tree_that_ends_by_itself_begins_again_without_waiting_for_its_own_lea
     let work = singleton::child("work", node, exclusive, move |_term| {
         let is_first = counted.fetch_add(1, Ordering::Relaxed) == 0;
         let worker = Child::future("worker", move || async move {
-            match is_first {
-                true => panic!("on purpose"),
-                false => std::future::pending::<()>().await,
+            if is_first {
+                panic!("on purpose")
+            } else {
+                std::future::pending::<()>().await
             }
         });
         let work = Supervisor::one_for_one("work").child(worker);

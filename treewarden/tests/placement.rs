@@ -242,9 +242,10 @@ async fn item_is_replaced_after_a_crash_and_moved_before_a_drain_ends() {
     );
 
     // During a drain, the new replica starts before the old one stops.
-    let (leaves, stays) = match second.contains(&c.id()) {
-        true => (&c, &d),
-        false => (&d, &c),
+    let (leaves, stays) = if second.contains(&c.id()) {
+        (&c, &d)
+    } else {
+        (&d, &c)
     };
     let least = async {
         let mut least = 2;

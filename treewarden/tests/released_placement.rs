@@ -174,12 +174,13 @@ impl Actor for Host {
             Order::Start { start, reply } => {
                 let node = self.0.clone();
                 let is_meant = (start.kind.as_str(), &start.arguments[..]) == ("counter", &[42]);
-                reply.send(match is_meant {
-                    true => Ok(Address {
+                reply.send(if is_meant {
+                    Ok(Address {
                         node,
                         target: start.id,
-                    }),
-                    false => Err(Refusal::TooMany { children_max: 3 }),
+                    })
+                } else {
+                    Err(Refusal::TooMany { children_max: 3 })
                 });
             }
             Order::Stop { id, reply } => reply.send(id == "x"),

@@ -35,11 +35,12 @@ impl AppConfig {
         }
         // This fails for a path that is not UTF-8.
         let settings = serde_json::to_value(settings).map_err(AppError::invalid)?;
-        let line = |(name, value): (&String, &Value)| match value.is_null()
-            || *value == json!(isize::MAX)
-        {
-            true => format!("# {name} is not set\n"),
-            false => format!("{name} = {value}\n"),
+        let line = |(name, value): (&String, &Value)| {
+            if value.is_null() || *value == json!(isize::MAX) {
+                format!("# {name} is not set\n")
+            } else {
+                format!("{name} = {value}\n")
+            }
         };
         Ok(settings
             .as_object()

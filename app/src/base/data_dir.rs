@@ -195,9 +195,10 @@ impl DataDir {
 pub(crate) async fn record_level(dir: PathBuf, format: u32) -> io::Result<()> {
     let raise = move || {
         let record: Record = serde_json::from_str(&text::read(&dir.join(FILE))?)?;
-        match record.format < format {
-            true => write(&dir, &Record { format, ..record }),
-            false => Ok(()),
+        if record.format < format {
+            write(&dir, &Record { format, ..record })
+        } else {
+            Ok(())
         }
     };
     spawn_blocking(raise).await.map_err(io::Error::other)?

@@ -62,11 +62,12 @@ impl AppError {
 /// Returns the error of a read, with the remedy if the data is damaged.
 pub(crate) fn read_failure(journal: &Journal, error: ReadError) -> Failure {
     let name = journal.name();
-    match error.is_damage() {
-        true => Failure::msg(format!(
+    if error.is_damage() {
+        Failure::msg(format!(
             "failed to read {name:?}: {error}; {}",
             remedy(name)
-        )),
-        false => error.into(),
+        ))
+    } else {
+        error.into()
     }
 }

@@ -18,9 +18,10 @@ pub(crate) fn default_budget() -> u64 {
 
 /// Returns the default size of the index cache. In a simulation, it must not depend on the machine.
 pub(crate) fn default_index_cache() -> u64 {
-    match treewarden_base::env::is_simulated() {
-        true => INDEX_CACHE_MAX,
-        false => INDEX_CACHE_MAX.min(default_budget() / 2),
+    if treewarden_base::env::is_simulated() {
+        INDEX_CACHE_MAX
+    } else {
+        INDEX_CACHE_MAX.min(default_budget() / 2)
     }
 }
 

@@ -12,9 +12,10 @@ pub(crate) fn check(setting: &str, path: &Path, allows_url: bool) -> Result<(), 
     let remedy = if text.starts_with(['"', '\'']) || text.ends_with(['"', '\'']) {
         "remove the quotes"
     } else if text.contains("://") {
-        match allows_url {
-            true => return Ok(()),
-            false => "it must be a local directory, and only backups can be stored at a URL",
+        if allows_url {
+            return Ok(());
+        } else {
+            "it must be a local directory, and only backups can be stored at a URL"
         }
     } else if text.trim() != text {
         "remove the blanks or the line break around it"
@@ -23,10 +24,11 @@ pub(crate) fn check(setting: &str, path: &Path, allows_url: bool) -> Result<(), 
     } else {
         return Ok(());
     };
-    match fs::read_dir(path).is_ok_and(|mut all| all.next().is_some()) {
-        true => Ok(()),
-        false => Err(AppError::Invalid(format!(
+    if fs::read_dir(path).is_ok_and(|mut all| all.next().is_some()) {
+        Ok(())
+    } else {
+        Err(AppError::Invalid(format!(
             "the setting {setting} is invalid; {remedy}"
-        ))),
+        )))
     }
 }

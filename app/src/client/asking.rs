@@ -100,14 +100,13 @@ pub(crate) fn call<'a>(
             return Err(error);
         }
         // A handler's call finishes work that was already admitted.
-        let admitted = match is_in_handler() {
-            true => Ok(None),
-            false => {
-                supervision
-                    .admission
-                    .enter(key, Some(criticality), deadline)
-                    .await
-            }
+        let admitted = if is_in_handler() {
+            Ok(None)
+        } else {
+            supervision
+                .admission
+                .enter(key, Some(criticality), deadline)
+                .await
         };
         let command = &command;
         let context = &context;

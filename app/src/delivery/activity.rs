@@ -486,9 +486,10 @@ impl Activity<'_> {
         self.function.failures.fetch_add(1, Ordering::Relaxed);
         let text = abbreviated(&error.cause, ERROR_BYTES_MAX);
         let attempts = self.attempt.begin.attempt;
-        let failures = match self.reporter.has_advanced.load(Ordering::Relaxed) {
-            true => 1,
-            false => self.attempt.failures + 1,
+        let failures = if self.reporter.has_advanced.load(Ordering::Relaxed) {
+            1
+        } else {
+            self.attempt.failures + 1
         };
         let counts = !is_probe && error.retry_after.is_none();
         if error.is_permanent || (counts && failures >= options.attempts_max) {
@@ -497,12 +498,13 @@ impl Activity<'_> {
                 activity = self.function.name(), entity = self.reporter.started.entity,
                 attempts, error = text, "an activity has failed, and is not retried"
             );
-            *report = Some(match is_late {
-                true => timed_out(None),
-                false => Report::Outcome(
+            *report = Some(if is_late {
+                timed_out(None)
+            } else {
+                Report::Outcome(
                     ActivityStage::Failed,
                     Outcome::Failed(text.clone()).encoded(),
-                ),
+                )
             });
         }
         let cause = if is_probe {

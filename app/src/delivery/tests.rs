@@ -321,9 +321,10 @@ fn receiver_that_declines_pipelining_gets_few_extra_requests() {
     let mut link = Link::with_stream(200);
     link.begin();
     while let Some(request) = link.in_flight.pop() {
-        match link.ahead.contains(&request) {
-            true => link.end_with(request, Attempted::NotStarted),
-            false => link.end(request, true),
+        if link.ahead.contains(&request) {
+            link.end_with(request, Attempted::NotStarted);
+        } else {
+            link.end(request, true);
         }
         link.begin();
     }
@@ -479,9 +480,10 @@ fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
                 }
             };
             stored.events.extend(events);
-            match random.one_in(3) {
-                true => stored.crash(),
-                false => stored.compact(),
+            if random.one_in(3) {
+                stored.crash();
+            } else {
+                stored.compact();
             }
             let queue = &stored.queue;
             let live = rows

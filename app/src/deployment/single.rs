@@ -354,9 +354,10 @@ impl SingleStore {
             let opening = async {
                 let store = self.open().await?;
                 // The failed write may have been that of the level, or a database may have lost it.
-                match self.formats.is_upgraded() {
-                    true => self.formats.upgrade(&store).await?,
-                    false => self.formats.read(&store, false).await?,
+                if self.formats.is_upgraded() {
+                    self.formats.upgrade(&store).await?;
+                } else {
+                    self.formats.read(&store, false).await?;
                 }
                 Ok::<_, Failure>(store)
             };
@@ -395,17 +396,19 @@ impl SingleStore {
                 },
                 _ = open.changed() => continue,
             };
-            failures = match begun.elapsed() > BACKOFF.1 {
-                true => 1,
-                false => failures + 1,
+            failures = if begun.elapsed() > BACKOFF.1 {
+                1
+            } else {
+                failures + 1
             };
             tracing::warn!(
                 target: "treewarden::app",
                 what, %error, "background work has failed; restarting it"
             );
-            let longest = match error.chain().any(Store::is_outage) {
-                true => OUTAGE_PAUSE,
-                false => BACKOFF.1,
+            let longest = if error.chain().any(Store::is_outage) {
+                OUTAGE_PAUSE
+            } else {
+                BACKOFF.1
             };
             let _ = timeout(grown(BACKOFF.0, longest, 2.0, failures), open.changed()).await;
         }

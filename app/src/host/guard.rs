@@ -98,9 +98,10 @@ impl Guard {
         }
         let holds = &self.range.holds;
         if let Err(error) = holds.load().await {
-            return match is_delivery {
-                true => refuse(request, Refusal::overload(format!("{error:#}"))),
-                false => actor.handle(request).await,
+            return if is_delivery {
+                refuse(request, Refusal::overload(format!("{error:#}")))
+            } else {
+                actor.handle(request).await
             };
         }
         if is_delivery && holds.read(|it| it.is_paused(&self.entity)) && !only_sets_timers(&request)
@@ -141,10 +142,12 @@ fn only_sets_timers(request: &Request) -> bool {
 }
 
 fn refusal(held: &Held, is_delivery: bool) -> Refusal {
-    match held.is_quarantined {
-        _ if is_delivery => Refusal::held(held),
-        true => Refusal::rejected(held.to_string()),
-        false => Refusal::overload(held.to_string()),
+    if is_delivery {
+        Refusal::held(held)
+    } else if held.is_quarantined {
+        Refusal::rejected(held.to_string())
+    } else {
+        Refusal::overload(held.to_string())
     }
 }
 
@@ -159,9 +162,10 @@ impl Interceptor<Request> for Guard {
     }
 
     fn handle<'a>(&'a mut self, request: Request, actor: Actor<'a>) -> Work<'a> {
-        match self.has_started && self.is_idle() {
-            true => actor.handle(request),
-            false => Box::pin(self.check_and_handle(request, actor)),
+        if self.has_started && self.is_idle() {
+            actor.handle(request)
+        } else {
+            Box::pin(self.check_and_handle(request, actor))
         }
     }
 }

@@ -66,9 +66,10 @@ pub(super) fn invalid_key(entity: &dyn AnyEntity) -> Refusal {
 }
 
 fn abort(recorder: &Recorder, refusal: Refusal) -> Abort {
-    match recorder.state.store.has_failed() {
-        true => Abort::StoreFailed,
-        false => Abort::Refuse(refusal),
+    if recorder.state.store.has_failed() {
+        Abort::StoreFailed
+    } else {
+        Abort::Refuse(refusal)
     }
 }
 

@@ -30,9 +30,10 @@ pub(crate) struct StoredHolds {
 impl StoredHolds {
     /// Starts or ends a pause, and returns whether that is a change.
     pub(crate) fn set_paused(&mut self, name: &str, is_paused: bool, now_ms: u64) -> bool {
-        let has_changed = match is_paused {
-            true => self.paused.insert(name.into()),
-            false => self.paused.remove(name),
+        let has_changed = if is_paused {
+            self.paused.insert(name.into())
+        } else {
+            self.paused.remove(name)
         };
         if has_changed && QueueKind::Activity.has(name) {
             let times = self.pause_times.entry(name.into()).or_default();

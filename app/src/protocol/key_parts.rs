@@ -17,12 +17,13 @@ pub fn join(parts: &[&dyn Display]) -> String {
 /// Splits a key into the parts with these names.
 pub fn split<'a>(text: &'a str, names: &[&str]) -> Result<Vec<&'a str>, KeyError> {
     let parts = Vec::from_iter(text.split('/'));
-    match parts.len() == names.len() {
-        true => Ok(parts),
-        false => Err(KeyError(format!(
+    if parts.len() == names.len() {
+        Ok(parts)
+    } else {
+        Err(KeyError(format!(
             "expected {}, with %2F for a slash within a part",
             names.join("/")
-        ))),
+        )))
     }
 }
 

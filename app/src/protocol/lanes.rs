@@ -99,11 +99,15 @@ impl Lane {
 
     /// Returns how long a row is certain not to be due.
     pub(crate) fn wait(&self, due_ms: u64, now: Now) -> Duration {
-        match self.is_absolute {
-            // The scheduler finds the schedules that must start again.
-            true if now.unix_ms < self.valid_from_ms => Duration::ZERO,
-            true => between(now.unix_ms, due_ms),
-            false => between(self.unix_ms(now) + self.lead_ms, due_ms),
+        if self.is_absolute {
+            if now.unix_ms < self.valid_from_ms {
+                // The scheduler finds the schedules that must start again.
+                Duration::ZERO
+            } else {
+                between(now.unix_ms, due_ms)
+            }
+        } else {
+            between(self.unix_ms(now) + self.lead_ms, due_ms)
         }
     }
 }

@@ -169,9 +169,10 @@ impl Scheduler {
     }
 
     pub(crate) fn suspicion(&self, id: u64) -> Suspicion {
-        match self.tried.get(&id).is_some_and(|tried| tried.is_suspect) {
-            true => Suspicion::Interrupted,
-            false => Suspicion::None,
+        if self.tried.get(&id).is_some_and(|tried| tried.is_suspect) {
+            Suspicion::Interrupted
+        } else {
+            Suspicion::None
         }
     }
 

@@ -130,12 +130,13 @@ impl Scheduler {
         );
         let terms = self.terms;
         let attempts = self.records.attempts(id);
-        let after = match is_held {
-            true => AfterFailure::Retry { attempts },
-            false if terms.is_external => self.call_failed(id, cause, retry_after, now, random),
-            false => self
-                .records
-                .failed(id, cause.failed(retry_after), now, random),
+        let after = if is_held {
+            AfterFailure::Retry { attempts }
+        } else if terms.is_external {
+            self.call_failed(id, cause, retry_after, now, random)
+        } else {
+            self.records
+                .failed(id, cause.failed(retry_after), now, random)
         };
         let mut has_become_stuck = false;
         let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];

@@ -100,9 +100,10 @@ pub(super) fn child(shared: Arc<Shared>) -> Child {
             supervision.stopping.enter(Phase::Serving);
             cx.ready();
             cx.cancelled().await;
-            match shared.profile.drains_commands {
-                true => drain(supervision).await,
-                false => leave(supervision).await,
+            if shared.profile.drains_commands {
+                drain(supervision).await;
+            } else {
+                leave(supervision).await;
             }
             Ok::<(), Failure>(())
         }

@@ -103,9 +103,12 @@ impl Followed<RecentCalls> {
         writer: u32,
         is_loaded: &mut bool,
     ) -> Result<Option<Bytes>, Refusal> {
-        let refusal = |error| match is_outage(&error) {
-            true => Refusal::interrupted(),
-            false => undecidable(),
+        let refusal = |error| {
+            if is_outage(&error) {
+                Refusal::interrupted()
+            } else {
+                undecidable()
+            }
         };
         if !*is_loaded {
             Box::pin(self.catch_up()).await.map_err(refusal)?;

@@ -176,11 +176,13 @@ impl<T: Table> Followed<T> {
     fn apply_recent(&self) -> Result<u64, Failure> {
         let now = Now::read();
         let mut state = self.state.locked();
-        self.journal
-            .take_recent(|event| match event.sequence == state.read + 1 {
-                true => self.apply(&mut state, &event, now),
-                false => Ok(()),
-            })?;
+        self.journal.take_recent(|event| {
+            if event.sequence == state.read + 1 {
+                self.apply(&mut state, &event, now)
+            } else {
+                Ok(())
+            }
+        })?;
         Ok(state.read)
     }
 

@@ -110,9 +110,12 @@ impl Messaging {
         let counts = states.map(|state| {
             let journal = &state.timers.journal;
             let events = (journal.last_sequence() + 1).saturating_sub(journal.first_sequence());
-            state.timers.with(|queue, _| match queue.is_loaded() {
-                true => queue.tracker().unmigrated() as u64,
-                false => events,
+            state.timers.with(|queue, _| {
+                if queue.is_loaded() {
+                    queue.tracker().unmigrated() as u64
+                } else {
+                    events
+                }
             })
         });
         counts.reduce(|sum, count| sum + count).unwrap_or(1)

@@ -118,9 +118,10 @@ impl Recorder {
                 return Box::pin(self.admit_declared(messaging, entity, timer)).await;
             }
         };
-        Ok(match is_new {
-            true => Admission::New,
-            false => Admission::Repeated(NO_REPLY),
+        Ok(if is_new {
+            Admission::New
+        } else {
+            Admission::Repeated(NO_REPLY)
         })
     }
 
@@ -160,10 +161,12 @@ impl Recorder {
             }
             let is_finished = |id| newest >= Some(id) || receipts.has(from, entity, id);
             let may_follow = |id| is_finished(id) && messaging.backlog.admits_ahead(uncounted);
-            match is_finished(id) {
-                true => Ok(false),
-                false if after.is_none_or(may_follow) => Ok(true),
-                false => Err(Refusal::declined()),
+            if is_finished(id) {
+                Ok(false)
+            } else if after.is_none_or(may_follow) {
+                Ok(true)
+            } else {
+                Err(Refusal::declined())
             }
         })
     }

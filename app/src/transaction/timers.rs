@@ -204,12 +204,13 @@ impl Recorder {
                 it.key == key && it.stage == ActivityStage::Running && !it.is_cleanup()
             })
         };
-        match self
+        if self
             .timer_names(entity, |names| names.into_iter().any(is_caller))
             .await?
         {
-            true => Ok(()),
-            false => Err(Refusal::rejected(ACTIVITY_HAS_ENDED.into())),
+            Ok(())
+        } else {
+            Err(Refusal::rejected(ACTIVITY_HAS_ENDED.into()))
         }
     }
 

@@ -28,9 +28,10 @@ impl Session {
 }
 
 fn size(path: &Path) -> std::io::Result<u64> {
-    match path.is_dir() {
-        true => path.read_dir()?.map(|entry| size(&entry?.path())).sum(),
-        false => Ok(path.metadata()?.len()),
+    if path.is_dir() {
+        path.read_dir()?.map(|entry| size(&entry?.path())).sum()
+    } else {
+        Ok(path.metadata()?.len())
     }
 }
 

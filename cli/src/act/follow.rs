@@ -74,9 +74,10 @@ pub(crate) fn follow_progress(
 fn post(addr: &str, target: &str, body: &str, timeout: Duration) -> Result<Response, ActError> {
     let response = client::request(addr, target, Some(body), timeout).map_err(ActError::Lost)?;
     // Such a status comes from a proxy that has lost the service.
-    match response.status.is_server_error() {
-        true => Err(unknown(&response)),
-        false => Ok(response),
+    if response.status.is_server_error() {
+        Err(unknown(&response))
+    } else {
+        Ok(response)
     }
 }
 

@@ -121,8 +121,9 @@ fn node_address(text: &str) -> Result<NodeAddress, AddressError> {
 
 fn wait(text: &str) -> Result<Duration, String> {
     let wait = duration::parse(text).map_err(|error| error.to_string())?;
-    match wait.is_zero() || wait > Duration::from_secs(366 * 24 * 3600) {
-        true => Err("it has to be above 0 and at most a year".into()),
-        false => Ok(wait),
+    if wait.is_zero() || wait > Duration::from_secs(366 * 24 * 3600) {
+        Err("it has to be above 0 and at most a year".into())
+    } else {
+        Ok(wait)
     }
 }

@@ -75,12 +75,13 @@ impl Check {
                 Err(error) => messages.push(error.to_string()),
             }
         }
-        match messages.is_empty() {
-            true => Ok(()),
-            false => Err(Failure {
+        if messages.is_empty() {
+            Ok(())
+        } else {
+            Err(Failure {
                 code: INVALID,
                 messages,
-            }),
+            })
         }
     }
 }

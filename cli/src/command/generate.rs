@@ -46,9 +46,10 @@ impl New {
                 Failure::of(true, message)
             })?,
         };
-        let written = match self.durable {
-            true => new::write_durable(&self.dir, &source),
-            false => new::write(&self.dir, &source),
+        let written = if self.durable {
+            new::write_durable(&self.dir, &source)
+        } else {
+            new::write(&self.dir, &source)
         };
         print(written.map_err(|error| Failure::of(error.is_of_input(), error))?)
     }

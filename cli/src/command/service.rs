@@ -89,9 +89,10 @@ impl Top {
             if self.json || tops.len() == 1 {
                 for state in states {
                     let state = state.map_err(failure)?;
-                    print(match self.json {
-                        true => format!("{state}\n"),
-                        false => top::render(&state, &mut top::Before::default()),
+                    print(if self.json {
+                        format!("{state}\n")
+                    } else {
+                        top::render(&state, &mut top::Before::default())
                     })?;
                 }
             } else {
@@ -176,9 +177,10 @@ impl Audit {
             manifest: self.manifest,
         };
         let report = audit::run(&audit).map_err(|error| Failure::of(error.is_usage(), error))?;
-        print(match self.json {
-            true => format!("{}\n", report.to_json()),
-            false => report.to_text(),
+        print(if self.json {
+            format!("{}\n", report.to_json())
+        } else {
+            report.to_text()
         })?;
         Failure::unless(!report.has_new())
     }
@@ -212,9 +214,10 @@ impl Entity {
     pub(super) fn run(self) -> Result<(), Failure> {
         let report = entity::fetch(&self.node.at, &self.kind, &self.key, !self.no_content);
         let report = report.map_err(|error| Failure::of(error.is_usage(), error))?;
-        print(match self.json {
-            true => format!("{report}\n"),
-            false => entity::render(&report, &self.node.at),
+        print(if self.json {
+            format!("{report}\n")
+        } else {
+            entity::render(&report, &self.node.at)
         })?;
         Failure::unless(report["gaps"][0].is_null())
     }

@@ -10,9 +10,10 @@ pub(super) fn format(line: &str) -> String {
     let text = serde_json::from_str(line).ok().and_then(from_fields);
     let mut shown = String::new();
     for c in text.as_deref().unwrap_or(line).chars() {
-        match matches!(c, '\\' | '\t') || escape::is_plain(c) {
-            true => shown.push(c),
-            false => shown.extend(c.escape_debug()),
+        if matches!(c, '\\' | '\t') || escape::is_plain(c) {
+            shown.push(c);
+        } else {
+            shown.extend(c.escape_debug());
         }
     }
     shown

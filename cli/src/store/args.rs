@@ -133,9 +133,12 @@ pub(super) struct Wanted {
 }
 
 fn directory() -> impl TypedValueParser<Value = PathBuf> {
-    OsStringValueParser::new().try_map(|path| match is_address(&path) {
-        true => Err("this is always a directory, and cannot be a URL"),
-        false => Ok(PathBuf::from(path)),
+    OsStringValueParser::new().try_map(|path| {
+        if is_address(&path) {
+            Err("this is always a directory, and cannot be a URL")
+        } else {
+            Ok(PathBuf::from(path))
+        }
     })
 }
 

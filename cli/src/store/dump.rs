@@ -94,9 +94,10 @@ impl Dump<'_> {
             Ok(Some(whole)) if whole.sequence >= from => self.line(&Line {
                 journal: name,
                 sequence: whole.sequence,
-                kind: match journal.is_state {
-                    true => "state",
-                    false => "snapshot",
+                kind: if journal.is_state {
+                    "state"
+                } else {
+                    "snapshot"
                 },
                 name: &whole.name,
                 version: whole.version,
@@ -108,26 +109,26 @@ impl Dump<'_> {
     }
 
     fn line(&mut self, line: &Line<'_>) -> io::Result<()> {
-        let text = match self.json {
-            true => text::json(&line.json()),
-            false => line.text(),
+        let text = if self.json {
+            text::json(&line.json())
+        } else {
+            line.text()
         };
         writeln!(self.out, "{text}")
     }
 
     fn stopped(&mut self, journal: &str, at: &str, why: &str) -> io::Result<()> {
         self.ended = Ended::WithProblems;
-        match self.json {
-            true => {
-                let stopped = json!({"stopped": {"journal": journal, "at": at, "why": why}});
-                writeln!(self.out, "{}", text::json(&stopped))
-            }
-            false => writeln!(
+        if self.json {
+            let stopped = json!({"stopped": {"journal": journal, "at": at, "why": why}});
+            writeln!(self.out, "{}", text::json(&stopped))
+        } else {
+            writeln!(
                 self.out,
                 "! {} stops at {at}: {}",
                 text::line(journal),
                 text::line(why)
-            ),
+            )
         }
     }
 
@@ -135,16 +136,14 @@ impl Dump<'_> {
         for damage in look.damages() {
             self.ended = Ended::WithProblems;
             let position = look.position();
-            match self.json {
-                true => {
-                    let stopped =
-                        json!({"stopped": {"position": position, "why": damage.to_string()}});
-                    writeln!(self.out, "{}", text::json(&stopped))?;
-                }
-                false => writeln!(
+            if self.json {
+                let stopped = json!({"stopped": {"position": position, "why": damage.to_string()}});
+                writeln!(self.out, "{}", text::json(&stopped))?;
+            } else {
+                writeln!(
                     self.out,
                     "! the log can only be read up to position {position}: {damage}"
-                )?,
+                )?;
             }
         }
         Ok(())

@@ -165,9 +165,10 @@ pub(super) fn is_address(argument: &OsStr) -> bool {
 
 /// Returns an argument in a form that is safe to quote in a message.
 pub(super) fn named(argument: &OsStr) -> String {
-    match is_address(argument) {
-        true => "an address".into(),
-        false => format!("{:?}", argument.to_string_lossy()),
+    if is_address(argument) {
+        "an address".into()
+    } else {
+        format!("{:?}", argument.to_string_lossy())
     }
 }
 

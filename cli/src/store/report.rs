@@ -85,9 +85,10 @@ pub(super) fn info(look: &StoreView) -> Answer {
         "histories": histories(look.histories()),
         "damages": damages(look.damages()),
     });
-    let ended = match look.damages().is_empty() {
-        true => Ended::Fine,
-        false => Ended::WithProblems,
+    let ended = if look.damages().is_empty() {
+        Ended::Fine
+    } else {
+        Ended::WithProblems
     };
     Answer { text, json, ended }
 }
@@ -146,9 +147,10 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
             "What to do: make a new backup in another directory now, while the store is intact.\n",
         );
     } else {
-        text.push_str(match checked.opens {
-            true => "The store opens. Journals with events in the damaged part cannot be read, and their actors do not start.\n",
-            false => "The store does not open.\n",
+        text.push_str(if checked.opens {
+            "The store opens. Journals with events in the damaged part cannot be read, and their actors do not start.\n"
+        } else {
+            "The store does not open.\n"
         });
         text.push_str(
             "What to do: keep these files as they are, and restore a backup into a new directory: treewarden store restore.\n\
@@ -169,9 +171,10 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
         "unfinished_bytes": checked.torn,
         "damages": damages(&checked.damages),
     });
-    let ended = match checked.damages.is_empty() {
-        true => Ended::Fine,
-        false => Ended::WithProblems,
+    let ended = if checked.damages.is_empty() {
+        Ended::Fine
+    } else {
+        Ended::WithProblems
     };
     Answer { text, json, ended }
 }

@@ -23,10 +23,12 @@ pub(super) fn sql(
     is_upgrade: bool,
     is_for_replicas: bool,
 ) -> Result<Answer, StoreError> {
-    let sql = match is_upgrade {
-        true => Postgres::upgrade_sql(checked_schema(schema)?, role),
-        false if is_for_replicas => Postgres::replicas_sql(checked_schema(schema)?, role),
-        false => Postgres::schema_sql(checked_schema(schema)?, role),
+    let sql = if is_upgrade {
+        Postgres::upgrade_sql(checked_schema(schema)?, role)
+    } else if is_for_replicas {
+        Postgres::replicas_sql(checked_schema(schema)?, role)
+    } else {
+        Postgres::schema_sql(checked_schema(schema)?, role)
     };
     let sql = sql.map_err(|error| StoreError::Usage(error.to_string()))?;
     Ok(Answer::fine(sql.clone(), json!({ "sql": sql })))
@@ -41,13 +43,12 @@ pub(super) fn migrate(
 ) -> Result<Ended, StoreError> {
     // This storage keeps the connection open between the schemas.
     let database = place.postgres()?;
-    let places = match all {
-        false => vec![place.clone()],
-        true => {
-            let schemas = database.unmigrated_schemas_blocking();
-            let schemas = schemas.map_err(failed(place))?;
-            schemas.iter().map(|it| place.with_schema(it)).collect()
-        }
+    let places = if all {
+        let schemas = database.unmigrated_schemas_blocking();
+        let schemas = schemas.map_err(failed(place))?;
+        schemas.iter().map(|it| place.with_schema(it)).collect()
+    } else {
+        vec![place.clone()]
     };
     if places.is_empty() && !json {
         writeln!(out, "no schema that this role can write to has format 1")?;

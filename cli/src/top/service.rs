@@ -228,9 +228,10 @@ fn counts(value: &Value, fields: &[(&str, &str)]) -> Vec<String> {
 }
 
 fn joined(states: Vec<String>, otherwise: &str) -> String {
-    match states.is_empty() {
-        true => otherwise.into(),
-        false => states.join(", "),
+    if states.is_empty() {
+        otherwise.into()
+    } else {
+        states.join(", ")
     }
 }
 

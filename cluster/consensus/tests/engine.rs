@@ -275,9 +275,12 @@ async fn the_leader_completes_a_replacement_that_was_interrupted() {
         add: BTreeMap::from([(VoterId(4), "v4".into())]),
         remove: BTreeSet::from([VoterId(lost)]),
     }));
-    std::future::poll_fn(|cx| match engine.status().is_changing {
-        true => std::task::Poll::Ready(()),
-        false => change.as_mut().poll(cx).map(|_| panic!("not interrupted")),
+    std::future::poll_fn(|cx| {
+        if engine.status().is_changing {
+            std::task::Poll::Ready(())
+        } else {
+            change.as_mut().poll(cx).map(|_| panic!("not interrupted"))
+        }
     })
     .await;
     drop(change);

@@ -154,11 +154,12 @@ impl Secret {
                 Err(error) => return Err(format!("failed to read {self:?}: {error}")),
             },
         };
-        match token.contains(char::is_control) {
-            true => Err(format!(
+        if token.contains(char::is_control) {
+            Err(format!(
                 "{self:?} contains a line break or a control character"
-            )),
-            false => Ok(Some(token)),
+            ))
+        } else {
+            Ok(Some(token))
         }
     }
 }

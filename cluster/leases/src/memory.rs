@@ -111,11 +111,12 @@ impl Table {
     }
 
     fn check_available(&self) -> Result<(), LeaseError> {
-        match self.is_away {
-            false => Ok(()),
-            true => Err(LeaseError::Unavailable {
+        if self.is_away {
+            Err(LeaseError::Unavailable {
                 why: "the in-memory provider is simulating an outage".into(),
-            }),
+            })
+        } else {
+            Ok(())
         }
     }
 }

@@ -104,9 +104,10 @@ fn documented_example_shows_the_actual_defaults() {
         .lines()
         .map(|line| {
             let is_no_default = ["alone", "not with", "instead of"];
-            let line = match is_no_default.iter().any(|words| line.contains(words)) {
-                true => line,
-                false => line.trim_start_matches("# "),
+            let line = if is_no_default.iter().any(|words| line.contains(words)) {
+                line
+            } else {
+                line.trim_start_matches("# ")
             };
             format!("{line}\n")
         })

@@ -237,10 +237,13 @@ impl Actor for HostActor {
                 Order::StopInTerm { id, term, reply } => {
                     let turn = turn(books, &starting, &id, deadline).await;
                     reply.send(match turn {
-                        Ok(mut books) => match !is_over() && books.admits(Some(term)) {
-                            true => Ok(books.stop(&id).await),
-                            false => Err(Refusal::Outdated),
-                        },
+                        Ok(mut books) => {
+                            if !is_over() && books.admits(Some(term)) {
+                                Ok(books.stop(&id).await)
+                            } else {
+                                Err(Refusal::Outdated)
+                            }
+                        }
                         Err(busy) => Err(busy),
                     });
                 }

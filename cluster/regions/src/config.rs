@@ -62,13 +62,14 @@ impl RegionsConfig {
                 "invalid region name {name:?}: use 1 to 64 letters, digits, dots, dashes and underscores"
             )));
         }
-        match self.all.contains(&self.region) {
-            true => Ok(()),
-            false => Err(JoinError::Setting(format!(
+        if self.all.contains(&self.region) {
+            Ok(())
+        } else {
+            Err(JoinError::Setting(format!(
                 "the region {:?} of this process is none of the configured regions {:?}; correct the \
                  name, or add the region on all nodes",
                 self.region, self.all
-            ))),
+            )))
         }
     }
 }

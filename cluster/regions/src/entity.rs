@@ -96,13 +96,14 @@ impl<S: Replicated> ReplicatedEntity<S> {
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
         let mut merged = self.state.clone();
         merged.merge(next);
-        match Record::new(key, &merged, self.nesting)? == *record {
-            true => Ok(()),
-            false => Err(Failure::msg(
+        if Record::new(key, &merged, self.nesting)? == *record {
+            Ok(())
+        } else {
+            Err(Failure::msg(
                 "rejected a change that other regions could not reproduce by merging; change fields \
                  through their methods (`clear`, not `= Default::default()`), and merge every field \
                  in Convergent::merge",
-            )),
+            ))
         }
     }
 }

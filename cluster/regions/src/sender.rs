@@ -143,11 +143,12 @@ impl Sender {
         self.status.is_behind(None);
         let replicas = self.send(&records).await;
         self.status.sent(0);
-        match progress.is_confirmed(&replicas) {
-            true => Ok(()),
-            false => Err(Ended::Outdated(
+        if progress.is_confirmed(&replicas) {
+            Ok(())
+        } else {
+            Err(Ended::Outdated(
                 "a store of that region was lost or restored",
-            )),
+            ))
         }
     }
 

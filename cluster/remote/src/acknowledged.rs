@@ -146,9 +146,10 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             };
             let pause = peer.pause(attempts);
             if is_final || Instant::now() + pause >= deadline {
-                return Err(match may_have_been_handled {
-                    true => DeliveryError::Unknown { attempts, reason },
-                    false => DeliveryError::NotHandled { attempts, reason },
+                return Err(if may_have_been_handled {
+                    DeliveryError::Unknown { attempts, reason }
+                } else {
+                    DeliveryError::NotHandled { attempts, reason }
                 });
             }
             sleep(pause).await;

@@ -178,11 +178,12 @@ impl Payload {
 
     pub(crate) fn take_encoded(&mut self) -> Result<Encoded, CodecError> {
         // Report an overflow even if the encoder ignored or replaced the error.
-        match self.is_full {
-            true => Err(CodecError::TooLarge {
+        if self.is_full {
+            Err(CodecError::TooLarge {
                 bytes_max: self.bytes_max,
-            }),
-            false => Ok(std::mem::take(&mut self.encoded)),
+            })
+        } else {
+            Ok(std::mem::take(&mut self.encoded))
         }
     }
 }

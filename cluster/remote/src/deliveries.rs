@@ -125,9 +125,10 @@ impl<W> Deliveries<W> {
         handled: bool,
     ) -> Option<W> {
         let of_sender = self.of_senders.get_mut(sender)?;
-        let waiting = match handled {
-            true => of_sender.deliveries.get_mut(&id)?.take(),
-            false => of_sender.deliveries.remove(&id)?,
+        let waiting = if handled {
+            of_sender.deliveries.get_mut(&id)?.take()
+        } else {
+            of_sender.deliveries.remove(&id)?
         };
         of_sender.expire(now);
         if of_sender.is_empty() {

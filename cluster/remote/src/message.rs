@@ -244,9 +244,10 @@ impl Leaving {
 
     #[inline(always)]
     fn take(&self) -> Vec<Exported> {
-        match self.are_any() {
-            true => exported_since(self.before),
-            false => Vec::new(),
+        if self.are_any() {
+            exported_since(self.before)
+        } else {
+            Vec::new()
         }
     }
 }

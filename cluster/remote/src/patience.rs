@@ -69,9 +69,10 @@ impl Patience {
     /// Checks the deadline after a read. If the peer sends continuously, no read waits until
     /// [`ends_at`](Self::ends_at), so the timer alone would never fire.
     pub(crate) fn check(&self, now: Instant) -> Result<(), LinkError> {
-        match now >= self.ends_at() {
-            true => Err(self.end()),
-            false => Ok(()),
+        if now >= self.ends_at() {
+            Err(self.end())
+        } else {
+            Ok(())
         }
     }
 }

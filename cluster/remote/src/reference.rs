@@ -388,9 +388,10 @@ enum Stage<M> {
 impl<M> Stage<M> {
     #[inline]
     fn sent(bytes: usize) -> Self {
-        match is_turn_over(bytes) {
-            true => Self::TurnIsOver,
-            false => Self::Sent,
+        if is_turn_over(bytes) {
+            Self::TurnIsOver
+        } else {
+            Self::Sent
         }
     }
 

@@ -175,12 +175,13 @@ pub(crate) const NAME_BYTES_MAX: usize = 64;
 pub(crate) fn check_name(what: &'static str, name: &str) -> Result<(), NameError> {
     let is_good = (1..=NAME_BYTES_MAX).contains(&name.len())
         && !name.chars().any(|c| c.is_control() || c == '/');
-    match is_good {
-        true => Ok(()),
-        false => Err(NameError(NameProblem::Invalid {
+    if is_good {
+        Ok(())
+    } else {
+        Err(NameError(NameProblem::Invalid {
             what,
             name: name.chars().take(NAME_BYTES_MAX).collect(),
-        })),
+        }))
     }
 }
 

@@ -87,11 +87,14 @@ impl Holdings {
         match self.stage(range) {
             Stage::Closing(_) => None,
             Stage::Away => is_mine.then_some(Order::Take { range, token }),
-            Stage::Taken(has) | Stage::Open(has) if is_mine => match has == token {
-                true => None,
-                // It had other owners in the meantime, and returns with a new token.
-                false => close,
-            },
+            Stage::Taken(has) | Stage::Open(has) if is_mine => {
+                if has == token {
+                    None
+                } else {
+                    // It had other owners in the meantime, and returns with a new token.
+                    close
+                }
+            }
             Stage::Taken(_) => close,
             Stage::Open(_) => {
                 let is_to_wait = me.is_some_and(|me| place.from.contains(me));

@@ -323,9 +323,10 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         };
         let done = done.map_err(|error| error.to_string())?;
         // A command that changes nothing is not fenced by the store, so its result may be stale.
-        match expiry.is_valid() {
-            true => Ok(done),
-            false => Err("the session of the owner has expired".into()),
+        if expiry.is_valid() {
+            Ok(done)
+        } else {
+            Err("the session of the owner has expired".into())
         }
     }
 }

@@ -330,9 +330,10 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
             }
         }
     };
-    match has_successor(shared).await {
-        true => drop(timeout(limit, emptied).await),
-        false => drop(emptied),
+    if has_successor(shared).await {
+        let _ = timeout(limit, emptied).await;
+    } else {
+        drop(emptied);
     }
     let remaining = count(&state.table(), &me);
     let time_left = limit

@@ -156,12 +156,15 @@ async fn a_node_is_not_ready_while_most_of_its_stores_fail_to_open() {
         Placed {
             inner: disks[usize::from(range)].storage(),
             is_near: false,
-            claimed: Box::new(move || match is_failing.load(Ordering::Relaxed) {
-                true => Err(StorageError::new(
-                    StorageErrorKind::Failed,
-                    "use a bad disk",
-                )),
-                false => Ok(()),
+            claimed: Box::new(move || {
+                if is_failing.load(Ordering::Relaxed) {
+                    Err(StorageError::new(
+                        StorageErrorKind::Failed,
+                        "use a bad disk",
+                    ))
+                } else {
+                    Ok(())
+                }
             }),
         }
     };

@@ -173,13 +173,14 @@ impl Lease for OwnWay {
         owner: &'l str,
         ttl: Duration,
     ) -> LeaseFuture<'l, Token> {
-        match self.is_cut.load(Ordering::Relaxed) {
-            true => Box::pin(async {
+        if self.is_cut.load(Ordering::Relaxed) {
+            Box::pin(async {
                 Err(LeaseError::Unavailable {
                     why: "this node is cut off".into(),
                 })
-            }),
-            false => self.leases.acquire(name, owner, ttl),
+            })
+        } else {
+            self.leases.acquire(name, owner, ttl)
         }
     }
 

@@ -31,9 +31,10 @@ fn count(
                 assert!(told.is_ok(), "{key}, {number}: {told:?}");
             }
             number += 1;
-            match is_soak() {
-                true => tokio::task::yield_now().await,
-                false => tokio::time::sleep(Duration::from_millis(5)).await,
+            if is_soak() {
+                tokio::task::yield_now().await;
+            } else {
+                tokio::time::sleep(Duration::from_millis(5)).await;
             }
         }
         number

@@ -326,10 +326,11 @@ pub(crate) async fn serve(
     make: Arc<impl Fn(&Store, Term) -> Supervisor>,
 ) -> Result<(), Failure> {
     let options = replica.inner.options.clone();
-    let options = match is_exclusive {
-        true => options.token(term.token()),
+    let options = if is_exclusive {
+        options.token(term.token())
+    } else {
         // Without a lease the epoch may decrease, and the store would then reject it permanently.
-        false => options,
+        options
     };
     let store = tokio::select! {
         store = replica.open_with(term.epoch, options) => store.map_err(Failure::from)?,

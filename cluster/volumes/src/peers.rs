@@ -39,9 +39,10 @@ impl Peers for NodePeers {
             let node = shared.node_of(self.volume, to.0);
             let node = node
                 .ok_or_else(|| unreachable("the assignment table no longer lists the replica"))?;
-            let lane = match request.len() > SMALL_BYTES {
-                true => Lane::Bulk,
-                false => Lane::Control,
+            let lane = if request.len() > SMALL_BYTES {
+                Lane::Bulk
+            } else {
+                Lane::Control
             };
             let remote = shared.remote(&node).map_err(unreachable)?.on(lane);
             let question = |reply| Message::Peer {

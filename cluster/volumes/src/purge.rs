@@ -159,9 +159,10 @@ async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String>
     let Some(hosted) = shared.hosted(volume) else {
         let me = shared.node.id().name.to_string();
         let assigned = shared.assignment(volume);
-        return match assigned.is_some_and(|known| known.replicas.values().any(|it| *it == me)) {
-            true => Err(format!("the replica of volume {volume} is not open")),
-            false => Ok(()),
+        return if assigned.is_some_and(|known| known.replicas.values().any(|it| *it == me)) {
+            Err(format!("the replica of volume {volume} is not open"))
+        } else {
+            Ok(())
         };
     };
     match tokio::time::timeout(REPLICA_TIMEOUT, hosted.replica.purge(index)).await {

@@ -20,12 +20,13 @@ pub(crate) async fn inspect(shared: Arc<Shared>, removal: Removal) -> Remaining 
             count += usize::from(must_move((volume, &assignment), &nodes, &removal)?);
         }
     }
-    let delay = match nodes.iter().any(|it| it.node == removal.old) {
-        true => String::new(),
-        false => format!(
+    let delay = if nodes.iter().any(|it| it.node == removal.old) {
+        String::new()
+    } else {
+        format!(
             " (once the node has been silent for {:?})",
             config.replace_after
-        ),
+        )
     };
     Ok((count > 0).then(|| format!("replicas to move: {count}{delay}")))
 }
@@ -57,11 +58,12 @@ fn must_move(
         it.standing == Standing::Active
             && !assignment.replicas.values().any(|node| *node == it.node)
     };
-    match is_planned || staying().any(is_free) {
-        true => Ok(true),
-        false => Err(format!(
+    if is_planned || staying().any(is_free) {
+        Ok(true)
+    } else {
+        Err(format!(
             "no node can take the replica of volume {volume} from {old}; add or uncordon a node"
-        )),
+        ))
     }
 }
 

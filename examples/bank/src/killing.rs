@@ -87,9 +87,10 @@ fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<
     });
     // If the process exits on its own, it prints no acknowledgment, and its status gives the
     // reason.
-    let first = match while_it_starts {
-        true => None,
-        false => answers.recv().ok(),
+    let first = if while_it_starts {
+        None
+    } else {
+        answers.recv().ok()
     };
     thread::sleep(Duration::from_millis(random() % 300));
     moving.kill()?; // SIGKILL, so the process cannot clean up

@@ -94,9 +94,10 @@ async fn list(data: &Path) -> Result<(), Failure> {
     if ledger.on_the_way != Money::default() {
         println!("{:<width$} {:>16}", "(on the way)", ledger.on_the_way);
     }
-    let is_right = match ledger.sum() == ledger.deposits {
-        true => "as much as was paid in",
-        false => "NOT what was paid in",
+    let is_right = if ledger.sum() == ledger.deposits {
+        "as much as was paid in"
+    } else {
+        "NOT what was paid in"
     };
     println!("{:<width$} {:>16}  {is_right}", "", ledger.sum());
     bank.close().await

@@ -75,11 +75,12 @@ impl Sum for Money {
 
 /// Validates an account name, which becomes part of a path.
 pub(crate) fn name(text: &str) -> Result<String, String> {
-    match text.contains('/') {
-        true => Err(format!(
+    if text.contains('/') {
+        Err(format!(
             "{text:?} can't be the name of an account: it has a slash"
-        )),
-        false => id(text),
+        ))
+    } else {
+        id(text)
     }
 }
 

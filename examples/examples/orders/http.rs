@@ -49,9 +49,10 @@ async fn place(
     Path(id): Path<u64>,
     Json(purchase): Json<Purchase>,
 ) -> Result<StatusCode> {
-    Ok(match shop.orders.of(id).place(purchase).await? {
-        true => StatusCode::ACCEPTED,
-        false => StatusCode::CONFLICT,
+    Ok(if shop.orders.of(id).place(purchase).await? {
+        StatusCode::ACCEPTED
+    } else {
+        StatusCode::CONFLICT
     })
 }
 

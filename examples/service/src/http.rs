@@ -125,9 +125,10 @@ async fn check_out(
     // The server drops this handler if the client disconnects, so the checkout runs in a separate
     // task.
     let order = finish(checkout(shop, cart)).await??;
-    let status = match order.is_paid() {
-        true => StatusCode::CREATED,
-        false => StatusCode::ACCEPTED,
+    let status = if order.is_paid() {
+        StatusCode::CREATED
+    } else {
+        StatusCode::ACCEPTED
     };
     Ok((status, Json(order)))
 }

@@ -71,9 +71,10 @@ pub async fn serve(
 }
 
 fn ready(cx: &TaskContext) -> StatusCode {
-    match cx.is_cancelled() {
-        true => StatusCode::SERVICE_UNAVAILABLE,
-        false => StatusCode::OK,
+    if cx.is_cancelled() {
+        StatusCode::SERVICE_UNAVAILABLE
+    } else {
+        StatusCode::OK
     }
 }
 

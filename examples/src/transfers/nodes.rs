@@ -146,9 +146,10 @@ impl Nodes {
     pub fn drain(&mut self, name: &str) -> Outcome {
         let mut running = self.running.remove(name).ok_or("the node is not running")?;
         running.send("drain")?;
-        match running.child.wait()?.success() {
-            true => Ok(()),
-            false => Err(format!("{name} did not shut down cleanly").into()),
+        if running.child.wait()?.success() {
+            Ok(())
+        } else {
+            Err(format!("{name} did not shut down cleanly").into())
         }
     }
 
@@ -308,9 +309,10 @@ impl Nodes {
 impl Running {
     fn signal(&self, signal: &str) -> Outcome {
         let kill = format!("kill -{signal} {}", self.child.id());
-        match Command::new("sh").args(["-c", &kill]).status()?.success() {
-            true => Ok(()),
-            false => Err(format!("{kill} has failed").into()),
+        if Command::new("sh").args(["-c", &kill]).status()?.success() {
+            Ok(())
+        } else {
+            Err(format!("{kill} has failed").into())
         }
     }
 

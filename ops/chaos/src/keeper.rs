@@ -173,9 +173,10 @@ impl Shared {
                     continue;
                 };
                 count += 1;
-                match entry.effect.is_some() {
-                    true => over.push((state.faults.remove(&id), end)),
-                    false => entry.ending = Some(end),
+                if entry.effect.is_some() {
+                    over.push((state.faults.remove(&id), end));
+                } else {
+                    entry.ending = Some(end);
                 }
             }
         }

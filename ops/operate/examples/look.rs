@@ -21,9 +21,10 @@ impl Actor for Worker {
 
     async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
         self.handled += 1;
-        match self.fails_each > 0 && self.handled.is_multiple_of(self.fails_each) {
-            true => Err(Failure::msg("connection refused (db-2:5432)")),
-            false => Ok(()),
+        if self.fails_each > 0 && self.handled.is_multiple_of(self.fails_each) {
+            Err(Failure::msg("connection refused (db-2:5432)"))
+        } else {
+            Ok(())
         }
     }
 }

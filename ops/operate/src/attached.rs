@@ -350,9 +350,12 @@ impl Operate {
     /// together as `other`.
     pub fn requests(&self, service: &str) -> Requests {
         let mut all = self.shared.requests.locked();
-        let service = match all.iter().any(|known| **known.service() == *service) {
-            false if all.len() >= SERVICES_MAX - 1 => "other",
-            _ => service,
+        let service = if all.len() < SERVICES_MAX - 1
+            || all.iter().any(|known| **known.service() == *service)
+        {
+            service
+        } else {
+            "other"
         };
         if let Some(known) = all.iter().find(|known| **known.service() == *service) {
             return known.clone();

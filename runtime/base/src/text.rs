@@ -36,9 +36,10 @@ pub fn read_bytes(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     crate::env::fs::File::open(path)?
         .take(bytes_max + 1)
         .read_to_end(&mut bytes)?;
-    match bytes.len() as u64 > bytes_max {
-        true => Err(into_io(TextError::TooLong { bytes_max })),
-        false => Ok(bytes),
+    if bytes.len() as u64 > bytes_max {
+        Err(into_io(TextError::TooLong { bytes_max }))
+    } else {
+        Ok(bytes)
     }
 }
 
@@ -123,9 +124,10 @@ pub fn normalize(mut text: String) -> String {
     if text.starts_with(BYTE_ORDER_MARK) {
         text.remove(0);
     }
-    match text.contains('\r') && !text.contains('\n') {
-        true => text.replace('\r', "\n"),
-        false => text,
+    if text.contains('\r') && !text.contains('\n') {
+        text.replace('\r', "\n")
+    } else {
+        text
     }
 }
 

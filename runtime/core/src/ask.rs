@@ -282,9 +282,10 @@ where
             return Err(AskError::SelfAsk);
         }
         let (reply, answer) = Reply::channel(cx.waker().clone());
-        let context = match self.more.is_none() && !scope::inherits() {
-            true => None,
-            false => self.more.get_or_insert_default().make_context(),
+        let context = if self.more.is_none() && !scope::inherits() {
+            None
+        } else {
+            self.more.get_or_insert_default().make_context()
         };
         let header = match context {
             None => MessageHeader::hint([answer.at(), cx.waker().data()]),

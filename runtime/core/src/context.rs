@@ -118,9 +118,10 @@ impl<A: Actor> Context<A> {
     {
         let owner = Arc::downgrade(&self.cell);
         // An abandoned handler cannot create a working monitor, because its incarnation has ended.
-        let incarnation = match scope::is_given_up() {
-            true => u64::MAX,
-            false => self.incarnation(),
+        let incarnation = if scope::is_given_up() {
+            u64::MAX
+        } else {
+            self.incarnation()
         };
         let is_owned = {
             let owner = owner.clone();

@@ -199,9 +199,10 @@ impl MessageContext {
     /// reply.
     #[doc(hidden)]
     pub fn from_elsewhere(mut self, has_reply: bool) -> Self {
-        self.sender = match has_reply {
-            true => Sender::AsksFromElsewhere,
-            false => Sender::Tells,
+        self.sender = if has_reply {
+            Sender::AsksFromElsewhere
+        } else {
+            Sender::Tells
         };
         self
     }

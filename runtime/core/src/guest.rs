@@ -135,9 +135,10 @@ impl Guest {
         let (polled, error) = match polled {
             Ok(Poll::Pending) => (Poll::Pending, AskError::NoReply),
             Ok(Poll::Ready(output)) => {
-                let error = match has_failed(&output) {
-                    true => AskError::CrashedWhileHandling,
-                    false => AskError::NoReply,
+                let error = if has_failed(&output) {
+                    AskError::CrashedWhileHandling
+                } else {
+                    AskError::NoReply
                 };
                 (Poll::Ready(Ok(output)), error)
             }

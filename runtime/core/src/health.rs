@@ -84,9 +84,10 @@ impl fmt::Display for HealthProblem {
 /// let loaded = Arc::new(AtomicBool::new(false));
 /// let weak = Arc::downgrade(&loaded);
 /// system.health().add(move || {
-///     Some(match weak.upgrade()?.load(Ordering::Relaxed) {
-///         true => Vec::new(),
-///         false => vec![HealthProblem::not_ready("catalog", "the prices are not loaded yet")],
+///     Some(if weak.upgrade()?.load(Ordering::Relaxed) {
+///         Vec::new()
+///     } else {
+///         vec![HealthProblem::not_ready("catalog", "the prices are not loaded yet")]
 ///     })
 /// });
 ///

@@ -290,9 +290,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
     }
 
     fn stop(&self, drain: bool) {
-        match drain {
-            true => self.drain(order::SHUTDOWN),
-            false => self.core.give_order(order::SHUTDOWN),
+        if drain {
+            self.drain(order::SHUTDOWN);
+        } else {
+            self.core.give_order(order::SHUTDOWN);
         }
         self.have_orders_read();
     }
@@ -335,9 +336,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         }
         // The task of the address notifies the watchers, because they run user code and this caller
         // may hold locks.
-        self.order(match restart_follows {
-            true => order::TELL_RESTARTING,
-            false => order::TELL_STOPPED | order::DISCARD_STOPPED,
+        self.order(if restart_follows {
+            order::TELL_RESTARTING
+        } else {
+            order::TELL_STOPPED | order::DISCARD_STOPPED
         });
     }
 

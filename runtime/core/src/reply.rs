@@ -47,9 +47,10 @@ impl<T: Send + 'static> Reply<T> {
     pub fn send(self, answer: T) {
         // Every path consumes the reply, so `ManuallyDrop` saves the handler a destructor call.
         let mut reply = ManuallyDrop::new(self);
-        let unsent = match scope::is_fenced() {
-            true => Some(answer),
-            false => reply.right.answer_asker(answer, Ok),
+        let unsent = if scope::is_fenced() {
+            Some(answer)
+        } else {
+            reply.right.answer_asker(answer, Ok)
         };
         if let Some(answer) = unsent {
             ManuallyDrop::into_inner(reply).send_otherwise(answer);
@@ -60,9 +61,10 @@ impl<T: Send + 'static> Reply<T> {
     /// inlined.
     #[inline(never)]
     fn send_otherwise(mut self, answer: T) {
-        match scope::is_given_up() {
-            true => self.refuse(AskError::CrashedWhileHandling),
-            false => self.right.answer(Ok(answer)),
+        if scope::is_given_up() {
+            self.refuse(AskError::CrashedWhileHandling);
+        } else {
+            self.right.answer(Ok(answer));
         }
     }
 

@@ -127,9 +127,10 @@ pub(crate) fn inherits() -> bool {
 
 /// Returns the context that asks on this thread inherit.
 pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
-    match inherits() {
-        false => None,
-        true => INHERITED.with_borrow(Clone::clone),
+    if inherits() {
+        INHERITED.with_borrow(Clone::clone)
+    } else {
+        None
     }
 }
 

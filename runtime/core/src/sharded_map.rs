@@ -102,9 +102,10 @@ impl<K: Eq + Hash, V> ShardedMap<K, V> {
         Q: Eq + Hash + ShardKey + ?Sized,
     {
         let mut shard = self.write(key);
-        match shard.get(key).is_some_and(is_meant) {
-            true => shard.remove(key),
-            false => None,
+        if shard.get(key).is_some_and(is_meant) {
+            shard.remove(key)
+        } else {
+            None
         }
     }
 }

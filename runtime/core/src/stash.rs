@@ -167,9 +167,10 @@ impl<A: Actor> Context<A> {
     /// How many messages are in the stash.
     #[must_use]
     pub fn stashed(&self) -> usize {
-        match self.cell.core.has_stash() {
-            true => self.cell.with_stash(|stashed| stashed.waiting.len()),
-            false => 0,
+        if self.cell.core.has_stash() {
+            self.cell.with_stash(|stashed| stashed.waiting.len())
+        } else {
+            0
         }
     }
 }
@@ -294,9 +295,10 @@ impl<M: Send + 'static> Cell<M> {
             stashed.replay = all;
             stashed.config.is_kept || is_renewed
         });
-        match is_kept {
-            true => self.core.give_order(order::REPLAY),
-            false => self.discard_stash(DeadLetterReason::Stashed),
+        if is_kept {
+            self.core.give_order(order::REPLAY);
+        } else {
+            self.discard_stash(DeadLetterReason::Stashed);
         }
     }
 
@@ -315,9 +317,10 @@ impl<M: Send + 'static> Cell<M> {
             let is_result = is_task_result(&envelope);
             self.discard(
                 envelope,
-                match is_result {
-                    true => DeadLetterReason::Stale,
-                    false => reason,
+                if is_result {
+                    DeadLetterReason::Stale
+                } else {
+                    reason
                 },
             );
         }

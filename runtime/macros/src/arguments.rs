@@ -121,9 +121,10 @@ pub(crate) fn text(known: &str, span: Span, input: ParseStream<'_>) -> Result<Li
         "a string in quotes",
         <LitStr as Parse>::parse,
     )?;
-    match text.value().is_empty() {
-        true => Err(Error::new(text.span(), "a name cannot be empty")),
-        false => Ok(text),
+    if text.value().is_empty() {
+        Err(Error::new(text.span(), "a name cannot be empty"))
+    } else {
+        Ok(text)
     }
 }
 
@@ -150,9 +151,10 @@ pub(crate) fn value<T>(
 }
 
 fn visibility(input: ParseStream<'_>) -> Result<Visibility> {
-    match input.peek(Token![pub]) {
-        true => input.parse(),
-        false => Err(input.error("no visibility")),
+    if input.peek(Token![pub]) {
+        input.parse()
+    } else {
+        Err(input.error("no visibility"))
     }
 }
 

@@ -269,12 +269,11 @@ fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
     }
     if !signature.generics.params.is_empty() {
         let mut params = signature.generics.params.iter();
-        let what = match params.all(|param| matches!(param, GenericParam::Lifetime(_))) {
-            true => "a message borrows nothing, so its method needs no lifetimes: leave them out",
-            false => {
-                "a message has one type, so its method has no parameters of its own: put them on the actor, or take a \
-                 `Box<dyn Trait + Send>`"
-            }
+        let what = if params.all(|param| matches!(param, GenericParam::Lifetime(_))) {
+            "a message borrows nothing, so its method needs no lifetimes: leave them out"
+        } else {
+            "a message has one type, so its method has no parameters of its own: put them on the actor, or take a \
+             `Box<dyn Trait + Send>`"
         };
         errors.at(&signature.generics, what);
     }

@@ -149,9 +149,12 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
         within: Duration,
         mut fits: impl FnMut(&M) -> bool,
     ) -> impl Future<Output = M> {
-        self.expect_map(within, move |message| match fits(&message) {
-            true => Ok(message),
-            false => Err(message),
+        self.expect_map(within, move |message| {
+            if fits(&message) {
+                Ok(message)
+            } else {
+                Err(message)
+            }
         })
     }
 

@@ -107,9 +107,10 @@ impl<A: EventSourced> Erased<A::Msg> for Persistent<A> {
 
     fn memory(&self) -> usize {
         // A state without a destructor has no heap memory, however many events it has.
-        let decoded = match std::mem::needs_drop::<A::State>() {
-            true => self.stored_bytes().saturating_mul(DECODED_FACTOR),
-            false => 0,
+        let decoded = if std::mem::needs_drop::<A::State>() {
+            self.stored_bytes().saturating_mul(DECODED_FACTOR)
+        } else {
+            0
         };
         decoded.saturating_add(size_of::<Self>() + OVERHEAD_BYTES)
     }

@@ -50,9 +50,10 @@ pub(crate) struct Eviction {
 impl Eviction {
     /// Adds an entity that was activated. `count` is the number of active entities.
     pub(crate) fn admit(&mut self, hash: u64, awake: &impl ActiveSet, count: usize) {
-        match self.take_evicted(hash) {
-            true => self.main.push_back(hash),
-            false => self.new.push_back(hash),
+        if self.take_evicted(hash) {
+            self.main.push_back(hash);
+        } else {
+            self.new.push_back(hash);
         }
         // Entities that stopped for other reasons are still in the queues.
         if self.new.len() + self.main.len() > 2 * count + 64 {
@@ -72,14 +73,12 @@ impl Eviction {
         for _ in 0..TURNS_MAX.min(all * (1 + usize::from(USES_MAX))) {
             let is_due = self.new.len() * NEW_PART > all;
             // If one queue has busy entities, the other may have an idle one.
-            let is_new = match has_met_busy {
-                true => !is_due,
-                false => is_due,
-            };
+            let is_new = if has_met_busy { !is_due } else { is_due };
             let is_new = (is_new && !self.new.is_empty()) || self.main.is_empty();
-            let queue = match is_new {
-                true => &mut self.new,
-                false => &mut self.main,
+            let queue = if is_new {
+                &mut self.new
+            } else {
+                &mut self.main
             };
             let hash = queue.pop_front()?;
             match awake.see(hash) {
@@ -226,13 +225,12 @@ mod tests {
             // A few keys are hot, and most are cold.
             let key = (random.unit().powi(4) * 5000.0) as u64;
             found += u32::from(limited.tell(key));
-            match queue.contains(&key) {
-                true => found_by_queue += 1,
-                false => {
-                    queue.push_back(key);
-                    if queue.len() > 200 {
-                        queue.pop_front();
-                    }
+            if queue.contains(&key) {
+                found_by_queue += 1;
+            } else {
+                queue.push_back(key);
+                if queue.len() > 200 {
+                    queue.pop_front();
                 }
             }
         }

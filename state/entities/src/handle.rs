@@ -307,9 +307,10 @@ impl<K, M> Inner<K, M> {
 
     /// Returns the fencing token of a shard, if the shard is in this process.
     pub(crate) fn token_here(&self, shard: ShardId) -> Option<Token> {
-        match self.remote.is_none() {
-            true => Some(Token(0)),
-            false => self.is_open(shard).then(|| self.token_seen(shard)),
+        if self.remote.is_none() {
+            Some(Token(0))
+        } else {
+            self.is_open(shard).then(|| self.token_seen(shard))
         }
     }
 
@@ -345,9 +346,10 @@ impl<K, M> Inner<K, M> {
     #[inline]
     pub(crate) fn direct(&self, hash: u64) -> Option<&ActorRef<HostMessage<K, M>>> {
         let shared_host = self.shared_host(hash);
-        match shared_host.gates.any() || !self.is_here(hash) {
-            true => None,
-            false => shared_host.host.get(),
+        if shared_host.gates.any() || !self.is_here(hash) {
+            None
+        } else {
+            shared_host.host.get()
         }
     }
 }
@@ -435,15 +437,13 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         // The shard may have left during the wait, and may be about to return. The host would then
         // get this message after the command to open the shard, which brings the same sender's next
         // message with it.
-        match self.is_here(hash) {
-            true => self
-                .post(hash, envelope)
+        if self.is_here(hash) {
+            self.post(hash, envelope)
                 .await
-                .map_err(Undelivered::Refused),
-            false => {
-                self.let_stragglers_pass(hash).await;
-                Err(Undelivered::NotHere(envelope))
-            }
+                .map_err(Undelivered::Refused)
+        } else {
+            self.let_stragglers_pass(hash).await;
+            Err(Undelivered::NotHere(envelope))
         }
     }
 
@@ -466,9 +466,10 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         }
         // Two entities that wait for capacity in each other's queues would deadlock. A plain entity
         // stops waiting after a timeout. An actor entity does so only if it is part of a cycle.
-        let passed = match cycle::is_actor(waiter) {
-            false => tokio::time::timeout(cycle::TIMEOUT, passing).await.ok(),
-            true => cycle::unless_deadlocked(waiter, self.guest(hash), passing).await,
+        let passed = if cycle::is_actor(waiter) {
+            cycle::unless_deadlocked(waiter, self.guest(hash), passing).await
+        } else {
+            tokio::time::timeout(cycle::TIMEOUT, passing).await.ok()
         };
         passed.unwrap_or_else(|| {
             tracing::warn!(
@@ -506,9 +507,10 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         if !self.is_here(hash)
             && let Some(remote) = &self.remote
         {
-            return match self.have_stragglers_passed(hash) {
-                true => remote.try_tell(envelope),
-                false => Err(TellError::Full(envelope.message)),
+            return if self.have_stragglers_passed(hash) {
+                remote.try_tell(envelope)
+            } else {
+                Err(TellError::Full(envelope.message))
             };
         }
         self.try_send_here(hash, envelope)

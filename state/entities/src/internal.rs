@@ -256,12 +256,11 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
     /// See [`Undelivered`].
     pub fn try_deliver(&self, envelope: Envelope<K, M>) -> Result<(), Undelivered<K, M>> {
         let hash = key::hash(&envelope.key);
-        match self.0.inner.is_here(hash) {
-            false => Err(Undelivered::NotHere(envelope)),
-            true => {
-                let sent = self.0.inner.try_send_here(hash, envelope);
-                sent.map_err(Undelivered::Refused)
-            }
+        if self.0.inner.is_here(hash) {
+            let sent = self.0.inner.try_send_here(hash, envelope);
+            sent.map_err(Undelivered::Refused)
+        } else {
+            Err(Undelivered::NotHere(envelope))
         }
     }
 
@@ -344,12 +343,13 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
     ) -> Result<(), Undelivered<K, M>> {
         let inner = &self.0.inner;
         let hash = key::hash(&envelope.key);
-        match inner.is_here(hash) {
-            false => Err(Undelivered::NotHere(envelope)),
-            true => inner
+        if inner.is_here(hash) {
+            inner
                 .post(hash, envelope)
                 .await
-                .map_err(Undelivered::Refused),
+                .map_err(Undelivered::Refused)
+        } else {
+            Err(Undelivered::NotHere(envelope))
         }
     }
 

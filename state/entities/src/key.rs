@@ -40,9 +40,10 @@ pub fn set_simulated_shards(count: usize) {
 /// Returns [`SHARDS`], unless a simulation uses fewer.
 #[inline]
 fn shard_count() -> usize {
-    match env::is_simulated() {
-        true => SIMULATED_SHARDS.get(),
-        false => SHARDS,
+    if env::is_simulated() {
+        SIMULATED_SHARDS.get()
+    } else {
+        SHARDS
     }
 }
 
@@ -206,14 +207,16 @@ pub(crate) fn abbreviated(text: &str) -> Cow<'_, str> {
         .chars()
         .take(if is_long { PREFIX_CHARS } else { WHOLE_MAX })
     {
-        match char.is_control() {
-            true => shown.extend(char.escape_default()),
-            false => shown.push(char),
+        if char.is_control() {
+            shown.extend(char.escape_default());
+        } else {
+            shown.push(char);
         }
     }
-    match is_long {
-        true => format!("{shown}...({} bytes, {:016x})", text.len(), hash_text(text)).into(),
-        false => shown.into(),
+    if is_long {
+        format!("{shown}...({} bytes, {:016x})", text.len(), hash_text(text)).into()
+    } else {
+        shown.into()
     }
 }
 

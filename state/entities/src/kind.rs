@@ -298,12 +298,13 @@ where
     M: Send + 'static,
 {
     let known = &entities.inner.shared_hosts[number].host;
-    match *known.get_or_init(|| init.myself()) == init.myself() {
-        true => Ok(()),
-        false => Err(Failure::permanent(format!(
+    if *known.get_or_init(|| init.myself()) == init.myself() {
+        Ok(())
+    } else {
+        Err(Failure::permanent(format!(
             "the entity type {:?} is already in another tree; create a Kind for each tree",
             entities.kind()
-        ))),
+        )))
     }
 }
 

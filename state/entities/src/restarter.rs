@@ -162,9 +162,10 @@ impl Restarter {
     }
 
     fn failed(&self, reason: ExitReason, cause: Cause) {
-        let cause = match self.activity.take_is_in_reminder() {
-            true => Cause::Reminder,
-            false => cause,
+        let cause = if self.activity.take_is_in_reminder() {
+            Cause::Reminder
+        } else {
+            cause
         };
         let recovery = decide(&mut self.failures.locked(), &reason, cause);
         log_failure(&self.host.path(), &reason, recovery);

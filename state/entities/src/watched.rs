@@ -86,9 +86,10 @@ impl Activity {
         let ticket = Ticket::of(travelling.get());
         let (settles, settled) = oneshot::channel::<()>();
         let mut receipt = Receipt::new(move |is_handled| {
-            match is_handled {
-                true => travelling.handled(),
-                false => drop(travelling),
+            if is_handled {
+                travelling.handled();
+            } else {
+                drop(travelling);
             }
             drop(settles);
         });

@@ -78,9 +78,10 @@ impl Entity for Puppet {
             fails
         };
         self.log.add(format!("{} starts", self.key));
-        match fails {
-            true => Err(Failure::msg("not yet")),
-            false => Ok(()),
+        if fails {
+            Err(Failure::msg("not yet"))
+        } else {
+            Ok(())
         }
     }
 

@@ -384,12 +384,11 @@ async fn held_replies_are_released_when_the_tree_stops_or_is_killed() {
                 sleep(SECOND).await;
                 release.notify_one();
             };
-            match kills {
-                true => {
-                    bank.tree.kill();
-                    unblock.await;
-                }
-                false => drop(tokio::join!(bank.tree.shutdown(), unblock)),
+            if kills {
+                bank.tree.kill();
+                unblock.await;
+            } else {
+                let _ = tokio::join!(bank.tree.shutdown(), unblock);
             }
         };
         assert_eq!(tokio::join!(written, stop).0, Ok(()));

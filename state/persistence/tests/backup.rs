@@ -248,9 +248,10 @@ fn power_cut_during_a_backup_keeps_the_last_complete_one() {
                 (Ok(restored), Some(whole)) => {
                     let found = read(&restored, &known.contents);
                     // The backup may have been complete when the power was cut.
-                    match found == known.contents {
-                        true => last_whole = Some(found),
-                        false => assert_eq!(&read(&restored, whole), whole),
+                    if found == known.contents {
+                        last_whole = Some(found);
+                    } else {
+                        assert_eq!(&read(&restored, whole), whole);
                     }
                 }
                 (Ok(restored), None) => {

@@ -365,9 +365,12 @@ async fn deleted_keys_cost_no_disk_space() {
     let journal = |key: usize| store.journal(format!("sessions/{key:032x}"));
     for deletes in [false, true] {
         for first in (0..keys).step_by(1000) {
-            let writes = (first..first + 1000).map(|key| match deletes {
-                false => append(&journal(key), SECRET),
-                true => journal(key).delete(Expected::At(1)),
+            let writes = (first..first + 1000).map(|key| {
+                if deletes {
+                    journal(key).delete(Expected::At(1))
+                } else {
+                    append(&journal(key), SECRET)
+                }
             });
             for appending in Vec::from_iter(writes) {
                 appending.await.unwrap();

@@ -357,10 +357,7 @@ fn each_event_comes_once_in_order_despite_crashes_and_compaction() {
         runtime().block_on(async {
             let mut random = Random::new(seed);
             let disk = SimulatedDisk::seeded(seed);
-            let keep = match random.one_in(3) {
-                true => 64 << 10,
-                false => 1 << 30,
-            };
+            let keep = if random.one_in(3) { 64 << 10 } else { 1 << 30 };
             let follow = Follow::journals("journal ")
                 .named("reader")
                 .keep(keep)

@@ -62,9 +62,10 @@ impl Projection for Database {
 
     async fn reset(&mut self, why: FollowError) -> Result<(), Failure> {
         let mut table = self.0.lock().unwrap();
-        match table.can_reset {
-            true => *table = Table::default(),
-            false => return Err(Failure::permanent(why)),
+        if table.can_reset {
+            *table = Table::default();
+        } else {
+            return Err(Failure::permanent(why));
         }
         Ok(())
     }

@@ -60,9 +60,12 @@ async fn follow(copy: &mut StoreReplica, source: &Source) -> Result<(), StandbyE
 async fn lose_machines(seed: u64) {
     let mut random = Random::new(seed);
     let waits = random.chance(0.5);
-    let options = || match waits {
-        true => StoreOptions::new().standby(None),
-        false => StoreOptions::new(),
+    let options = || {
+        if waits {
+            StoreOptions::new().standby(None)
+        } else {
+            StoreOptions::new()
+        }
     };
     let here = SimulatedDisk::seeded(seed).file_length(16 << 10);
     let there = SimulatedDisk::seeded(!seed).file_length(16 << 10);
@@ -159,14 +162,13 @@ async fn former_source_becomes_a_replica_unless_it_has_diverged() {
         append(&new.journal("a"), 3).await.unwrap();
         let mut old = StoreReplica::open(here.storage()).unwrap();
         let followed = follow(&mut old, &Source::new(&new)).await;
-        match went_on_alone {
-            true => assert!(matches!(followed, Err(StandbyError::Diverged { .. }))),
-            false => {
-                followed.unwrap();
-                drop(old);
-                let back = open(&here, StoreOptions::new()).await;
-                assert_eq!(numbers(&back.journal("a")).await, [1, 3]);
-            }
+        if went_on_alone {
+            assert!(matches!(followed, Err(StandbyError::Diverged { .. })));
+        } else {
+            followed.unwrap();
+            drop(old);
+            let back = open(&here, StoreOptions::new()).await;
+            assert_eq!(numbers(&back.journal("a")).await, [1, 3]);
         }
     }
 }

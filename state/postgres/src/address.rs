@@ -119,19 +119,17 @@ impl Address {
                 ));
             }
         };
-        let (directory, default_passfile) = match cfg!(windows) {
-            true => {
-                let directory =
-                    environment("APPDATA").map(|it| PathBuf::from(it).join("postgresql"));
-                (
-                    directory.clone(),
-                    directory.map(|it| it.join("pgpass.conf")),
-                )
-            }
-            false => (
+        let (directory, default_passfile) = if cfg!(windows) {
+            let directory = environment("APPDATA").map(|it| PathBuf::from(it).join("postgresql"));
+            (
+                directory.clone(),
+                directory.map(|it| it.join("pgpass.conf")),
+            )
+        } else {
+            (
                 home.as_ref().map(|home| home.join(".postgresql")),
                 home.map(|home| home.join(".pgpass")),
-            ),
+            )
         };
         let passfile = parameters.get("passfile").map(PathBuf::from);
         let hosts: Vec<_> = servers.iter().map(Server::to_string).collect();
@@ -189,9 +187,10 @@ impl Server {
 impl fmt::Display for Server {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { host, port, .. } = self;
-        match host.contains(':') && !self.is_socket() {
-            true => write!(f, "[{host}]:{port}"),
-            false => write!(f, "{host}:{port}"),
+        if host.contains(':') && !self.is_socket() {
+            write!(f, "[{host}]:{port}")
+        } else {
+            write!(f, "{host}:{port}")
         }
     }
 }

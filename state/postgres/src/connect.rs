@@ -50,9 +50,10 @@ impl Address {
             text,
         })?;
         let mut servers: Vec<_> = self.servers.iter().enumerate().collect();
-        match self.is_shuffled {
-            true => Random::new(fresh_seed()).shuffle(&mut servers),
-            false => servers.rotate_left(self.first_server.load(Relaxed)),
+        if self.is_shuffled {
+            Random::new(fresh_seed()).shuffle(&mut servers);
+        } else {
+            servers.rotate_left(self.first_server.load(Relaxed));
         }
         let mut kind = ConnectErrorKind::Other;
         let mut causes = Vec::new();
@@ -113,9 +114,10 @@ impl Address {
                 Err(_) => failures.push(silence()),
             }
         }
-        let modes = match server.is_socket() {
-            true => &[SslMode::Disable],
-            false => self.tls.attempts(),
+        let modes = if server.is_socket() {
+            &[SslMode::Disable]
+        } else {
+            self.tls.attempts()
         };
         for ip in ips {
             let mut config = self.config_for(server);
@@ -201,9 +203,10 @@ impl Address {
             _ if has_transient_code(error) => (Transient, String::new()),
             _ => (Other, String::new()),
         };
-        let text = match remedy.is_empty() {
-            true => text,
-            false => format!("{text}; {remedy}"),
+        let text = if remedy.is_empty() {
+            text
+        } else {
+            format!("{text}; {remedy}")
         };
         ConnectError { kind, text }
     }
@@ -225,13 +228,14 @@ impl Address {
                  server's root and intermediate CAs, or with its self-signed certificate"
             }
         };
-        match self.tls.is_stricter_than_libpq() {
-            true => format!(
+        if self.tls.is_stricter_than_libpq() {
+            format!(
                 "{remedy}. Unlike psql, Treewarden verifies the certificate and the host name with \
                  this sslmode; to skip the checks that psql skips, add uselibpqcompat=true to the \
                  address"
-            ),
-            false => remedy.into(),
+            )
+        } else {
+            remedy.into()
         }
     }
 }

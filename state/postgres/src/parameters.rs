@@ -220,9 +220,10 @@ fn split_query(url: &str) -> (&str, &str) {
     let is_option = |text: &str| text.split_once('=').and_then(|it| known(it.0)).is_some();
     let (before_at, _) = url.split_once('@').unwrap_or_default();
     let has_options = |(_, query): (&str, &str)| query.split('&').any(is_option);
-    let start = match before_at.split_once('?').is_some_and(has_options) {
-        true => 0,
-        false => before_at.len(),
+    let start = if before_at.split_once('?').is_some_and(has_options) {
+        0
+    } else {
+        before_at.len()
     };
     match url[start..].find('?') {
         Some(at) => (&url[..start + at], &url[start + at + 1..]),

@@ -16,9 +16,10 @@ impl Address {
                 .map_or_else(|| server.host.clone(), |ip| ip.to_string());
             let resolved = lookup_host((host, server.port)).await;
             for remote in resolved.into_iter().flatten() {
-                let any: IpAddr = match remote.is_ipv4() {
-                    true => Ipv4Addr::UNSPECIFIED.into(),
-                    false => Ipv6Addr::UNSPECIFIED.into(),
+                let any: IpAddr = if remote.is_ipv4() {
+                    Ipv4Addr::UNSPECIFIED.into()
+                } else {
+                    Ipv6Addr::UNSPECIFIED.into()
                 };
                 if let Ok(socket) = UdpSocket::bind((any, 0)).await
                     && socket.connect(remote).await.is_ok()

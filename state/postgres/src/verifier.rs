@@ -82,9 +82,10 @@ impl Verifier {
             let is_trusted = is_pinned || is_version_1 && self.has_issuer_of(&certificate);
             if !is_trusted {
                 // rustls would complain about the certificate's form, which is not the cause.
-                return Err(match is_version_1 || tbs.subject == tbs.issuer {
-                    true => CertificateError::UnknownIssuer.into(),
-                    false => error,
+                return Err(if is_version_1 || tbs.subject == tbs.issuer {
+                    CertificateError::UnknownIssuer.into()
+                } else {
+                    error
                 });
             }
             check_validity(&certificate, now)?;
@@ -95,9 +96,10 @@ impl Verifier {
         // rustls has not checked the common name against name constraints.
         let mut issuers = self.trusted.iter().chain(intermediates);
         let is_free = issuers.all(|it| parse(it).is_ok_and(|it| !has_name_constraints(&it)));
-        match is_free && has_legacy_name(&parse(der)?, &name.to_str()) {
-            true => Ok(()),
-            false => Err(CertificateError::NotValidForName.into()),
+        if is_free && has_legacy_name(&parse(der)?, &name.to_str()) {
+            Ok(())
+        } else {
+            Err(CertificateError::NotValidForName.into())
         }
     }
 
@@ -175,9 +177,10 @@ impl ServerCertVerifier for Verifier {
         let mut schemes = self.algorithms.mapping.iter();
         let algorithms = schemes.find(|(scheme, _)| *scheme == signed.scheme);
         let algorithms = algorithms.map_or(&[][..], |(_, algorithms)| algorithms);
-        match is_signed_by(&parse(der)?, algorithms, message, signed.signature()) {
-            true => Ok(HandshakeSignatureValid::assertion()),
-            false => Err(CertificateError::BadSignature.into()),
+        if is_signed_by(&parse(der)?, algorithms, message, signed.signature()) {
+            Ok(HandshakeSignatureValid::assertion())
+        } else {
+            Err(CertificateError::BadSignature.into())
         }
     }
 

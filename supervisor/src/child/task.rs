@@ -270,16 +270,17 @@ impl ExitReporter {
         if self.style == Style::Future || reason.is_orderly() {
             readiness.announce();
         }
-        readiness.observer.on_life(match readiness.settle() {
-            true => Life::StartFailed {
+        readiness.observer.on_life(if readiness.settle() {
+            Life::StartFailed {
                 incarnation,
                 reason,
-            },
-            false => Life::Exited {
+            }
+        } else {
+            Life::Exited {
                 incarnation,
                 reason,
                 suspect: None,
-            },
+            }
         });
     }
 }

@@ -67,9 +67,12 @@ impl Part {
 
 /// Converts a name to its form in an environment variable.
 fn as_variable(name: &str) -> String {
-    let letters = name.chars().map(|c| match c.is_alphanumeric() {
-        true => c.to_uppercase().to_string(),
-        false => "_".to_owned(),
+    let letters = name.chars().map(|c| {
+        if c.is_alphanumeric() {
+            c.to_uppercase().to_string()
+        } else {
+            "_".to_owned()
+        }
     });
     letters.collect()
 }

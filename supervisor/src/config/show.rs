@@ -42,9 +42,10 @@ pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
 /// Formats a name as a TOML key, with quotes if necessary.
 fn key(name: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
-    match !name.is_empty() && name.chars().all(is_plain) {
-        true => name.to_owned(),
-        false => toml::Value::String(name.to_owned()).to_string(),
+    if !name.is_empty() && name.chars().all(is_plain) {
+        name.to_owned()
+    } else {
+        toml::Value::String(name.to_owned()).to_string()
     }
 }
 

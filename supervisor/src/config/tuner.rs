@@ -149,12 +149,13 @@ impl Tuner {
 
 impl Tune for Tuner {
     fn supervisor(&self, path: &str, supervisor: &mut Supervisor, is_new: bool) {
-        let fields = match is_new {
-            true => &OF_SUPERVISOR[..],
+        let fields = if is_new {
+            &OF_SUPERVISOR[..]
+        } else {
             // Skip `workers`: it is only the initial size, which may have changed since.
-            false => OF_SUPERVISOR
+            OF_SUPERVISOR
                 .split_first()
-                .map_or(&[][..], |(_workers, rest)| rest),
+                .map_or(&[][..], |(_workers, rest)| rest)
         };
         let (settings, rules_used) = self.set(path, supervisor, fields);
         let node = Node {

@@ -162,9 +162,10 @@ impl ChildObserver {
     fn id(&self, supervisor: Option<&SupervisorCell>) -> Arc<str> {
         let below = |cell: &SupervisorCell| {
             let name = self.path.strip_prefix(&*cell.path)?.strip_prefix('/')?;
-            match cell.is_dynamic() {
-                true => Some(name.rsplit_once('#')?.0),
-                false => Some(name),
+            if cell.is_dynamic() {
+                Some(name.rsplit_once('#')?.0)
+            } else {
+                Some(name)
             }
         };
         let last = || self.path.rsplit('/').next();

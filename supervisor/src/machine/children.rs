@@ -373,9 +373,10 @@ impl<H, R> Children<H, R> {
     /// Reuses the last child's specification if it is equal, because the same code may specify a
     /// million dynamic children.
     fn shared(&self, spec: ChildSpec) -> Arc<ChildSpec> {
-        let last = match self.ids_are_unique {
-            true => None,
-            false => self.last().and_then(|last| self.get(last)),
+        let last = if self.ids_are_unique {
+            None
+        } else {
+            self.last().and_then(|last| self.get(last))
         };
         match last {
             Some(last) if *last.spec == spec => last.spec.clone(),
@@ -552,9 +553,10 @@ impl<H, R> Children<H, R> {
     pub(super) fn take_changed(&mut self, is_idle: bool) -> Vec<ChildKey> {
         let changed = std::mem::take(&mut self.changed);
         self.changed_since_idle.extend(&changed);
-        match is_idle {
-            true => std::mem::take(&mut self.changed_since_idle),
-            false => changed,
+        if is_idle {
+            std::mem::take(&mut self.changed_since_idle)
+        } else {
+            changed
         }
     }
 

@@ -48,9 +48,10 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns the restart type for a child that stops because the supervisor exits.
     pub(super) fn restart_after_end(&self, key: ChildKey, cause: &ExitCause<R>) -> Restart {
-        match self.will_restart(key, cause) {
-            true => Restart::Permanent,
-            false => Restart::Temporary,
+        if self.will_restart(key, cause) {
+            Restart::Permanent
+        } else {
+            Restart::Temporary
         }
     }
 

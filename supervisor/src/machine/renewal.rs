@@ -90,10 +90,11 @@ impl<H, R: Reason> Machine<H, R> {
         let age = recycle.age.map(|age| age.mul_f64(1.0 - random_share));
         let old_at = age.map(|age| now.saturating_add(age));
         let is_measured = recycle.is_measured();
-        let at = match is_measured {
+        let at = if is_measured {
             // Measure a baseline now, because the messages of earlier incarnations do not count.
-            true => Some(now),
-            false => old_at,
+            Some(now)
+        } else {
+            old_at
         };
         let Some(at) = at else { return };
         self.forget_renewal(key);

@@ -169,12 +169,13 @@ impl<H, R: Reason> Machine<H, R> {
             // shared intensity.
             Activity::RestartOne { .. } if reason.is_permanent() => {
                 self.activity = Activity::Idle;
-                match self.forgets(key) {
-                    true => self.remove_child(key),
-                    false => self.command(Command::Mark {
+                if self.forgets(key) {
+                    self.remove_child(key);
+                } else {
+                    self.command(Command::Mark {
                         child: key,
                         mark: Mark::Stopped,
-                    }),
+                    });
                 }
             }
             // Siblings that were already restarted keep running until the next attempt.

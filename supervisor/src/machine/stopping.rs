@@ -115,13 +115,14 @@ impl<H, R: Reason> Machine<H, R> {
         );
         let restart = child.spec.restart.in_force(self.winds_down);
         let is_expected = child.spec.shutdown.is_expected(reason.class(), restart);
-        let report = match is_expected || is_killed_with_all {
-            true => Report::Stopped { id, generation },
-            false => Report::StoppedBadly {
+        let report = if is_expected || is_killed_with_all {
+            Report::Stopped { id, generation }
+        } else {
+            Report::StoppedBadly {
                 id,
                 generation,
                 reason,
-            },
+            }
         };
         self.report(key, report);
     }

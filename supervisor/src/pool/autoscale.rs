@@ -82,9 +82,10 @@ impl Autoscale {
     fn wanted(&self, workers: usize, outstanding: usize) -> usize {
         let outstanding = outstanding as f64;
         let ratio = outstanding / (workers as f64 * self.target);
-        let wanted = match (ratio - 1.0).abs() <= TOLERANCE {
-            true => workers,
-            false => (outstanding / self.target).ceil() as usize,
+        let wanted = if (ratio - 1.0).abs() <= TOLERANCE {
+            workers
+        } else {
+            (outstanding / self.target).ceil() as usize
         };
         wanted.clamp(self.min, self.max)
     }

@@ -246,9 +246,10 @@ impl<M: Send + 'static> Workers<M> {
             let _turn = inner.resizing.lock().await;
             let before = inner.workers.locked().len();
             let after = workers.max(1);
-            match after < before {
-                true => inner.shrink(before, after).await,
-                false => inner.grow(before, after).await,
+            if after < before {
+                inner.shrink(before, after).await
+            } else {
+                inner.grow(before, after).await
             }
         });
         // The task does not panic, and is aborted only when its runtime shuts down.

@@ -43,9 +43,10 @@ fn has_test(folder: &str, test: &str) -> bool {
 fn read_all(folder: &Path, into: &mut String) {
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let path = entry.path();
-        match path.is_dir() {
-            true => read_all(&path, into),
-            false => *into += &fs::read_to_string(path).unwrap_or_default(),
+        if path.is_dir() {
+            read_all(&path, into);
+        } else {
+            *into += &fs::read_to_string(path).unwrap_or_default();
         }
     }
 }

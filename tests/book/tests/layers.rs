@@ -31,9 +31,10 @@ fn sources() -> Sources {
             let mut module = parent.clone();
             let name = file.file_stem().unwrap().to_str().unwrap();
             module.extend((!["lib", "mod"].contains(&name)).then(|| name.into()));
-            match file.is_dir() {
-                true => modules.push(module),
-                false => drop(sources.insert(module, tokens(&read(file)))),
+            if file.is_dir() {
+                modules.push(module);
+            } else {
+                sources.insert(module, tokens(&read(file)));
             }
         }
     }
@@ -166,9 +167,10 @@ fn imports(sources: &Sources) -> BTreeMap<&Path, BTreeSet<&Path>> {
             .unwrap_or_default();
         found.retain(|module| module.starts_with(named));
         // What the root re-exports counts as the root, which is above every layer.
-        match found.is_empty() || found.contains(&named) || named.is_empty() {
-            true => vec![named],
-            false => found,
+        if found.is_empty() || found.contains(&named) || named.is_empty() {
+            vec![named]
+        } else {
+            found
         }
     };
     let of = |module| paths_in(sources, module).into_iter().flat_map(resolve);

@@ -186,9 +186,10 @@ impl History {
         let Some((me, state, is_first, in_touch, members)) = seen else {
             return;
         };
-        part.in_touch = match is_first {
-            true => in_touch.unwrap_or(part.in_touch),
-            false => true,
+        part.in_touch = if is_first {
+            in_touch.unwrap_or(part.in_touch)
+        } else {
+            true
         };
         let now = self.world.now();
         let clock_ms = now.as_millis() as u64;

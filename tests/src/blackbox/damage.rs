@@ -95,9 +95,10 @@ fn damage_file(path: &Path, damage: Damage, random: &mut Random) -> io::Result<b
         return Ok(false);
     }
     // Damage at the end is the hardest to detect, because it resembles a torn write.
-    let (index, sector) = match random.one_in(2) {
-        true => used[used.len() - 1],
-        false => used[random.below(used.len())],
+    let (index, sector) = if random.one_in(2) {
+        used[used.len() - 1]
+    } else {
+        used[random.below(used.len())]
     };
     let start = (index * SECTOR) as u64;
     let file = File::options().write(true).open(path)?;

@@ -117,9 +117,10 @@ impl Driver {
             last_value: 0,
         };
         driver.add_member();
-        match deployment.is_cluster() {
-            true => (1..nodes).for_each(|_| _ = driver.add_member()),
-            false => driver.variables.push(format!("{ALONE}=1")),
+        if deployment.is_cluster() {
+            (1..nodes).for_each(|_| _ = driver.add_member());
+        } else {
+            driver.variables.push(format!("{ALONE}=1"));
         }
         if deployment.has_database() {
             let server = Server::start().ok_or_else(|| io::Error::other("install PostgreSQL"))?;
@@ -266,11 +267,12 @@ impl Driver {
             self.send(node, &Request::Leave);
         }
         let have_exited = |driver: &Self| !nodes.iter().any(|node| driver.is_running(*node));
-        match self.wait(LIMIT, have_exited)? {
-            true => Ok(()),
-            false => Err(io::Error::other(format!(
+        if self.wait(LIMIT, have_exited)? {
+            Ok(())
+        } else {
+            Err(io::Error::other(format!(
                 "the nodes {nodes:?} did not shut down within {LIMIT:?}"
-            ))),
+            )))
         }
     }
 

@@ -18,9 +18,10 @@ impl Driver {
         let mut cc = Command::new("cc");
         cc.args(["-shared", "-fPIC", "-O1", "-o"]);
         cc.arg(self.dir().join(LIBRARY)).arg(source).arg("-ldl");
-        match cc.status()?.success() {
-            true => Ok(()),
-            false => Err(io::Error::other("failed to compile machine.c")),
+        if cc.status()?.success() {
+            Ok(())
+        } else {
+            Err(io::Error::other("failed to compile machine.c"))
         }
     }
 

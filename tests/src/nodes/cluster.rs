@@ -181,12 +181,13 @@ impl Cluster {
         NodeSettings {
             name: node_name(node),
             listen: addr(node),
-            seeds: match founds {
-                true => Vec::new(),
-                false => (0..3)
+            seeds: if founds {
+                Vec::new()
+            } else {
+                (0..3)
                     .filter(|other| *other != node && *other < self.hosts.nodes())
                     .map(addr)
-                    .collect(),
+                    .collect()
             },
             dir: self.dir.path().to_owned(),
             parcels_per_s: self.parcels_per_s,
@@ -207,13 +208,12 @@ impl Cluster {
         };
         words.extend(self.command.iter().cloned());
         words.push(serde_json::to_string(&settings).map_err(io::Error::other)?);
-        let errors = match self.has_log_files {
-            true => {
-                let mut options = File::options();
-                let options = options.create(true).append(true);
-                options.open(self.log_file(node))?.into()
-            }
-            false => Stdio::inherit(),
+        let errors = if self.has_log_files {
+            let mut options = File::options();
+            let options = options.create(true).append(true);
+            options.open(self.log_file(node))?.into()
+        } else {
+            Stdio::inherit()
         };
         let mut child = Command::new(&words[0])
             .args(&words[1..])
@@ -286,9 +286,10 @@ impl Cluster {
         let status = Command::new("sh")
             .args(["-c", &format!("kill -{name} {pid}")])
             .status()?;
-        match status.success() {
-            true => Ok(at_us),
-            false => Err(io::Error::other(format!("node {node} has ended by itself"))),
+        if status.success() {
+            Ok(at_us)
+        } else {
+            Err(io::Error::other(format!("node {node} has ended by itself")))
         }
     }
 

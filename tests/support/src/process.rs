@@ -126,13 +126,12 @@ impl Drop for Supervisor {
 /// Returns a shell that runs `script` as a user other than root, because some servers refuse root.
 pub fn unprivileged(script: &str) -> Command {
     let is_root = std::fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
-    let mut command = match is_root {
-        true => {
-            let mut command = Command::new("runuser");
-            command.args(["-u", "nobody", "--", "sh"]);
-            command
-        }
-        false => Command::new("sh"),
+    let mut command = if is_root {
+        let mut command = Command::new("runuser");
+        command.args(["-u", "nobody", "--", "sh"]);
+        command
+    } else {
+        Command::new("sh")
     };
     // In its own process group, the script survives Ctrl-C and can clean up.
     command.args(["-c", script, "sh"]).process_group(0);

@@ -167,9 +167,10 @@ impl Subject for Configured {
     fn delete<'s>(&'s self, name: &'s str) -> Coming<'s, bool> {
         Box::pin(async move {
             let root = json!({ "name": "root", "password": "r00t" });
-            let login = match self.is_authenticated {
-                true => self.server.post("auth/authenticate", "", root).await,
-                false => Value::Null,
+            let login = if self.is_authenticated {
+                self.server.post("auth/authenticate", "", root).await
+            } else {
+                Value::Null
             };
             let token = login["token"].as_str().unwrap_or_default();
             let key = json!({ "key": BASE64.encode(format!("treewarden/leases/{name}")) });

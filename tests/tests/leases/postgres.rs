@@ -43,9 +43,10 @@ impl Subject for Restartable {
     }
 
     fn set_running(&self, is_running: bool) -> Coming<'_, bool> {
-        match is_running {
-            true => self.0.resume(),
-            false => self.0.crash(),
+        if is_running {
+            self.0.resume();
+        } else {
+            self.0.crash();
         }
         Box::pin(async { true })
     }

@@ -65,9 +65,10 @@ fn random_history(seed: u64) -> History {
     };
     let mut gauge = |name: &str, values: &[f64]| {
         let all = phases(&mut random, values);
-        let prefix = match name.starts_with("up{") {
-            true => "",
-            false => "treewarden_",
+        let prefix = if name.starts_with("up{") {
+            ""
+        } else {
+            "treewarden_"
         };
         history.insert(format!("{prefix}{name}"), all);
     };

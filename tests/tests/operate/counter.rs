@@ -63,9 +63,10 @@ impl Projection for Totals {
     type Error = Failure;
 
     async fn handle(&mut self, _: Vec<Followed<Count>>, _: &Cursor) -> Result<(), Failure> {
-        match self.0.load(Ordering::SeqCst) {
-            true => Err(Failure::msg("the database is down")),
-            false => Ok(()),
+        if self.0.load(Ordering::SeqCst) {
+            Err(Failure::msg("the database is down"))
+        } else {
+            Ok(())
         }
     }
 }

@@ -118,10 +118,13 @@ impl Fixture {
         let variable = |name: &str| Some(variables.iter().find(|it| it.0 == name)?.1.clone());
         let address = Address::parse_in(&url, &variable, Some(self.home.path().into()));
         match address.expect(case).connect().await {
-            Ok(client) => match client.query_one(QUERY, &[]).await.expect(case).get(0) {
-                true => (Encrypted, String::new()),
-                false => (Plain, String::new()),
-            },
+            Ok(client) => {
+                if client.query_one(QUERY, &[]).await.expect(case).get(0) {
+                    (Encrypted, String::new())
+                } else {
+                    (Plain, String::new())
+                }
+            }
             Err(error) => (Refused, error.to_string()),
         }
     }
@@ -332,12 +335,13 @@ async fn credentials_come_from_the_url_the_environment_or_default_files() {
     // Unlike libpq, this crate also reads the files as Windows tools save them.
     for (default, source) in defaults {
         let text = format!("\u{feff}{}", f.read(source).replace('\n', "\r\n"));
-        match default.ends_with(".crt") {
-            true => f.write(
+        if default.ends_with(".crt") {
+            f.write(
                 default,
                 Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
-            ),
-            false => f.write(default, text),
+            );
+        } else {
+            f.write(default, text);
         }
     }
     for case in &cases {

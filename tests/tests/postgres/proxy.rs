@@ -107,9 +107,10 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
             let is_append = request
                 .windows(11)
                 .any(|some| appends.iter().any(|it| some == *it));
-            let cut = match is_append {
-                true => proxy.cuts.lock().expect("no panic").pop(),
-                false => None,
+            let cut = if is_append {
+                proxy.cuts.lock().expect("no panic").pop()
+            } else {
+                None
             };
             if cut.is_some() {
                 proxy.broken.fetch_add(1, Ordering::Relaxed);

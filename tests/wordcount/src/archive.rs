@@ -121,9 +121,10 @@ impl Archive {
     ///
     /// Fails if a newer coordinator has taken over.
     pub fn admit(&self, epoch: u64) -> Result<(), Superseded> {
-        match epoch < self.epoch {
-            true => Err(Superseded { by: self.epoch }),
-            false => Ok(()),
+        if epoch < self.epoch {
+            Err(Superseded { by: self.epoch })
+        } else {
+            Ok(())
         }
     }
 

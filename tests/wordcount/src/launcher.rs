@@ -181,9 +181,10 @@ async fn launch(
 ) -> Result<End, BoxError> {
     let mut signals = Signals::new()?;
     let lines = Lines::default();
-    let mut story: Story<Out> = match options.interactive {
-        true => Story::new(Box::new(lines.clone()), false, std::time::Instant::now()),
-        false => Story::on_stdout(),
+    let mut story: Story<Out> = if options.interactive {
+        Story::new(Box::new(lines.clone()), false, std::time::Instant::now())
+    } else {
+        Story::on_stdout()
     };
     story.tell(format_args!(
         "{} to count {} in {}; chaos: {}",
@@ -197,12 +198,13 @@ async fn launch(
     let commands = (0..options.nodes as usize).map(|node| hosts.command(node, command));
     let mut fleet = Fleet::start(commands)?;
     let mut progress = Progress::new(story, options.nodes, input.bytes);
-    let mut desk = match options.interactive {
-        true => Some(Desk {
+    let mut desk = if options.interactive {
+        Some(Desk {
             console: Console::open(lines)?,
             board: Board::new(options.nodes, WORKERS, input.bytes),
-        }),
-        false => None,
+        })
+    } else {
+        None
     };
     let ran = tokio::select! {
         ran = run((&mut fleet, &mut hosts), &mut progress, &mut desk, (options, &grant), input) => Some(ran),

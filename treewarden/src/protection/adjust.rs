@@ -81,9 +81,10 @@ impl<P: Clone + Send + Sync + 'static> Limit<P> {
 
 /// Converts a whole number of calls. A fraction becomes 0, which every policy rejects.
 fn calls(value: f64) -> u32 {
-    match value.fract() == 0.0 {
-        true => value as u32,
-        false => 0,
+    if value.fract() == 0.0 {
+        value as u32
+    } else {
+        0
     }
 }
 

@@ -56,9 +56,10 @@ impl DurableEntity for Notes {
             }
             Command::Send(to, texts) => {
                 for text in texts {
-                    let command = match text.is_empty() {
-                        true => Command::Close,
-                        false => Command::Note(text),
+                    let command = if text.is_empty() {
+                        Command::Close
+                    } else {
+                        Command::Note(text)
                     };
                     cx.send(cx.of::<Self>(&to).call(command));
                 }

@@ -81,9 +81,10 @@ fn existing_service_keeps_its_level_until_it_is_upgraded() {
     simulate_small(async || {
         let is_first = Arc::new(AtomicBool::new(true));
         let builder = TestClusterBuilder::new(1).configure(move |config| {
-            match is_first.swap(false, Relaxed) {
-                true => config.format_level(1),
-                false => config,
+            if is_first.swap(false, Relaxed) {
+                config.format_level(1)
+            } else {
+                config
             }
         });
         let mut service = builder.start(current).await.unwrap();

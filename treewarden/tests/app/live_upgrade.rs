@@ -64,9 +64,10 @@ struct Service {
 
 /// The two releases have different indexes, and describe the same schedule differently.
 fn release(is_new: bool) -> impl Fn(&mut App) -> Result<Service, Failure> {
-    let (index, cron) = match is_new {
-        false => ("old", "*/2 * * * * *"),
-        true => ("new", "0-58/2 * * * * *"),
+    let (index, cron) = if is_new {
+        ("new", "0-58/2 * * * * *")
+    } else {
+        ("old", "*/2 * * * * *")
     };
     move |app| {
         let jobs = app.entities::<Job>()?;

@@ -162,9 +162,10 @@ pub(crate) fn serve(wiring: &mut Wiring) {
             *run.renewed.locked() = Some(tokio::time::Instant::now());
             let is_recalled = queue.with(|queue, _| queue.recalled.remove(&id));
             Ok(
-                match !is_recalled && state.holds.read(|it| it.awaits_call(&name, id)) {
-                    true => Renewal::Renewed,
-                    false => Renewal::Replaced,
+                if !is_recalled && state.holds.read(|it| it.awaits_call(&name, id)) {
+                    Renewal::Renewed
+                } else {
+                    Renewal::Replaced
                 },
             )
         },

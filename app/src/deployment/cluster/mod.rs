@@ -87,9 +87,10 @@ pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
         return Ok(());
     };
     let node = NodeConfig::from_file(file)?;
-    match config.is_replica() {
-        true => replicas::check_node(&node)?,
-        false => _ = voter_count(&node)?,
+    if config.is_replica() {
+        replicas::check_node(&node)?;
+    } else {
+        _ = voter_count(&node)?;
     }
     let checked = node.check();
     checked.map_err(|error| AppError::Invalid(format!("{}: {error}", file.display())))

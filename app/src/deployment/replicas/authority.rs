@@ -134,9 +134,10 @@ impl Lease for Leases {
             if !self.authority.takes_part.load(Relaxed) {
                 return Err(LeaseError::Held);
             }
-            let delay = match self.is_candidacy && self.was_refused.load(Relaxed) {
-                true => POLL_DELAY.min(ttl / 4),
-                false => Duration::ZERO,
+            let delay = if self.is_candidacy && self.was_refused.load(Relaxed) {
+                POLL_DELAY.min(ttl / 4)
+            } else {
+                Duration::ZERO
             };
             let known = self
                 .held

@@ -41,9 +41,10 @@ impl PartitionPolicy for ByDatabase {
         let gone = self.0.locked();
         let now = Instant::now();
         let is_gone = |id| gone.get(id).is_some_and(|at| *at <= now);
-        match view.unreachable.iter().all(|it| is_gone(&it.peer.id)) {
-            true => Verdict::DownUnreachable,
-            false => Verdict::WaitFor(Duration::from_secs(1)),
+        if view.unreachable.iter().all(|it| is_gone(&it.peer.id)) {
+            Verdict::DownUnreachable
+        } else {
+            Verdict::WaitFor(Duration::from_secs(1))
         }
     }
 
@@ -248,9 +249,12 @@ impl Replica {
 
     fn problem(&self) -> Option<HealthProblem> {
         let takes_part = self.authority.takes_part.load(Relaxed);
-        let problem = |reason: &str| match takes_part {
-            true => HealthProblem::degraded(&*self.component, reason),
-            false => HealthProblem::not_ready(&*self.component, reason),
+        let problem = |reason: &str| {
+            if takes_part {
+                HealthProblem::degraded(&*self.component, reason)
+            } else {
+                HealthProblem::not_ready(&*self.component, reason)
+            }
         };
         if let Some(error) = self.error.locked().clone() {
             return Some(

@@ -227,11 +227,12 @@ async fn pause(admin: Arc<Admin>, input: String) -> Result<String, Failure> {
 
 async fn resume(admin: Arc<Admin>, input: String) -> Result<String, Failure> {
     let deliveries = admin.deliveries(&input).await?;
-    match admin.resume(&deliveries).await? {
-        true => Ok(format!("resumed: {deliveries}")),
-        false => Err(Failure::msg(format!(
+    if admin.resume(&deliveries).await? {
+        Ok(format!("resumed: {deliveries}"))
+    } else {
+        Err(Failure::msg(format!(
             "failed to resume {input:?}: it has no pause; enter a line from the action list"
-        ))),
+        )))
     }
 }
 
@@ -240,9 +241,10 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
     let mut lines = vec![format!("paused: {}", paused.len())];
     lines.extend(paused.into_iter().map(|(deliveries, ranges)| {
         let name = deliveries.0.escape_debug();
-        match ranges < deliveries.ranges().len() {
-            true => format!("{name} (in {ranges} of {RANGES} ranges; repeat the pause or resume)"),
-            false => name.to_string(),
+        if ranges < deliveries.ranges().len() {
+            format!("{name} (in {ranges} of {RANGES} ranges; repeat the pause or resume)")
+        } else {
+            name.to_string()
         }
     }));
     Ok(lines.join("\n"))

@@ -75,9 +75,10 @@ impl Admin {
         let stopped = || Err(Failure::msg("the node has stopped"));
         let shared = &self.shared;
         let raising = Box::pin(async move {
-            match shared.formats.is_upgraded() {
-                true => Ok(None),
-                false => shared.agreement.upgrade_formats(shared, nodes).await,
+            if shared.formats.is_upgraded() {
+                Ok(None)
+            } else {
+                shared.agreement.upgrade_formats(shared, nodes).await
             }
         });
         match shared.home.run(raising, stopped).await {

@@ -94,12 +94,16 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
 }
 
 async fn release(admin: Arc<Admin>, id: String, forgets: bool) -> Result<String, Failure> {
-    match admin.change_suspect(id.trim(), forgets).await? {
-        true if forgets => Ok(format!("forgotten: {id}")),
-        true => Ok(format!("released: {id}")),
-        false => Err(Failure::msg(format!(
+    if admin.change_suspect(id.trim(), forgets).await? {
+        if forgets {
+            Ok(format!("forgotten: {id}"))
+        } else {
+            Ok(format!("released: {id}"))
+        }
+    } else {
+        Err(Failure::msg(format!(
             "there is no suspect {id:?}; enter an ID from the action list"
-        ))),
+        )))
     }
 }
 
@@ -126,9 +130,10 @@ pub(super) fn serve(wiring: &mut Wiring) {
                     .find(|it| it.subject.id(state.range) == id)?
                     .subject
                     .clone();
-                match forgets {
-                    true => holds.forget(|other| *other == subject),
-                    false => holds.release(&subject),
+                if forgets {
+                    holds.forget(|other| *other == subject);
+                } else {
+                    holds.release(&subject);
                 }
                 Some(())
             });

@@ -99,11 +99,10 @@ impl QueueActions {
         let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
         let listed = self.clone();
         let retried = self.clone();
-        let lists = match QueueKind::Activity.has(&self.name) {
-            true => "Lists the failing and the oldest activities on all nodes. Changes nothing.",
-            false => {
-                "Lists the failing deliveries and the dead letters on all nodes. Changes nothing."
-            }
+        let lists = if QueueKind::Activity.has(&self.name) {
+            "Lists the failing and the oldest activities on all nodes. Changes nothing."
+        } else {
+            "Lists the failing deliveries and the dead letters on all nodes. Changes nothing."
         };
         let retries = "Retries the failed deliveries and the dead letters on all nodes now.";
         let discards = "Permanently deletes deliveries, on any node. The ones behind them \
@@ -325,10 +324,13 @@ impl Part {
     /// Has an outside call dropped. Returns `false` if it is out of reach.
     fn interrupt_call(&self, id: u64) -> bool {
         self.queue.with(|queue, _| {
-            match self.state.holds.read(|it| it.awaits_call(&queue.name, id)) {
-                false if queue.terms.is_external => queue.interrupted.push(id),
-                true if queue.terms.is_long => _ = queue.recalled.insert(id),
-                _ => return false,
+            let awaits_call = self.state.holds.read(|it| it.awaits_call(&queue.name, id));
+            if !awaits_call && queue.terms.is_external {
+                queue.interrupted.push(id);
+            } else if awaits_call && queue.terms.is_long {
+                queue.recalled.insert(id);
+            } else {
+                return false;
             }
             true
         })
@@ -499,12 +501,11 @@ impl Part {
         letters: &[DeadLetter],
         resend: bool,
     ) -> Result<usize, Failure> {
-        let (taken, note) = match resend {
-            true => {
-                let note = self.expect_senders(letters).await?;
-                (outbox.send_again(letters).await?, note.encode())
-            }
-            false => (outbox.discard(letters).await?, None),
+        let (taken, note) = if resend {
+            let note = self.expect_senders(letters).await?;
+            (outbox.send_again(letters).await?, note.encode())
+        } else {
+            (outbox.discard(letters).await?, None)
         };
         self.queue
             .with(|queue, _| queue.dead_letters = queue.dead_letters.saturating_sub(taken));

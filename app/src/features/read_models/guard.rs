@@ -101,14 +101,17 @@ impl Guard {
         has_crashed: bool,
         handling: Handling<'_>,
     ) -> Result<(), Failure> {
-        let suspicion = match self.is_inherited.load(Relaxed) {
-            _ if has_crashed => Suspicion::Crashed,
-            true => Suspicion::Interrupted,
-            false => Suspicion::None,
+        let suspicion = if has_crashed {
+            Suspicion::Crashed
+        } else if self.is_inherited.load(Relaxed) {
+            Suspicion::Interrupted
+        } else {
+            Suspicion::None
         };
-        let work = match has_crashed || count == 1 {
-            true => format!("event {first}"),
-            false => Subject::batch(count),
+        let work = if has_crashed || count == 1 {
+            format!("event {first}")
+        } else {
+            Subject::batch(count)
         };
         let holds = &self.range.holds;
         let subject = Subject {

@@ -215,9 +215,10 @@ impl Link {
     async fn announce(&self, hub: &Hub, session: u64) -> Result<(), Failure> {
         loop {
             let changes = self.state.locked().take_changes(session, false);
-            match changes.added.is_empty() && changes.removed.is_empty() {
-                true => self.changed.notified().await,
-                false => self.send(hub, &changes).await?,
+            if changes.added.is_empty() && changes.removed.is_empty() {
+                self.changed.notified().await;
+            } else {
+                self.send(hub, &changes).await?;
             }
         }
     }

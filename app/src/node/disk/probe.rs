@@ -128,9 +128,10 @@ impl Probe {
     fn adjust(&mut self, space: Space) -> io::Result<Option<u64>> {
         let mut limits = Limits::of(space.total, self.disk.reserve_max);
         let held = self.reserve.held();
-        match self.is_released {
-            true => limits.work_max = limits.work_max.min(self.last_work),
-            false => self.last_work = held.work,
+        if self.is_released {
+            limits.work_max = limits.work_max.min(self.last_work);
+        } else {
+            self.last_work = held.work;
         }
         self.data
             .take_if(|(_, free)| free.abs_diff(space.free) >= limits.floor);

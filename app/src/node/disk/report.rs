@@ -51,9 +51,10 @@ fn problem(disk: &Disk) -> Option<HealthProblem> {
         ),
         None => return None,
     };
-    let problem = match serves || !disk.is_only_copy {
-        true => HealthProblem::degraded(component(disk), reason),
-        false => HealthProblem::not_ready(component(disk), reason),
+    let problem = if serves || !disk.is_only_copy {
+        HealthProblem::degraded(component(disk), reason)
+    } else {
+        HealthProblem::not_ready(component(disk), reason)
     };
     Some(problem.with_detail(format_args!("{}: {detail}", disk.dir.display())))
 }

@@ -74,9 +74,10 @@ pub(crate) fn outline(command: &[u8], names: &[&str], key: &str) -> Bytes {
             *item = Value::Bytes(hash);
         }
     });
-    match items <= ITEMS_MAX {
-        true => encoded(&value).into(),
-        false => Bytes::new(),
+    if items <= ITEMS_MAX {
+        encoded(&value).into()
+    } else {
+        Bytes::new()
     }
 }
 

@@ -108,27 +108,30 @@ impl Span {
 
     /// Returns the cursor of a place. Cursors ascend in either direction, and suit a URL.
     pub(crate) fn cursor(&self, place: &str) -> String {
-        match self.is_descending {
-            true => hex(place.bytes().map(|byte| !byte)) + HIGHEST,
-            false => hex(place.bytes()),
+        if self.is_descending {
+            hex(place.bytes().map(|byte| !byte)) + HIGHEST
+        } else {
+            hex(place.bytes())
         }
     }
 
     /// Returns the rest of this span after a cursor, or `None` if the cursor is invalid. The cursor
     /// can be outside the span, whose bounds may have moved since the previous page.
     pub(crate) fn after(&self, cursor: &str) -> Option<Self> {
-        let (digits, mask) = match self.is_descending {
-            true => (cursor.strip_suffix(HIGHEST)?, 0xff),
-            false => (cursor, 0),
+        let (digits, mask) = if self.is_descending {
+            (cursor.strip_suffix(HIGHEST)?, 0xff)
+        } else {
+            (cursor, 0)
         };
         let byte = |at| Some(u8::from_str_radix(digits.get(at..at + 2)?, 16).ok()? ^ mask);
         let bytes: Option<_> = (0..digits.len()).step_by(2).map(byte).collect();
         let place = String::from_utf8(bytes?).ok()?;
         let is_valid = place.contains('.') && place.len() <= 1024;
         let mut rest = self.clone();
-        match self.is_descending {
-            true => rest.below = place.min(rest.below),
-            false => rest.above = place.max(rest.above),
+        if self.is_descending {
+            rest.below = place.min(rest.below);
+        } else {
+            rest.above = place.max(rest.above);
         }
         is_valid.then_some(rest)
     }

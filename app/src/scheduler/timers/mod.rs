@@ -60,10 +60,10 @@ impl Timers {
         let delay = Duration::from_millis(left_ms.min(timer.delay_ms.unwrap_or(u64::MAX)));
         pending.records.queued(sequence, event.payload);
         let valid_from_ms = timer.schedule.map_or(0, |it| it.valid_from_ms());
-        let due = match timer.is_absolute {
-            true => self.wall.add(id, valid_from_ms..record.queued_ms, now),
-            false => (self.tracker.arriving.get(&id).copied())
-                .unwrap_or(now.instant + delay.min(DELAY_MAX)),
+        let due = if timer.is_absolute {
+            self.wall.add(id, valid_from_ms..record.queued_ms, now)
+        } else {
+            (self.tracker.arriving.get(&id).copied()).unwrap_or(now.instant + delay.min(DELAY_MAX))
         };
         if may_leave {
             self.tracker.add(id, due, now.instant);

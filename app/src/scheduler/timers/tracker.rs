@@ -107,9 +107,10 @@ impl Tracker {
         let mut old = self
             .candidates
             .range(..=self.migrates_to.unwrap_or(u64::MAX));
-        match self.has_batch() && old.next().is_some() {
-            true => self.candidates.len(),
-            false => 0,
+        if self.has_batch() && old.next().is_some() {
+            self.candidates.len()
+        } else {
+            0
         }
     }
 }

@@ -52,9 +52,10 @@ impl WallTimers {
     /// Takes a reading of the clocks, and returns the timers that must be moved.
     pub(super) fn diverged(&mut self, now: Now) -> Vec<u64> {
         self.observe(now);
-        match std::mem::take(&mut self.has_diverged) {
-            true => self.waits.keys().copied().collect(),
-            false => Vec::new(),
+        if std::mem::take(&mut self.has_diverged) {
+            self.waits.keys().copied().collect()
+        } else {
+            Vec::new()
         }
     }
 

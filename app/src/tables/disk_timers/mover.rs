@@ -90,9 +90,10 @@ impl<'a> Mover<'a> {
                 .timers
                 .with(|queue, read| queue.tracker().migrates_to = Some(read));
         }
-        let next = match self.is_loaded {
-            true => self.next_at(now),
-            false => self.retry_at.or(Some(instant)),
+        let next = if self.is_loaded {
+            self.next_at(now)
+        } else {
+            self.retry_at.or(Some(instant))
         };
         if next.is_none_or(|at| at > instant) {
             return Ok(next);
@@ -151,9 +152,10 @@ impl<'a> Mover<'a> {
                 tracker.swept(read);
             }
             self.sweep_at = tracker.first_unswept().map(|first| {
-                match first <= purge_to || tracker.changes.len() >= MOVED_MAX {
-                    true => instant,
-                    false => self.sweep_at.unwrap_or(instant + SWEEP_AFTER),
+                if first <= purge_to || tracker.changes.len() >= MOVED_MAX {
+                    instant
+                } else {
+                    self.sweep_at.unwrap_or(instant + SWEEP_AFTER)
                 }
             });
             // The margin covers the rounding of equal due times.
@@ -379,9 +381,10 @@ impl DiskTimers {
             .iter()
             .map(|it| NewEvent::new(name, VERSION, it))
             .collect();
-        match events.is_empty() {
-            true => transaction,
-            false => transaction.append(&self.timers.journal, Expected::Any, &events),
+        if events.is_empty() {
+            transaction
+        } else {
+            transaction.append(&self.timers.journal, Expected::Any, &events)
         }
     }
 }

@@ -239,9 +239,10 @@ impl Holds {
     ) {
         let started = Instant::now();
         let quarantine = &self.quarantine;
-        let alone = match record.is_quarantined() {
-            true => TURN_MAX,
-            false => quarantine.short_turn,
+        let alone = if record.is_quarantined() {
+            TURN_MAX
+        } else {
+            quarantine.short_turn
         };
         let mut overrun = None;
         let mut has_advanced = false;

@@ -96,10 +96,12 @@ impl Content {
             self.pages.insert(number, synced);
         }
         let shortest = self.synced_len.min(cut_to);
-        self.set_len(match loses_all {
-            true => self.synced_len,
-            false if random.one_in(2) => self.len,
-            false => shortest + random.up_to(self.len - shortest),
+        self.set_len(if loses_all {
+            self.synced_len
+        } else if random.one_in(2) {
+            self.len
+        } else {
+            shortest + random.up_to(self.len - shortest)
         });
         self.sync();
     }

@@ -67,9 +67,10 @@ impl Handle {
 
     /// An outage can also lose the response to a request that has taken effect.
     fn receive<T>(&self, response: Result<T>) -> Result<T> {
-        match self.connection.world.database.locked().is_down {
-            true => response.and(Err(failed("the response was lost"))),
-            false => response,
+        if self.connection.world.database.locked().is_down {
+            response.and(Err(failed("the response was lost")))
+        } else {
+            response
         }
     }
 
@@ -103,9 +104,10 @@ impl Handle {
     }
 
     fn claimed<'s>(&self, store: &'s mut Stored) -> Result<&'s mut Stored> {
-        match *self.epoch.locked() == Some(store.epoch) {
-            true => Ok(store),
-            false => Err(StorageError::new(Fenced, format!("use {:?}", self.name))),
+        if *self.epoch.locked() == Some(store.epoch) {
+            Ok(store)
+        } else {
+            Err(StorageError::new(Fenced, format!("use {:?}", self.name)))
         }
     }
 

@@ -153,9 +153,10 @@ impl Disk {
 fn key(path: &Path) -> String {
     let path = path.to_string_lossy();
     let path = path.trim_end_matches("/.").trim_end_matches('/');
-    match cfg!(windows) {
-        true => path.replace('\\', "/"),
-        false => path.to_owned(),
+    if cfg!(windows) {
+        path.replace('\\', "/")
+    } else {
+        path.to_owned()
     }
 }
 
@@ -283,9 +284,10 @@ impl Mount {
 
 impl FileSystem for Mount {
     fn open(&self, path: &Path, options: &OpenOptions) -> io::Result<Box<dyn OpenFile>> {
-        let mut state = self.access(match options.write {
-            true => Operation::Change,
-            false => Operation::Read,
+        let mut state = self.access(if options.write {
+            Operation::Change
+        } else {
+            Operation::Read
         })?;
         let path = key(path);
         let inode = match state.find(&path) {
@@ -321,9 +323,10 @@ impl FileSystem for Mount {
 
     fn create_dir(&self, path: &Path, is_recursive: bool) -> io::Result<()> {
         let mut state = self.access(Operation::Change)?;
-        match is_recursive {
-            true => state.create_all(&key(path)),
-            false => state.create(&key(path), true).map(drop),
+        if is_recursive {
+            state.create_all(&key(path))
+        } else {
+            state.create(&key(path), true).map(drop)
         }
     }
 
@@ -392,9 +395,10 @@ impl OpenFile for File {
                 .locked()
                 .write(&bytes[..fitting as usize], offset);
         }
-        match fitting == bytes.len() as u64 {
-            true => Ok(()),
-            false => Err(ErrorKind::StorageFull.into()),
+        if fitting == bytes.len() as u64 {
+            Ok(())
+        } else {
+            Err(ErrorKind::StorageFull.into())
         }
     }
 
@@ -408,9 +412,10 @@ impl OpenFile for File {
 
     fn sync(&self) -> io::Result<()> {
         let mut state = self.mount.access(Operation::Sync)?;
-        match self.inode.is_dir {
-            true => state.undo.clear(),
-            false => self.inode.content.locked().sync(),
+        if self.inode.is_dir {
+            state.undo.clear();
+        } else {
+            self.inode.content.locked().sync();
         }
         Ok(())
     }
@@ -424,9 +429,10 @@ impl OpenFile for File {
             .mount
             .access(Operation::Read)
             .map_err(TryLockError::Error)?;
-        match *state.locks.entry(self.inode.number).or_insert(self.number) == self.number {
-            true => Ok(()),
-            false => Err(TryLockError::WouldBlock),
+        if *state.locks.entry(self.inode.number).or_insert(self.number) == self.number {
+            Ok(())
+        } else {
+            Err(TryLockError::WouldBlock)
         }
     }
 

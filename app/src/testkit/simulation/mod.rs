@@ -202,9 +202,10 @@ impl Simulation {
     }
 
     fn selected_seeds(&self) -> Vec<u64> {
-        match self.is_fixed {
-            true => vec![self.seeds.start],
-            false => treewarden_base::seeds::selected(self.seeds.clone()).collect(),
+        if self.is_fixed {
+            vec![self.seeds.start]
+        } else {
+            treewarden_base::seeds::selected(self.seeds.clone()).collect()
         }
     }
 
@@ -251,9 +252,10 @@ fn variable<T: std::str::FromStr<Err: Display>>(name: &str) -> Option<T> {
 
 /// The test harness names each thread after its test.
 fn replay_hint(seed: u64, thread: &str) -> String {
-    let flags = match cfg!(tokio_unstable) {
-        true => "RUSTFLAGS='--cfg tokio_unstable' ",
-        false => "",
+    let flags = if cfg!(tokio_unstable) {
+        "RUSTFLAGS='--cfg tokio_unstable' "
+    } else {
+        ""
     };
     let command = variable("TREEWARDEN_TEST_COMMAND").unwrap_or_else(|| {
         match variable::<String>("CARGO_PKG_NAME") {

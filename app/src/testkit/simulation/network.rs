@@ -120,9 +120,10 @@ impl Network {
 
     pub(crate) fn set_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
         let cuts = &mut self.state.locked().cuts;
-        match is_cut {
-            true => cuts.insert((from, to)),
-            false => cuts.remove(&(from, to)),
+        if is_cut {
+            cuts.insert((from, to));
+        } else {
+            cuts.remove(&(from, to));
         };
     }
 
@@ -164,9 +165,10 @@ impl Network {
             next_in: Duration::MAX,
         };
         let mut is_due = |due: Duration| {
-            match due <= now {
-                true => traffic.has_delivered = true,
-                false => traffic.next_in = traffic.next_in.min(due - now),
+            if due <= now {
+                traffic.has_delivered = true;
+            } else {
+                traffic.next_in = traffic.next_in.min(due - now);
             }
             due <= now
         };
@@ -327,13 +329,15 @@ impl State {
             return;
         };
         end.is_closed = true;
-        let last = match end.received.is_empty() {
-            true => Segment::End,
-            false => Segment::Reset,
+        let last = if end.received.is_empty() {
+            Segment::End
+        } else {
+            Segment::Reset
         };
-        match self.end(id ^ 1).is_closed {
-            true => self.ends.retain(|other, _| other | 1 != id | 1),
-            false => self.send(id, last),
+        if self.end(id ^ 1).is_closed {
+            self.ends.retain(|other, _| other | 1 != id | 1);
+        } else {
+            self.send(id, last);
         }
     }
 }

@@ -81,9 +81,10 @@ impl Listener for Socket {
 impl Datagrams for Socket {
     fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<()> {
         if let Some(port) = self.network.state.locked().ports.get_mut(&self.id) {
-            match port.datagrams.is_empty() {
-                true => port.waker = Some(cx.waker().clone()),
-                false => return Poll::Ready(()),
+            if port.datagrams.is_empty() {
+                port.waker = Some(cx.waker().clone());
+            } else {
+                return Poll::Ready(());
             }
         }
         Poll::Pending

@@ -129,9 +129,10 @@ impl World {
         let [mut now, mut active_at, mut spent] = [Duration::ZERO; 3];
         loop {
             let traffic = self.network.deliver(now);
-            let longest = match traffic.has_listeners {
-                true => ROUND_MAX.0,
-                false => ROUND_MAX.1,
+            let longest = if traffic.has_listeners {
+                ROUND_MAX.0
+            } else {
+                ROUND_MAX.1
             };
             if traffic.has_delivered {
                 active_at = now;

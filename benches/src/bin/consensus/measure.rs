@@ -29,9 +29,10 @@ async fn measure(plan: &Plan) -> Outcome<Vec<Row>> {
     let directory =
         tempfile::TempDir::with_prefix_in("consensus-", std::env::temp_dir().canonicalize()?)?;
     let is_wanted = |system| plan.system.is_none_or(|wanted| wanted == system);
-    let mut treewarden = match is_wanted(System::Treewarden) {
-        true => Some(Treewarden::start().await?),
-        false => None,
+    let mut treewarden = if is_wanted(System::Treewarden) {
+        Some(Treewarden::start().await?)
+    } else {
+        None
     };
     let mut etcd = None;
     if is_wanted(System::Etcd) {

@@ -133,9 +133,10 @@ fn rows(Found(found): Found) -> Vec<Row> {
         .collect();
     let row = |(&key, &median): (&Key, &f64)| {
         // An actor is compared with the same number of writers.
-        let system = match key.is_actor {
-            true => System::Treewarden,
-            false => System::File,
+        let system = if key.is_actor {
+            System::Treewarden
+        } else {
+            System::File
         };
         let beside = Key {
             is_actor: false,

@@ -61,9 +61,10 @@ pub(crate) fn write(rows: &[Row], plan: &Plan) -> Outcome {
             println!("\n{heading}");
             last = heading;
         }
-        let beside = match row.key.is_actor {
-            true => "of as many writers",
-            false => "of the plain file",
+        let beside = if row.key.is_actor {
+            "of as many writers"
+        } else {
+            "of the plain file"
         };
         let ratio = row.ratio.map(|ratio| format!("{ratio:>8.2} {beside}"));
         println!(

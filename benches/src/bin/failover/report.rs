@@ -115,9 +115,10 @@ pub(crate) fn write(rows: &[Row], plan: &Plan) -> Result<usize, Box<dyn Error>> 
         }
         println!();
     }
-    let right = match plan.lease {
-        true => "the host needs a lease",
-        false => "without a lease",
+    let right = if plan.lease {
+        "the host needs a lease"
+    } else {
+        "without a lease"
     };
     println!("p50 / max in seconds; {right}");
     let broken: Vec<String> = rows.iter().flat_map(Row::broken_budgets).collect();

@@ -48,15 +48,14 @@ pub(crate) fn run(plan: &Plan) -> Result<Vec<Row>, Box<dyn Error>> {
             .worker_threads(1)
             .enable_all()
             .build()?;
-        let desk = match plan.lease {
-            true => {
-                let _within = runtime.enter();
-                Some(Desk::open(match hosts.lab() {
-                    Some(lab) => lab.listen()?,
-                    None => TcpListener::bind("127.0.0.1:0")?,
-                })?)
-            }
-            false => None,
+        let desk = if plan.lease {
+            let _within = runtime.enter();
+            Some(Desk::open(match hosts.lab() {
+                Some(lab) => lab.listen()?,
+                None => TcpListener::bind("127.0.0.1:0")?,
+            })?)
+        } else {
+            None
         };
         if let Some(desk) = &desk {
             command.extend(["--lease-at".to_owned(), desk.address().to_string()]);

@@ -22,12 +22,13 @@ pub(crate) struct Row {
 /// Describes the machine's latency between cores, which is needed to interpret two-worker results.
 pub(crate) fn machine(distances: &[f64]) -> String {
     let distances: Vec<String> = distances.iter().map(|it| format!("{it:.0}")).collect();
-    match distances.is_empty() {
-        true => "This machine has one core: on multi, two workers share it.\n".to_owned(),
-        false => format!(
+    if distances.is_empty() {
+        "This machine has one core: on multi, two workers share it.\n".to_owned()
+    } else {
+        format!(
             "A cache line went from one core to another and back in {} ns (before each round, and at the end).\n",
             distances.join(", ")
-        ),
+        )
     }
 }
 

@@ -172,9 +172,10 @@ impl Check {
     }
 
     pub fn end(&self, expected: usize) -> Outcome {
-        match self.seen == expected as u64 && !self.is_wrong {
-            true => Ok(()),
-            false => Err(format!("{} events came back, or other ones", self.seen).into()),
+        if self.seen == expected as u64 && !self.is_wrong {
+            Ok(())
+        } else {
+            Err(format!("{} events came back, or other ones", self.seen).into())
         }
     }
 }
@@ -242,15 +243,14 @@ pub fn bytes_in(directory: &Path) -> Outcome<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
-        bytes += match path.is_dir() {
-            true => bytes_in(&path)?,
-            false => {
-                let content = fs::read(&path)?;
-                content
-                    .iter()
-                    .rposition(|&byte| byte != 0)
-                    .map_or(0, |last| last as u64 + 1)
-            }
+        bytes += if path.is_dir() {
+            bytes_in(&path)?
+        } else {
+            let content = fs::read(&path)?;
+            content
+                .iter()
+                .rposition(|&byte| byte != 0)
+                .map_or(0, |last| last as u64 + 1)
         };
     }
     Ok(bytes)

@@ -31,9 +31,10 @@ impl Order {
 
     /// Records the stock's decision.
     pub fn settle(&mut self, is_in_stock: bool) {
-        *self = match is_in_stock {
-            true => Self::Accepted,
-            false => Self::OutOfStock,
+        *self = if is_in_stock {
+            Self::Accepted
+        } else {
+            Self::OutOfStock
         };
     }
 

@@ -113,9 +113,10 @@ impl Applied {
             let index = inner.last.map_or(0, |last| last.index);
             let mut place = 0;
             while place < inner.waiting.len() {
-                match inner.waiting[place].0 <= index {
-                    true => ready.push(inner.waiting.remove(place).1),
-                    false => place += 1,
+                if inner.waiting[place].0 <= index {
+                    ready.push(inner.waiting.remove(place).1);
+                } else {
+                    place += 1;
                 }
             }
             index

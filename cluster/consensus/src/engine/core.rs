@@ -322,9 +322,10 @@ impl<R: AsyncRuntime> Parts<R> {
         if self.group.is_out_of_service() {
             return Err(Refusal::NotLeader { leader: None });
         }
-        match self.is_lost.load(Ordering::Acquire) {
-            true => Err(self.no_majority()),
-            false => Ok(()),
+        if self.is_lost.load(Ordering::Acquire) {
+            Err(self.no_majority())
+        } else {
+            Ok(())
         }
     }
 

@@ -96,9 +96,12 @@ impl Engine {
             writes_in_task,
             must_exist,
         } = options;
-        let open = move || match must_exist {
-            true => Journal::reopen(storage, me.0),
-            false => Journal::open(storage, me.0),
+        let open = move || {
+            if must_exist {
+                Journal::reopen(storage, me.0)
+            } else {
+                Journal::open(storage, me.0)
+            }
         };
         let begun = Instant::now();
         let environment = Environment {

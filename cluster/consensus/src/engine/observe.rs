@@ -49,12 +49,12 @@ impl<R: AsyncRuntime> Parts<R> {
         let is_voter = voters.iter().any(|set| set.contains(&self.me.0));
         let serves = !is_stopped && !self.group.is_out_of_service();
         let leader = metrics.current_leader.filter(|_| serves);
-        let stall = match disk.is_full() {
-            true => Some("the disk is full"),
-            false => self
-                .group
+        let stall = if disk.is_full() {
+            Some("the disk is full")
+        } else {
+            self.group
                 .has_stalled()
-                .then_some("the disk is slow or hangs"),
+                .then_some("the disk is slow or hangs")
         };
         if !is_stopped {
             let now = (self.links.clock)();

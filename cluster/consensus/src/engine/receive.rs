@@ -120,9 +120,10 @@ impl<R: AsyncRuntime> Parts<R> {
             return Err("the snapshot exceeds its declared length or the limit of 256 MiB".into());
         }
         incoming.bytes.extend_from_slice(bytes);
-        match incoming.bytes.len() as u64 == length {
-            true => Ok(Some(std::mem::take(&mut *incoming).bytes)),
-            false => Ok(None),
+        if incoming.bytes.len() as u64 == length {
+            Ok(Some(std::mem::take(&mut *incoming).bytes))
+        } else {
+            Ok(None)
         }
     }
 }

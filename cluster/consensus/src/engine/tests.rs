@@ -102,9 +102,10 @@ async fn a_slow_build_does_not_replace_an_installed_snapshot() {
         };
         let bytes = Arc::new(newer.to_bytes().unwrap());
         let install = machine.install_snapshot(Snapshot::new(newer.progress(), bytes));
-        let (installed, built) = match is_concurrent {
-            true => tokio::join!(install, build),
-            false => (install.await, build.await),
+        let (installed, built) = if is_concurrent {
+            tokio::join!(install, build)
+        } else {
+            (install.await, build.await)
         };
         installed.and(built).unwrap();
         let purge = RaftLogStorage::<Config>::purge(&mut log, at(9).into());

@@ -13,8 +13,9 @@ pub fn create_private_directory(dir: &Path) -> io::Result<()> {
 
 /// Makes a rename durable. Only Unix can open a directory as a file and sync it.
 pub fn sync_directory(dir: &Path) -> io::Result<()> {
-    match cfg!(unix) {
-        true => File::open(dir)?.sync_all(),
-        false => Ok(()),
+    if cfg!(unix) {
+        File::open(dir)?.sync_all()
+    } else {
+        Ok(())
     }
 }

@@ -61,9 +61,10 @@ impl Scan {
             return;
         }
         let offset = end.filter(|end| end.0 == number).map_or(0, |end| end.1);
-        let why = match self.files.iter().any(|(found, _)| *found == number) {
-            true => format!("its data ends there, but {} bytes were synced", mark.length),
-            false => "the file is missing".to_owned(),
+        let why = if self.files.iter().any(|(found, _)| *found == number) {
+            format!("its data ends there, but {} bytes were synced", mark.length)
+        } else {
+            "the file is missing".to_owned()
         };
         self.damage.get_or_insert(damaged(&mark.file, offset, &why));
     }

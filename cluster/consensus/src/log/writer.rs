@@ -216,9 +216,10 @@ pub(crate) fn run_in_thread(journal: Journal) -> io::Result<Disk> {
 fn work(mut writer: Writer, jobs: &Receiver<Job>) {
     let mut is_proven = true;
     while writer.closed.is_none() {
-        let next = match is_proven {
-            true => jobs.recv().map_err(|_| RecvTimeoutError::Disconnected),
-            false => jobs.recv_timeout(IDLE),
+        let next = if is_proven {
+            jobs.recv().map_err(|_| RecvTimeoutError::Disconnected)
+        } else {
+            jobs.recv_timeout(IDLE)
         };
         match next {
             Ok(job) => writer.take(job),

@@ -52,9 +52,10 @@ impl Membership {
     pub fn check(&self) -> Result<(), String> {
         let is_member = |voter: &u64| self.members.contains_key(voter);
         let is_valid = |set: &BTreeSet<u64>| !set.is_empty() && set.iter().all(is_member);
-        match self.voters.iter().all(is_valid) {
-            true => Ok(()),
-            false => Err(format!("invalid set of voters: {:?}", self.voters)),
+        if self.voters.iter().all(is_valid) {
+            Ok(())
+        } else {
+            Err(format!("invalid set of voters: {:?}", self.voters))
         }
     }
 }

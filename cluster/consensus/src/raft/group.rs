@@ -193,17 +193,19 @@ impl<R: AsyncRuntime> Group<R> {
     }
 
     fn check_in_service(&self) -> Result<(), GroupError> {
-        match self.is_out_of_service() {
-            true => Err(GroupError::NotLeader(None)),
-            false => Ok(()),
+        if self.is_out_of_service() {
+            Err(GroupError::NotLeader(None))
+        } else {
+            Ok(())
         }
     }
 
     /// Fails if the disk has been stalled for so long that requests would only pile up.
     pub fn check_accepts_requests(&self) -> Result<(), String> {
-        match self.disk.rejects_requests() {
-            true => Err("its disk is full or hangs".into()),
-            false => Ok(()),
+        if self.disk.rejects_requests() {
+            Err("its disk is full or hangs".into())
+        } else {
+            Ok(())
         }
     }
 
@@ -262,9 +264,10 @@ impl<R: AsyncRuntime> Group<R> {
             let is_previous = |own: &Vote| own.term.checked_add(1) == Some(ballot.vote.term);
             request.leadership_transfer_from = self.log.vote().filter(is_previous).map(Into::into);
         }
-        let response = match is_pre_vote {
-            true => self.raft.pre_vote(request).await,
-            false => self.raft.vote(request).await,
+        let response = if is_pre_vote {
+            self.raft.pre_vote(request).await
+        } else {
+            self.raft.vote(request).await
         };
         let response = response.map_err(|error| error.to_string())?;
         Ok(Response::Voted(Voted {

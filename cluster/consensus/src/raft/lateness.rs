@@ -37,10 +37,12 @@ impl Lateness {
         let present = silences.filter(|(_, silence)| *silence < interval * GONE_AFTER);
         let scores = present.map(|(id, silence)| {
             let score = self.scores.get(&id).copied().unwrap_or(0);
-            match silence > interval * 3 / 2 {
-                _ if is_busy => (id, score / 2),
-                true => (id, (score + 2).min(LATE + LATE / 2)),
-                false => (id, score.saturating_sub(1)),
+            if is_busy {
+                (id, score / 2)
+            } else if silence > interval * 3 / 2 {
+                (id, (score + 2).min(LATE + LATE / 2))
+            } else {
+                (id, score.saturating_sub(1))
             }
         });
         self.scores = scores.collect();
@@ -60,9 +62,10 @@ impl Lateness {
         if self.since_resigned < self.pause {
             return false;
         }
-        self.pause = match std::mem::take(&mut self.since_resigned) >= 2 * PAUSE.1 {
-            true => PAUSE.0,
-            false => (2 * self.pause).clamp(PAUSE.0, PAUSE.1),
+        self.pause = if std::mem::take(&mut self.since_resigned) >= 2 * PAUSE.1 {
+            PAUSE.0
+        } else {
+            (2 * self.pause).clamp(PAUSE.0, PAUSE.1)
         };
         true
     }

@@ -157,9 +157,10 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
         request: AppendEntriesRequest<Types<R>>,
         option: RPCOption,
     ) -> RpcResult<AppendResult<Types<R>>, R> {
-        let timeout = match request.entries.is_empty() {
-            true => option.hard_ttl(),
-            false => option.hard_ttl() * APPEND_TIMEOUT_FACTOR,
+        let timeout = if request.entries.is_empty() {
+            option.hard_ttl()
+        } else {
+            option.hard_ttl() * APPEND_TIMEOUT_FACTOR
         };
         let append = Append {
             vote: request.vote.into(),

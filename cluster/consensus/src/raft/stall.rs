@@ -30,9 +30,10 @@ struct Wait {
 
 impl Wait {
     fn beat(&mut self, operation: Option<u64>, interval: Duration) {
-        self.time = match operation.is_some() && operation == self.operation {
-            true => self.time + interval,
-            false => Duration::ZERO,
+        self.time = if operation.is_some() && operation == self.operation {
+            self.time + interval
+        } else {
+            Duration::ZERO
         };
         self.operation = operation;
     }
@@ -71,9 +72,10 @@ impl StallDetector {
         let interval = self.timing.heartbeat;
         self.log.beat(log, interval);
         self.machine.beat(machine, interval);
-        self.probation = match self.is_stalled() {
-            true => self.limit(PROBATION),
-            false => self.probation.saturating_sub(interval),
+        self.probation = if self.is_stalled() {
+            self.limit(PROBATION)
+        } else {
+            self.probation.saturating_sub(interval)
         };
         let before = |id| self.prompt_for.get(&id).copied().unwrap_or_default();
         let prompt = silences.filter(|(_, silence)| *silence <= self.timing.election.0);

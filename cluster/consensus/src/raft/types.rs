@@ -151,10 +151,11 @@ impl Membership {
 
     /// Converts a membership that has passed [`check`](Self::check).
     pub(super) fn into_raft(self) -> RaftMembership {
-        match self.voters.is_empty() {
-            true => RaftMembership::default(),
-            false => RaftMembership::new(self.voters, self.members)
-                .expect("the membership was checked when it was decoded"),
+        if self.voters.is_empty() {
+            RaftMembership::default()
+        } else {
+            RaftMembership::new(self.voters, self.members)
+                .expect("the membership was checked when it was decoded")
         }
     }
 }

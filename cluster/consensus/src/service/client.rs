@@ -112,9 +112,10 @@ impl Client {
             if left.is_zero() {
                 return Err(end(doubt, search.best_error()));
             }
-            let limit = match can_repeat {
-                true => left.min(ATTEMPT_MAX + call.wait()),
-                false => left,
+            let limit = if can_repeat {
+                left.min(ATTEMPT_MAX + call.wait())
+            } else {
+                left
             };
             let mut asked = self.ask(consensus, &voter, &call, limit).await;
             self.note_silence(&voter, &asked, &mut silent);

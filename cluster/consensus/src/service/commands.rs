@@ -98,11 +98,12 @@ impl Voter {
             "start {node} with its name in the list of voters and an empty directory, then retry"
         );
         if node == self.name() {
-            return match self.engine.status().voters.contains_key(&self.id) {
-                true => Err(format!("{node} is a voter and still has its disk")),
-                false => Err(format!(
+            return if self.engine.status().voters.contains_key(&self.id) {
+                Err(format!("{node} is a voter and still has its disk"))
+            } else {
+                Err(format!(
                     "{node} is not a current voter; run this command on one that is"
-                )),
+                ))
             };
         }
         if let Err(Rejection::Unreachable { why, .. }) = locate(&self.node, node) {
@@ -264,9 +265,10 @@ impl Voter {
                 return follows(applied.unwrap_or_default());
             }
         }
-        match status.leader == Some(id) {
-            true => VoterState::Leads,
-            false => follows(status.applied),
+        if status.leader == Some(id) {
+            VoterState::Leads
+        } else {
+            follows(status.applied)
         }
     }
 }

@@ -127,9 +127,10 @@ impl Triage {
         let before = before.filter(|(nodes, _)| nodes.is_superset(&faulty));
         let since = before.map_or(now, |(_, since)| since);
         self.candidates = Some((faulty.clone(), since));
-        match now - since >= SETTLE {
-            true => Verdict::Evacuate(faulty),
-            false => Verdict::Hold,
+        if now - since >= SETTLE {
+            Verdict::Evacuate(faulty)
+        } else {
+            Verdict::Hold
         }
     }
 }

@@ -33,9 +33,10 @@ fn problem(voter: Option<&Voter>) -> Option<HealthProblem> {
         return Some(not_ready("the voter is not running"));
     };
     if let Some(why) = voter.why_not_ready() {
-        let reason = match voter.is_recovering() {
-            true => "the voter is recovering from damaged files",
-            false => "the voter is not a member of the Raft store",
+        let reason = if voter.is_recovering() {
+            "the voter is recovering from damaged files"
+        } else {
+            "the voter is not a member of the Raft store"
         };
         return Some(not_ready(reason).with_detail(why));
     }

@@ -124,9 +124,10 @@ impl Identity {
             replaces: id("replaces"),
             ..Self::existing(node, own)
         };
-        match field("checksum").is_none_or(|found| found == identity.checksum()) {
-            true => Ok(identity),
-            false => Err("its checksum does not match"),
+        if field("checksum").is_none_or(|found| found == identity.checksum()) {
+            Ok(identity)
+        } else {
+            Err("its checksum does not match")
         }
     }
 }

@@ -142,12 +142,12 @@ impl Search {
     fn verdict(&self) -> Option<Unserved> {
         let all = || self.voters.iter().filter_map(|one| one.rejection.as_ref());
         let is_minority = |rejection: &Rejection| matches!(rejection, Rejection::NoMajority { .. });
-        let is_hopeless = match all().any(is_minority) {
-            true => all().all(|rejection| {
+        let is_hopeless = if all().any(is_minority) {
+            all().all(|rejection| {
                 is_minority(rejection) || matches!(rejection, Rejection::Unreachable { .. })
-            }),
-            false => all()
-                .all(|rejection| matches!(rejection, Rejection::Unreachable { is_lost: true, .. })),
+            })
+        } else {
+            all().all(|rejection| matches!(rejection, Rejection::Unreachable { is_lost: true, .. }))
         };
         is_hopeless.then(|| self.best_error())
     }
@@ -174,19 +174,18 @@ impl Search {
         if let Some(known) = minority.or(not_ready) {
             return known;
         }
-        match is_there {
-            true => Unserved::NoLeader,
-            false => {
-                let tried = all().map(|(voter, rejection)| {
-                    let why = match rejection {
-                        Some(Rejection::Unreachable { why, .. }) => why.clone(),
-                        _ => "no response yet".to_owned(),
-                    };
-                    (voter.clone(), why)
-                });
-                Unserved::Unreachable {
-                    tried: tried.collect(),
-                }
+        if is_there {
+            Unserved::NoLeader
+        } else {
+            let tried = all().map(|(voter, rejection)| {
+                let why = match rejection {
+                    Some(Rejection::Unreachable { why, .. }) => why.clone(),
+                    _ => "no response yet".to_owned(),
+                };
+                (voter.clone(), why)
+            });
+            Unserved::Unreachable {
+                tried: tried.collect(),
             }
         }
     }

@@ -72,15 +72,12 @@ pub async fn run(subject: &dyn Subject) {
         .iter()
         .chain(ending::CASES)
         .chain(script::CASES);
-    match subject.is_clock_moved() {
-        true => {
-            for case in together {
-                run_case(subject, case).await;
-            }
+    if subject.is_clock_moved() {
+        for case in together {
+            run_case(subject, case).await;
         }
-        false => {
-            join_all(together.map(|case| run_case(subject, case))).await;
-        }
+    } else {
+        join_all(together.map(|case| run_case(subject, case))).await;
     }
     // These cases stop the server, so they run alone.
     for case in outages::CASES {

@@ -41,14 +41,13 @@ struct Side<'b> {
 
 async fn scripted(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let runs = (0..SEEDS).map(|seed| run(bench, seed));
-    match bench.subject.is_clock_moved() {
-        true => {
-            for run in runs {
-                run.await?;
-            }
-            Ok(())
+    if bench.subject.is_clock_moved() {
+        for run in runs {
+            run.await?;
         }
-        false => try_join_all(runs).await.map(drop),
+        Ok(())
+    } else {
+        try_join_all(runs).await.map(drop)
     }
 }
 
@@ -127,9 +126,10 @@ impl<'b> Side<'b> {
         self.last.insert(lease, (owner, grant));
         let highest = self.highest.entry(lease).or_default();
         assert!(grant.token >= *highest, "a token has fallen");
-        match std::mem::replace(highest, grant.token) == grant.token {
-            true => Ok(Answer::Kept),
-            false => Ok(Answer::Taken),
+        if std::mem::replace(highest, grant.token) == grant.token {
+            Ok(Answer::Kept)
+        } else {
+            Ok(Answer::Taken)
         }
     }
 

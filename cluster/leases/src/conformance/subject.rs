@@ -160,9 +160,10 @@ impl<'s> Bench<'s> {
 
     /// Fails with `TooSlow` if the lease may have expired by now.
     pub(super) fn is_in_time(&self, grant: Grant) -> Result<(), TooSlow> {
-        match grant.since.elapsed() < self.ttl {
-            true => Ok(()),
-            false => Err(TooSlow),
+        if grant.since.elapsed() < self.ttl {
+            Ok(())
+        } else {
+            Err(TooSlow)
         }
     }
 

@@ -159,9 +159,12 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     // The TTL is long, because there are many leases and all must still be held at the end.
     let ttl = bench.long_ttl();
     let start = Instant::now();
-    let is_in_time = || match start.elapsed() < ttl {
-        true => Ok(()),
-        false => Err(TooSlow),
+    let is_in_time = || {
+        if start.elapsed() < ttl {
+            Ok(())
+        } else {
+            Err(TooSlow)
+        }
     };
     for (asker, name) in askers.iter().zip(&leases) {
         let taken = bench.ask(asker, name, ttl).await;

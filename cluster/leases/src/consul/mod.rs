@@ -78,12 +78,13 @@ impl Consul {
 }
 
 fn check_ttl(ttl: Duration) -> Result<(), String> {
-    match ttl <= TTL_MAX {
-        true => Ok(()),
-        false => Err(format!(
+    if ttl <= TTL_MAX {
+        Ok(())
+    } else {
+        Err(format!(
             "a TTL of {ttl:?} is too long for Consul: its lock delay protects a lease for at most \
              {TTL_MAX:?} after the holder's agent has left; use at most {TTL_MAX:?} and renew the lease"
-        )),
+        ))
     }
 }
 

@@ -122,14 +122,15 @@ impl Machine {
         }
         match (self.phase, answer) {
             (Phase::Ended(_), _) => Change::None,
-            (Phase::Waits, Ok(token)) => match now < self.asked_at + self.usable() {
-                true => {
+            (Phase::Waits, Ok(token)) => {
+                if now < self.asked_at + self.usable() {
                     self.keep(token);
                     Change::Began(token)
+                } else {
+                    // The grant has no usable time left. The next request renews it.
+                    Change::None
                 }
-                // The grant has no usable time left. The next request renews it.
-                false => Change::None,
-            },
+            }
             (Phase::Holds(held), Ok(token)) if token == held => {
                 self.keep(token);
                 Change::None

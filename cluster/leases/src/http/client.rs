@@ -50,12 +50,10 @@ impl Http {
     /// Validates the addresses and the files of `access`.
     pub(crate) fn new(access: Access) -> Result<Self, String> {
         let endpoints = Endpoint::parse_all(access.checked_places()?)?;
-        match endpoints.iter().any(|endpoint| endpoint.is_encrypted) {
-            true => drop(access.tls()?),
-            false if access.has_tls_files() => {
-                return Err("certificates have no effect with http://; use https://".into());
-            }
-            false => {}
+        if endpoints.iter().any(|endpoint| endpoint.is_encrypted) {
+            access.tls()?;
+        } else if access.has_tls_files() {
+            return Err("certificates have no effect with http://; use https://".into());
         }
         access.secret.current_token()?;
         Ok(Self {
@@ -97,9 +95,10 @@ impl Http {
                 },
             }
         }
-        let mut connection = match endpoint.is_encrypted {
-            true => start(self.connect_tls(endpoint, &[]).await?).await?,
-            false => start(connect(endpoint).await?).await?,
+        let mut connection = if endpoint.is_encrypted {
+            start(self.connect_tls(endpoint, &[]).await?).await?
+        } else {
+            start(connect(endpoint).await?).await?
         };
         let response = connection.send_request(request).await;
         let response = response.map_err(|error| explain(&error))?;

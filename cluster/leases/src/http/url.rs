@@ -40,10 +40,9 @@ impl Endpoint {
         Ok(Self {
             is_encrypted,
             host: host.trim_matches(['[', ']']).to_owned(),
-            port: uri.port_u16().unwrap_or(match is_encrypted {
-                true => 443,
-                false => 80,
-            }),
+            port: uri
+                .port_u16()
+                .unwrap_or(if is_encrypted { 443 } else { 80 }),
             authority: authority.to_string(),
             base: uri.path().trim_end_matches('/').to_owned(),
         })
@@ -53,9 +52,10 @@ impl Endpoint {
     pub(super) fn parse_all(urls: &str) -> Result<Vec<Self>, String> {
         let urls = urls.split(',').map(str::trim).filter(|url| !url.is_empty());
         let endpoints: Vec<Self> = urls.map(Self::parse).collect::<Result<_, _>>()?;
-        match endpoints.is_empty() {
-            true => Err("no address was given for the server".into()),
-            false => Ok(endpoints),
+        if endpoints.is_empty() {
+            Err("no address was given for the server".into())
+        } else {
+            Ok(endpoints)
         }
     }
 }

@@ -138,9 +138,10 @@ fn in_pod(
             "not running in a pod: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set",
         ));
     };
-    let host = match host.contains(':') {
-        true => format!("[{host}]"),
-        false => host,
+    let host = if host.contains(':') {
+        format!("[{host}]")
+    } else {
+        host
     };
     let file = account.join("namespace");
     let namespace = text::read(&file).map_err(|error| {

@@ -47,9 +47,10 @@ pub(super) fn object(prefix: &str, name: &str) -> String {
             b'-' => is_between && after != Some(b'x'),
             _ => is_plain(byte),
         };
-        match is_kept {
-            true => object.push(byte.into()),
-            false => write!(object, "-x{byte:02x}").expect("a string has room"),
+        if is_kept {
+            object.push(byte.into());
+        } else {
+            write!(object, "-x{byte:02x}").expect("a string has room");
         }
     }
     // With an empty prefix, the name could start with a hyphen.

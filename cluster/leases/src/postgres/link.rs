@@ -59,9 +59,10 @@ impl Link {
                 let why = format!("{place}: {error}");
                 let is_outage =
                     error.kind() == ConnectErrorKind::Transient || self.has_connected.load(Relaxed);
-                Err(match is_outage {
-                    true => Failure::passing(why),
-                    false => Failure::Lasting(why),
+                Err(if is_outage {
+                    Failure::passing(why)
+                } else {
+                    Failure::Lasting(why)
                 })
             }
             Ok(Err(_)) | Err(_) => Err(Failure::passing(format!(

@@ -153,14 +153,15 @@ impl<S: Server> Provider<S> {
         let name = ask.name;
         let highest = ask.highest;
         self.remembered.locked().see(name, token);
-        match token >= highest {
-            true => Ok(token),
-            false => Err(LeaseError::Unavailable {
+        if token >= highest {
+            Ok(token)
+        } else {
+            Err(LeaseError::Unavailable {
                 why: format!(
                     "the server granted token {token} for {name:?} after {highest}, so it was restored from an older state; \
                      raise its tokens with tokens_from"
                 ),
-            }),
+            })
         }
     }
 }

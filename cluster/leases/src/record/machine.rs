@@ -93,10 +93,13 @@ impl Acquire {
         mut unchanged_for: impl FnMut(&V) -> Duration,
     ) -> Next<V> {
         match answer {
-            Answer::Stored(None) => match self.is_over() {
-                true => Next::Done(Err(Failure::Held)),
-                false => Next::Request(Request::Create),
-            },
+            Answer::Stored(None) => {
+                if self.is_over() {
+                    Next::Done(Err(Failure::Held))
+                } else {
+                    Next::Request(Request::Create)
+                }
+            }
             Answer::Stored(Some(stored)) => {
                 let unchanged_for = unchanged_for(&stored.version);
                 let time_left = stored.record.ttl.saturating_sub(unchanged_for);
@@ -107,10 +110,13 @@ impl Acquire {
                 unchanged_for(&version);
                 Next::Done(Ok(self.token))
             }
-            Answer::Changed => match self.is_over() {
-                true => Next::Done(Err(Failure::Held)),
-                false => Next::Request(Request::Read),
-            },
+            Answer::Changed => {
+                if self.is_over() {
+                    Next::Done(Err(Failure::Held))
+                } else {
+                    Next::Request(Request::Read)
+                }
+            }
         }
     }
 

@@ -122,10 +122,11 @@ impl<S: Clone + PartialEq> Acquire<S> {
         let renewed = self.renewed.take();
         let used = entry.and_then(|entry| Some((entry.session.clone()?, entry)));
         let Some((session, entry)) = used else {
-            return match self.was_taken {
+            return if self.was_taken {
                 // The entry is in its lock delay, or another owner held it a moment ago.
-                true => Next::Done(Err(Failure::Held)),
-                false => Next::Request(Request::Open(self.ttl)),
+                Next::Done(Err(Failure::Held))
+            } else {
+                Next::Request(Request::Open(self.ttl))
             };
         };
         if entry.owner != self.owner {
@@ -141,9 +142,10 @@ impl<S: Clone + PartialEq> Acquire<S> {
 
     fn look_again(&mut self) -> Next<S> {
         self.rounds += 1;
-        match self.rounds >= ROUNDS {
-            true => Next::Done(Err(Failure::Held)),
-            false => Next::Request(Request::Read),
+        if self.rounds >= ROUNDS {
+            Next::Done(Err(Failure::Held))
+        } else {
+            Next::Request(Request::Read)
         }
     }
 }

@@ -129,12 +129,11 @@ fn simulate(seed: u64) -> u32 {
             }
             Doing::Acquiring(mut machine, Next::Request(request), since) => {
                 let answer = server.answer(request);
-                match is_lost {
-                    true => Doing::Nothing,
-                    false => {
-                        let next = machine.answered(answer);
-                        Doing::Acquiring(machine, next, since)
-                    }
+                if is_lost {
+                    Doing::Nothing
+                } else {
+                    let next = machine.answered(answer);
+                    Doing::Acquiring(machine, next, since)
                 }
             }
             Doing::Acquiring(_, Next::Done(Ok(token)), since) => {

@@ -242,9 +242,10 @@ fn member(place: &str) -> Result<(String, u16), String> {
         },
     };
     let port = port.map_or(Ok(PORT), |port| port.parse().map_err(|_| refused()))?;
-    match host.is_empty() {
-        true => Err(refused()),
-        false => Ok((host.to_owned(), port)),
+    if host.is_empty() {
+        Err(refused())
+    } else {
+        Ok((host.to_owned(), port))
     }
 }
 

@@ -79,9 +79,10 @@ impl Operation<'_> {
             } => {
                 put(&mut frame, path.as_bytes());
                 put(&mut frame, data);
-                let (scheme, id) = match is_owned {
-                    true => ("auth", ""),
-                    false => ("world", "anyone"),
+                let (scheme, id) = if is_owned {
+                    ("auth", "")
+                } else {
+                    ("world", "anyone")
                 };
                 frame.put_i32(1);
                 frame.put_i32(ALL_RIGHTS);
@@ -153,9 +154,10 @@ impl Reply {
         let length = self.0.try_get_i32().map_err(cut)?;
         // A null value has the length -1.
         let length = usize::try_from(length).unwrap_or_default();
-        match length <= self.0.len() {
-            true => Ok(self.0.split_to(length)),
-            false => Err(cut(())),
+        if length <= self.0.len() {
+            Ok(self.0.split_to(length))
+        } else {
+            Err(cut(()))
         }
     }
 

@@ -145,9 +145,10 @@ impl Gate {
     /// Returns the current impairment of traffic with `addr`.
     #[must_use]
     pub fn impairment(&self, addr: SocketAddr, direction: Direction) -> Impairment {
-        match self.0.is_in_use.load(Ordering::Acquire) {
-            true => self.0.state.locked().impairment(addr, direction),
-            false => Impairment::default(),
+        if self.0.is_in_use.load(Ordering::Acquire) {
+            self.0.state.locked().impairment(addr, direction)
+        } else {
+            Impairment::default()
         }
     }
 
@@ -178,9 +179,10 @@ impl Gate {
         if found.is_cut || found.is_slow() {
             state.wait(cx.waker());
         }
-        match found.is_cut {
-            true => Poll::Pending,
-            false => Poll::Ready(found),
+        if found.is_cut {
+            Poll::Pending
+        } else {
+            Poll::Ready(found)
         }
     }
 }

@@ -117,8 +117,9 @@ fn advertised(config: &AgentConfig, local: SocketAddr) -> Result<SocketAddr, Age
         None => local,
     };
     let addr = canonical(addr);
-    match addr.ip().is_unspecified() {
-        true => Err(AgentError::AdvertiseNeeded { bind: addr }),
-        false => Ok(addr),
+    if addr.ip().is_unspecified() {
+        Err(AgentError::AdvertiseNeeded { bind: addr })
+    } else {
+        Ok(addr)
     }
 }

@@ -69,9 +69,10 @@ async fn node_whose_clock_was_ahead_restarts_with_a_greater_boot() {
         skew::AHEAD.set(Duration::ZERO);
         let before = c.id();
         let addr = c.addr();
-        match leaves {
-            true => c.leave().await.unwrap(),
-            false => c.shutdown().await,
+        if leaves {
+            c.leave().await.unwrap();
+        } else {
+            c.shutdown().await;
         }
         let bind = if moves { any_port() } else { addr };
         let c = start("c", bind, &[&a]).await;

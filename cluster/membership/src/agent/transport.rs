@@ -63,9 +63,10 @@ impl DatagramTransport for UdpSocket {
         let is_form_wrong = to.is_ipv4()
             && sent.as_ref().is_err_and(is_refused)
             && UdpSocket::local_addr(self)?.is_ipv6();
-        match is_form_wrong {
-            true => UdpSocket::try_send_to(self, datagram, for_ipv6_socket(to)),
-            false => sent,
+        if is_form_wrong {
+            UdpSocket::try_send_to(self, datagram, for_ipv6_socket(to))
+        } else {
+            sent
         }
     }
 

@@ -35,9 +35,10 @@ impl PartitionPolicy for Advisory {
         let is_gone = |lost: &Unreachable| lost.refused || lost.for_duration >= GIVE_UP_AFTER;
         match self.inner.decide(view) {
             Verdict::DownMyself | Verdict::Undecided(_) => {
-                match view.unreachable.iter().all(is_gone) {
-                    true => Verdict::DownUnreachable,
-                    false => Verdict::WaitFor(POLL),
+                if view.unreachable.iter().all(is_gone) {
+                    Verdict::DownUnreachable
+                } else {
+                    Verdict::WaitFor(POLL)
                 }
             }
             verdict => verdict,

@@ -78,9 +78,10 @@ impl Broadcasts {
     }
 
     fn add_in_part(&mut self, subject: Subject, sent: u32, unhurried: bool) {
-        match self.remove(subject) {
-            true => self.put_as_if_sent(subject, 0, true, false),
-            false => self.put_as_if_sent(subject, sent, false, unhurried),
+        if self.remove(subject) {
+            self.put_as_if_sent(subject, 0, true, false);
+        } else {
+            self.put_as_if_sent(subject, sent, false, unhurried);
         }
     }
 

@@ -450,16 +450,18 @@ impl DatagramTransport for Muffled {
 
     fn try_recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
         let received = self.0.try_recv_from(buffer)?;
-        match self.1.load(Ordering::SeqCst) {
-            true => Err(io::ErrorKind::ConnectionReset.into()),
-            false => Ok(received),
+        if self.1.load(Ordering::SeqCst) {
+            Err(io::ErrorKind::ConnectionReset.into())
+        } else {
+            Ok(received)
         }
     }
 
     fn try_send_to(&self, datagram: &[u8], to: SocketAddr) -> io::Result<usize> {
-        match self.1.load(Ordering::SeqCst) {
-            true => Ok(datagram.len()),
-            false => self.0.try_send_to(datagram, to),
+        if self.1.load(Ordering::SeqCst) {
+            Ok(datagram.len())
+        } else {
+            self.0.try_send_to(datagram, to)
         }
     }
 

@@ -101,12 +101,13 @@ impl Choices<'_> {
     }
 
     fn key(&mut self) -> Key {
-        match self.byte().is_multiple_of(2) {
-            true => Key::Name { name: self.word() },
-            false => Key::Group {
+        if self.byte().is_multiple_of(2) {
+            Key::Name { name: self.word() }
+        } else {
+            Key::Group {
                 group: self.word(),
                 target: self.word(),
-            },
+            }
         }
     }
 
@@ -136,19 +137,18 @@ impl Choices<'_> {
 
     fn gossip(&mut self) -> Gossip {
         let from = self.node();
-        match self.byte().is_multiple_of(3) {
-            true => {
-                let versions = (0..self.byte() % 8).map(|_| (self.node(), self.number()));
-                Gossip::Digest {
-                    from,
-                    versions: versions.collect(),
-                    is_answer: self.byte().is_multiple_of(2),
-                }
+        if self.byte().is_multiple_of(3) {
+            let versions = (0..self.byte() % 8).map(|_| (self.node(), self.number()));
+            Gossip::Digest {
+                from,
+                versions: versions.collect(),
+                is_answer: self.byte().is_multiple_of(2),
             }
-            false => Gossip::Deltas {
+        } else {
+            Gossip::Deltas {
                 from,
                 deltas: (0..1 + self.byte() % 3).map(|_| self.delta()).collect(),
-            },
+            }
         }
     }
 }

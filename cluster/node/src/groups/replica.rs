@@ -161,9 +161,10 @@ impl Replica {
     }
 
     fn check_room(&self) -> Result<(), GroupError> {
-        match self.mine.count() < ENTRIES_MAX {
-            true => Ok(()),
-            false => Err(GroupError::TooManyEntries),
+        if self.mine.count() < ENTRIES_MAX {
+            Ok(())
+        } else {
+            Err(GroupError::TooManyEntries)
         }
     }
 
@@ -241,9 +242,10 @@ impl Replica {
 
     fn found(&self, node: &NodeId, target: &str) -> Found {
         let is_mine = *node == self.me;
-        let standing = match is_mine {
-            true => Some(&self.my_standing),
-            false => self.members.get(node),
+        let standing = if is_mine {
+            Some(&self.my_standing)
+        } else {
+            self.members.get(node)
         };
         Found {
             address: Address {
@@ -281,9 +283,10 @@ impl Replica {
             match self.members.get(node).map(|standing| standing.is_reachable) {
                 None => self.forget(node),
                 Some(is_reachable) if is_reachable != was.is_reachable => {
-                    self.changes.push_back(match is_reachable {
-                        true => Change::Reachable { node: node.clone() },
-                        false => Change::Unreachable { node: node.clone() },
+                    self.changes.push_back(if is_reachable {
+                        Change::Reachable { node: node.clone() }
+                    } else {
+                        Change::Unreachable { node: node.clone() }
                     });
                 }
                 Some(_) => {}
@@ -414,9 +417,10 @@ impl Replica {
         let mut answer = Vec::new();
         let mut lacks = false;
         for (node, version) in &versions {
-            let entries = match *node == self.me {
-                true => Some(&self.mine),
-                false => self.others.get(node),
+            let entries = if *node == self.me {
+                Some(&self.mine)
+            } else {
+                self.others.get(node)
             };
             let known = entries.map_or(0, VersionedEntries::version);
             lacks |= *version > known && self.members.contains_key(node);

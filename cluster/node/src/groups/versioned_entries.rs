@@ -278,15 +278,17 @@ mod tests {
             // Many removals, so that some copies fall behind the horizon.
             for _ in 0..6000 {
                 let key = key(rng.below(if seed % 2 == 0 { 12 } else { 700 }));
-                match rng.chance(0.5) {
-                    true => original.set(key, String::new(), 0),
-                    false => drop(original.remove(&key)),
+                if rng.chance(0.5) {
+                    original.set(key, String::new(), 0);
+                } else {
+                    original.remove(&key);
                 }
                 if rng.chance(0.01) {
                     let to = rng.below(copies.len());
-                    let from = match rng.chance(0.5) {
-                        true => original.clone(),
-                        false => copies[rng.below(copies.len())].clone(),
+                    let from = if rng.chance(0.5) {
+                        original.clone()
+                    } else {
+                        copies[rng.below(copies.len())].clone()
                     };
                     for delta in from.deltas(&owner(), copies[to].version()) {
                         let applied = copies[to].apply(delta);

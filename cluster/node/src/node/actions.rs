@@ -101,9 +101,10 @@ fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
             };
             let at_once = lines("At once", &version.at_once);
             let later = lines("Not before the next start", &version.with_next_start);
-            match at_once.is_empty() && later.is_empty() {
-                true => format!("Reads {path} again. Nothing in it has changed."),
-                false => format!("Reads {path} again.{at_once}{later}"),
+            if at_once.is_empty() && later.is_empty() {
+                format!("Reads {path} again. Nothing in it has changed.")
+            } else {
+                format!("Reads {path} again.{at_once}{later}")
             }
         }
     };

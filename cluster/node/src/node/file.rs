@@ -475,9 +475,10 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
             let mut even_if_alone = false;
             set(&mut even_if_alone, switch(&mut section, "even_if_alone")?);
             let policy = with_role!(KeepOldest::new(patience));
-            config.policy(match even_if_alone {
-                true => policy.even_if_alone(),
-                false => policy,
+            config.policy(if even_if_alone {
+                policy.even_if_alone()
+            } else {
+                policy
             })
         }
         Policy::LeaseMajority => {

@@ -543,9 +543,10 @@ impl Inner {
 
 impl Root for Inner {
     fn setups(self: Arc<Self>) -> Vec<Setup> {
-        match self.is_secondary {
-            true => Vec::new(),
-            false => setup::of(&self),
+        if self.is_secondary {
+            Vec::new()
+        } else {
+            setup::of(&self)
         }
     }
 

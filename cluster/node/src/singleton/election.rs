@@ -188,9 +188,10 @@ impl SingletonElection {
     /// This method is cancel safe.
     pub async fn next(&mut self) -> Option<SingletonCommand> {
         loop {
-            match *self.leaving.borrow_and_update() == 0 && !self.has_ended {
-                true => self.machine.stay(),
-                false => self.machine.leave(),
+            if *self.leaving.borrow_and_update() == 0 && !self.has_ended {
+                self.machine.stay();
+            } else {
+                self.machine.leave();
             }
             let command = self.look();
             if let Some(command) = self.with_right(command) {
@@ -309,14 +310,15 @@ impl SingletonElection {
         let rests = part == Part::Bystander && !self.machine.is_working();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
         self.contact.take(part);
-        let in_touch = match is_my_turn {
-            true => match self.contact.is_kept() {
+        let in_touch = if is_my_turn {
+            match self.contact.is_kept() {
                 Some(is_kept) => is_kept,
                 None if self.machine.is_working() => true,
                 // The work does not start before the first contact check.
                 None => return None,
-            },
-            false => true,
+            }
+        } else {
+            true
         };
         let has_role = self.has_role(None);
         let has_joined = self.has_joined(&me);

@@ -250,10 +250,11 @@ impl Machine {
             self.me = Some(me.clone());
             self.joined_at = None;
         }
-        match takes_part {
-            true => drop(self.joined_at.get_or_insert(now)),
+        if takes_part {
+            self.joined_at.get_or_insert(now);
+        } else {
             // In the meantime, this member may be declared down and another may start the work.
-            false => self.joined_at = None,
+            self.joined_at = None;
         }
     }
 

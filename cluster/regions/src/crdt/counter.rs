@@ -20,9 +20,10 @@ impl Counter {
     ///
     /// Panics if the total that one replica has added, or has subtracted, exceeds `u64::MAX`.
     pub fn add(&mut self, by: Replica, amount: i64) {
-        let side = match amount < 0 {
-            true => &mut self.subtracted,
-            false => &mut self.added,
+        let side = if amount < 0 {
+            &mut self.subtracted
+        } else {
+            &mut self.added
         };
         let sum = side.get(by).checked_add(amount.unsigned_abs());
         side.raise(by, sum.expect("a replica counts up to u64::MAX"));

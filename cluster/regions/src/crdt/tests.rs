@@ -123,9 +123,10 @@ fn replicas_converge_with_late_duplicate_and_reordered_states() {
         let mut sent = vec![Checked::default()];
         for step in 0..60 {
             let at = random.below(3);
-            match random.one_in(2) {
-                true => replicas[at].change(Replica(at as u64), step, &mut random),
-                false => replicas[at].merge(&sent[random.below(sent.len())]),
+            if random.one_in(2) {
+                replicas[at].change(Replica(at as u64), step, &mut random);
+            } else {
+                replicas[at].merge(&sent[random.below(sent.len())]);
             }
             replicas[at].check(seed);
             sent.push(replicas[at].clone());

@@ -73,9 +73,10 @@ impl Decoder {
             big.left -= read;
             return Ok(read);
         }
-        let limit = match self.was_big {
-            true => GLANCE_BYTES,
-            false => usize::MAX,
+        let limit = if self.was_big {
+            GLANCE_BYTES
+        } else {
+            usize::MAX
         };
         reader.read_buf(&mut self.space().limit(limit)).await
     }
@@ -226,8 +227,9 @@ impl Decoder {
 
 /// Returns `Ok(true)`, or an error if the frame is too long.
 fn is_within(bytes: usize, bytes_max: usize) -> Result<bool, FrameError> {
-    match bytes <= bytes_max {
-        true => Ok(true),
-        false => Err(FrameError::TooLong { bytes, bytes_max }),
+    if bytes <= bytes_max {
+        Ok(true)
+    } else {
+        Err(FrameError::TooLong { bytes, bytes_max })
     }
 }

@@ -128,9 +128,10 @@ impl Answering {
                 error: error_to_wire(verdict_over(error)),
             }),
         });
-        let is_unsent = match is_answer {
-            true => !is_queued,
-            false => wire::is_answer_unencodable(),
+        let is_unsent = if is_answer {
+            !is_queued
+        } else {
+            wire::is_answer_unencodable()
         };
         if is_unsent {
             self.counters.add(LinkCount::RepliesUnsent, 1);

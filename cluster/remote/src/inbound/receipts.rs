@@ -79,15 +79,16 @@ impl Answering {
     }
 
     fn acknowledge(&self, number: u64, handled: bool) {
-        self.pipe.push(&match handled {
-            true => Frame::Reply {
+        self.pipe.push(&if handled {
+            Frame::Reply {
                 number,
                 payload: &[],
-            },
-            false => Frame::ReplyError {
+            }
+        } else {
+            Frame::ReplyError {
                 number,
                 error: NoAnswer::NoReply,
-            },
+            }
         });
     }
 }

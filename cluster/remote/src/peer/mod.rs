@@ -337,9 +337,10 @@ impl Peer {
         }
         let had_link = !matches!(state.phase, Phase::Idle);
         state.phase = Phase::Ended(cause);
-        let messages = match cause == Unsent::NodeDown || !had_link {
-            true => state.queue.end(),
-            false => 0,
+        let messages = if cause == Unsent::NodeDown || !had_link {
+            state.queue.end()
+        } else {
+            0
         };
         let monitors = state.clear(cause, &mut aftermath);
         let why = match cause {
@@ -369,9 +370,10 @@ impl Peer {
                 *warned_at = Some(Instant::now());
             }
             drop(warned_at);
-            match is_due {
-                true => tracing::warn!(node = %self.id, messages, %why, "{TEXT}"),
-                false => tracing::debug!(node = %self.id, messages, %why, "{TEXT}"),
+            if is_due {
+                tracing::warn!(node = %self.id, messages, %why, "{TEXT}");
+            } else {
+                tracing::debug!(node = %self.id, messages, %why, "{TEXT}");
             }
         }
     }

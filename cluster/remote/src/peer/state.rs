@@ -288,9 +288,10 @@ impl State {
         {
             return false;
         }
-        match channel.key.is_endpoint && self.queue.can_share {
-            true => self.queue.push_shared(number, message),
-            false => self.queue.push_short(number, message),
+        if channel.key.is_endpoint && self.queue.can_share {
+            self.queue.push_shared(number, message);
+        } else {
+            self.queue.push_short(number, message);
         };
         channel.credit.spend(message.len());
         channel.sent += 1;

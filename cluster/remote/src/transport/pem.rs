@@ -48,11 +48,12 @@ fn some<T: PemObject>(blocks: &[Block]) -> Result<Vec<T>, PemProblem> {
     let found: Vec<T> = decoded
         .filter_map(|(kind, der)| T::from_pem(kind, der))
         .collect();
-    match found.is_empty() {
-        true => Err(PemProblem::Missing {
+    if found.is_empty() {
+        Err(PemProblem::Missing {
             labels: blocks.iter().map(|block| block.label.clone()).collect(),
-        }),
-        false => Ok(found),
+        })
+    } else {
+        Ok(found)
     }
 }
 
@@ -159,9 +160,10 @@ impl<'t> Cursor<'t> {
             line,
             label: label.to_owned(),
             is_encrypted,
-            decoded: match is_encrypted {
-                true => None,
-                false => decode(label, body, line)?,
+            decoded: if is_encrypted {
+                None
+            } else {
+                decode(label, body, line)?
             },
         })
     }

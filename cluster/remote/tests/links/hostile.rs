@@ -84,14 +84,13 @@ impl Tap {
                                 _ => return,
                             },
                             // An empty injection cuts the connection.
-                            Ok(other) = others.recv() => match other.is_empty() {
-                                true => return,
-                                false => {
-                                    if far_writer.write_all(&other).await.is_err() {
-                                        return;
-                                    }
-                                    continue;
+                            Ok(other) = others.recv() => if other.is_empty() {
+                                return;
+                            } else {
+                                if far_writer.write_all(&other).await.is_err() {
+                                    return;
                                 }
+                                continue;
                             },
                         };
                         said.lock().unwrap().extend_from_slice(&next);

@@ -82,8 +82,11 @@ async fn attempt(
             return Err(Failed::Interrupted(format!("node {owner} has lost its session")));
         }
     };
-    reply.map_err(|error| match error.is_safe_to_retry() {
-        true => Failed::NotStarted(format!("node {owner}: {error}")),
-        false => Failed::Interrupted(format!("node {owner}: {error}")),
+    reply.map_err(|error| {
+        if error.is_safe_to_retry() {
+            Failed::NotStarted(format!("node {owner}: {error}"))
+        } else {
+            Failed::Interrupted(format!("node {owner}: {error}"))
+        }
     })?
 }

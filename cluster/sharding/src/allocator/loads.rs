@@ -290,9 +290,10 @@ impl<'v> Loads<'v> {
                 _ => 1.0,
             };
             let traffic = weight(range) - 1.0;
-            match empty.scaled(empty.traffic + traffic) <= full.scaled(full.traffic - traffic) {
-                true => weight(range) * bonus,
-                false => -weight(range) / bonus,
+            if empty.scaled(empty.traffic + traffic) <= full.scaled(full.traffic - traffic) {
+                weight(range) * bonus
+            } else {
+                -weight(range) / bonus
             }
         };
         let helping = ranges.iter().copied().filter(helps);

@@ -152,10 +152,11 @@ impl Allocator {
             }
         }
         let since = self.moving_since.unwrap_or(now);
-        let at_once = match view.members().any(|member| member.has_broken_link) {
+        let at_once = if view.members().any(|member| member.has_broken_link) {
             // Keys are unavailable until these moves are done.
-            true => self.limits.moves_max,
-            false => MOVES_FIRST << now.saturating_sub(since).as_secs().min(8),
+            self.limits.moves_max
+        } else {
+            MOVES_FIRST << now.saturating_sub(since).as_secs().min(8)
         };
         let room = at_once.min(self.limits.moves_max).saturating_sub(moving);
         let moves = self.moves(now, table, view, &mut loads, room);

@@ -273,9 +273,10 @@ fn attempts(others: &[&'static str], count: usize) -> Vec<(u64, String)> {
         assert!(place.from.len() <= FROM_MAX);
         let at = (cluster.now - begun).as_secs();
         assert!(at < 1000, "nobody tries after {attempts:?}");
-        match std::mem::replace(&mut token, place.token) == place.token {
-            true => cluster.now += Duration::from_secs(1),
-            false => attempts.push((at, place.owner.as_ref().unwrap().to_string())),
+        if std::mem::replace(&mut token, place.token) == place.token {
+            cluster.now += Duration::from_secs(1);
+        } else {
+            attempts.push((at, place.owner.as_ref().unwrap().to_string()));
         }
     }
     attempts

@@ -168,9 +168,10 @@ impl Term<'_> {
                 },
             };
             self.roster.poll(self.shared).await;
-            let mut pause = match self.detect_lost(&table).await {
-                true => IDLE_INTERVAL,
-                false => BUSY_INTERVAL,
+            let mut pause = if self.detect_lost(&table).await {
+                IDLE_INTERVAL
+            } else {
+                BUSY_INTERVAL
             };
             let raft = state.config.raft();
             let disks = raft.map_or(Verdict::Balance, |raft| self.disks.poll(raft));

@@ -63,9 +63,10 @@ impl Roster {
         let now = Instant::now();
         let mut deadlines = SortedMap::new();
         for node in self.due(state, now) {
-            let wait = match was_silent.contains(&node.name) {
-                true => SILENT_TIMEOUT,
-                false => ROUND_TIMEOUT,
+            let wait = if was_silent.contains(&node.name) {
+                SILENT_TIMEOUT
+            } else {
+                ROUND_TIMEOUT
             };
             deadlines.insert(node.clone(), now + wait);
             self.request(state, node);

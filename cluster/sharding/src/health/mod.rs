@@ -99,9 +99,10 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
             return has_ranges.then(|| HealthProblem::not_ready(name, reason));
         }
     };
-    Some(problem.with_detail(match state.config.is_on_database() {
-        true => "check the database, and the way to it",
-        false => "check the Raft store or the lease provider, and the way to it",
+    Some(problem.with_detail(if state.config.is_on_database() {
+        "check the database, and the way to it"
+    } else {
+        "check the Raft store or the lease provider, and the way to it"
     }))
 }
 
@@ -203,9 +204,10 @@ fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
     let (first, error) = failing.first()?;
     let count = failing.len();
     let reason = format!("{count} of {} stores in use fail to open", count + working);
-    let problem = match count > working && count >= FAILING_STORES_MIN.min(owned.len()) {
-        true => HealthProblem::not_ready(name, reason),
-        false => HealthProblem::degraded(name, reason),
+    let problem = if count > working && count >= FAILING_STORES_MIN.min(owned.len()) {
+        HealthProblem::not_ready(name, reason)
+    } else {
+        HealthProblem::degraded(name, reason)
     };
     let ranges = list(failing.iter().map(|(range, _)| range));
     Some(problem.with_detail(format!("ranges {ranges}; range {first}: {error}")))

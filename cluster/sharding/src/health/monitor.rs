@@ -119,9 +119,10 @@ impl Stream {
         let events: u64 = self.increases.iter().sum();
         let busy = self.increases.iter().filter(|more| **more > 0).count();
         // It ends at half the rate, so that the report does not flap.
-        self.is_active = match self.is_active {
-            false => busy >= Self::BUSY_SAMPLES_MIN && events >= Self::EVENTS_MIN,
-            true => 2 * busy >= Self::BUSY_SAMPLES_MIN && 2 * events >= Self::EVENTS_MIN,
+        self.is_active = if self.is_active {
+            2 * busy >= Self::BUSY_SAMPLES_MIN && 2 * events >= Self::EVENTS_MIN
+        } else {
+            busy >= Self::BUSY_SAMPLES_MIN && events >= Self::EVENTS_MIN
         };
         self.is_active
     }

@@ -128,9 +128,10 @@ impl<K: Ord, L> Parking<K, L> {
     /// queue.
     pub(super) fn check(&mut self, key: &K, has_progressed: bool) -> Option<VecDeque<L>> {
         let queue = self.queues.get_mut(key)?;
-        queue.checks = match has_progressed {
-            true => 0,
-            false => queue.checks.saturating_add(1),
+        queue.checks = if has_progressed {
+            0
+        } else {
+            queue.checks.saturating_add(1)
         };
         if queue.checks != self.limits.overdue {
             return Some(VecDeque::new());

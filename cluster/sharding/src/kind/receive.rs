@@ -81,9 +81,10 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 *has_parked = !parking.is_empty();
                 parking.has(&hash)
             };
-            let offered = match is_behind {
-                true => Err(NotTaken::NoRoom(envelope)),
-                false => self.shards().offer(envelope).await,
+            let offered = if is_behind {
+                Err(NotTaken::NoRoom(envelope))
+            } else {
+                self.shards().offer(envelope).await
             };
             let again = match offered {
                 Ok(()) => return,

@@ -50,9 +50,10 @@ impl Shape {
 
     fn of_part<T: Serialize + ?Sized>(self, part: &T) -> u64 {
         let depth = self.depth + 1;
-        match depth > 2 * DEPTH_MAX {
-            true => 0,
-            false => part.serialize(Self { hash: 0, depth }).unwrap_or(0),
+        if depth > 2 * DEPTH_MAX {
+            0
+        } else {
+            part.serialize(Self { hash: 0, depth }).unwrap_or(0)
         }
     }
 

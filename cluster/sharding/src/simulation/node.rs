@@ -70,9 +70,10 @@ impl Node {
 
     pub(super) fn member(&self) -> Option<Member> {
         Some(Member {
-            availability: match self.is_draining {
-                true => Availability::Draining,
-                false => Availability::Active,
+            availability: if self.is_draining {
+                Availability::Draining
+            } else {
+                Availability::Active
             },
             open: self.holdings.open().collect(),
             ..Member::active(self.owner.clone()?)

@@ -99,9 +99,10 @@ impl Journals {
     }
 
     pub(super) fn append(&mut self, range: Range, token: u64) {
-        match token >= self.seen[range.index()] {
-            true => self.accepted += 1,
-            false => self.refused += 1,
+        if token >= self.seen[range.index()] {
+            self.accepted += 1;
+        } else {
+            self.refused += 1;
         }
     }
 }

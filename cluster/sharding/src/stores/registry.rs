@@ -265,9 +265,10 @@ impl Contents {
     fn check_absent(&self, given_up: &SortedSet<String>) -> Result<(), LayoutError> {
         let mut unknown = self.absent.clone();
         unknown.retain(|kind| !given_up.contains(kind));
-        match unknown.is_empty() {
-            true => Ok(()),
-            false => Err(LayoutError::Unknown(unknown)),
+        if unknown.is_empty() {
+            Ok(())
+        } else {
+            Err(LayoutError::Unknown(unknown))
         }
     }
 }

@@ -162,9 +162,10 @@ impl Stores {
             .spawn(task::erased(self.clone().reopen_when_revoked(range, token)));
         for work in self.0.works.locked().clone() {
             let leaving = Leaving(working.is_leaving.subscribe());
-            let tasks = match work.is_graceful {
-                true => &mut working.graceful,
-                false => &mut working.others,
+            let tasks = if work.is_graceful {
+                &mut working.graceful
+            } else {
+                &mut working.others
             };
             tasks.spawn(task::erased(
                 self.clone().keep_working(range, token, work, leaving),

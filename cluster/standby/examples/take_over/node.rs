@@ -73,14 +73,15 @@ async fn serve(settings: Settings) -> Outcome {
     println!("at {}", node.local_addr());
 
     let options = StoreOptions::new();
-    let options = match settings.waits {
-        true => options.standby(None),
-        false => options,
+    let options = if settings.waits {
+        options.standby(None)
+    } else {
+        options
     };
     let replica = Replica::with(node, "orders", settings.directory, options);
     let app = Supervisor::one_for_one("app");
-    let app = match settings.by_itself {
-        true => app.child(replica.child(SingletonConfig::default(), |store, _| {
+    let app = if settings.by_itself {
+        app.child(replica.child(SingletonConfig::default(), |store, _| {
             let store = store.clone();
             let writer = Child::task("writer", move |cx| {
                 let store = store.clone();
@@ -90,8 +91,9 @@ async fn serve(settings: Settings) -> Outcome {
                 }
             });
             Supervisor::one_for_one("work").child(writer)
-        })),
-        false => app.child(replica.follower()),
+        }))
+    } else {
+        app.child(replica.follower())
     };
     let _tree = app.start(&system).await?;
 

@@ -143,13 +143,14 @@ impl LocalFile {
 
     /// Returns a reader of this file as it is now, including its buffer.
     pub(super) fn reader(&self, disk: &Arc<dyn Reader>) -> Arc<dyn Reader> {
-        match self.buffer.is_empty() {
-            true => disk.clone(),
-            false => Arc::new(BufferedReader {
+        if self.buffer.is_empty() {
+            disk.clone()
+        } else {
+            Arc::new(BufferedReader {
                 disk: disk.clone(),
                 flushed: self.flushed(),
                 buffer: self.buffer.clone(),
-            }),
+            })
         }
     }
 

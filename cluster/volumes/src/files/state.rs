@@ -241,9 +241,10 @@ impl State {
                     return (Outcome::Written, Vec::new());
                 }
                 let mut effects = Vec::new();
-                let mut written = match *number == found.number + 1 {
-                    true => Ok(()),
-                    false => Err(format!("write {} is missing", found.number + 1)),
+                let mut written = if *number == found.number + 1 {
+                    Ok(())
+                } else {
+                    Err(format!("write {} is missing", found.number + 1))
                 };
                 for change in changes {
                     let effect = written.and_then(|()| found.change(change, &mut self.last_id));

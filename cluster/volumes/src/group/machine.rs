@@ -167,9 +167,10 @@ impl Machine {
 
     async fn wait_for_space<R: AsyncRuntime>(&self) -> io::Result<()> {
         Box::pin(R::sleep(FULL_PAUSE)).await;
-        match self.0.is_closing.load(Ordering::Relaxed) {
-            true => Err(io::Error::other("the replica was closed on a full disk")),
-            false => Ok(()),
+        if self.0.is_closing.load(Ordering::Relaxed) {
+            Err(io::Error::other("the replica was closed on a full disk"))
+        } else {
+            Ok(())
         }
     }
 

@@ -365,9 +365,10 @@ impl<R: AsyncRuntime> Replica<R> {
     /// Returns whether a checkpoint would free much disk space.
     async fn has_garbage(&self, is_idle: bool) -> bool {
         let machine = &self.0.machine;
-        let limit = match is_idle {
-            true => REMOVED_BYTES_IDLE_MAX,
-            false => REMOVED_BYTES_MAX,
+        let limit = if is_idle {
+            REMOVED_BYTES_IDLE_MAX
+        } else {
+            REMOVED_BYTES_MAX
         };
         machine.grown() > 0
             && machine.lock().await.disk.removed_bytes() > limit

@@ -59,9 +59,10 @@ impl<R: AsyncRuntime> Replica<R> {
         commands: Vec<SharedCommand>,
     ) -> Result<Vec<(Outcome, u64)>, ReplicaError> {
         let mut written = Vec::with_capacity(commands.len());
-        let entries = match self.0.batches_entries.load(Ordering::Relaxed) {
-            true => Command::batches(commands),
-            false => commands.into_iter().map(|command| command.0).collect(),
+        let entries = if self.0.batches_entries.load(Ordering::Relaxed) {
+            Command::batches(commands)
+        } else {
+            commands.into_iter().map(|command| command.0).collect()
         };
         for (outcome, at) in self.0.group.write_all(entries).await? {
             let seen = at.index + 1;

@@ -153,12 +153,13 @@ impl TryFrom<Reply> for Response {
 pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     let (envelope, rest): (Envelope, _) =
         postcard::take_from_bytes(bytes).map_err(|error| error.to_string())?;
-    match envelope.version <= VERSION {
-        true => Ok((envelope, rest)),
-        false => Err(format!(
+    if envelope.version <= VERSION {
+        Ok((envelope, rest))
+    } else {
+        Err(format!(
             "the request has format {}, but this replica reads only up to format {VERSION}",
             envelope.version
-        )),
+        ))
     }
 }
 

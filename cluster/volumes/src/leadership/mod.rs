@@ -64,12 +64,15 @@ fn view(shared: &Shared, disks: &Verdict) -> View {
     let table = shared.table.borrow().clone();
     let me = shared.node.id().name;
     let accepts_work = |metadata: &Metadata| !metadata.is_cordoned() && !metadata.is_draining();
-    let is_eligible = |node: &str| match *node == *me.as_str() {
-        true => accepts_work(&shared.node.agent().metadata()),
-        false => shared.node.member(node).is_some_and(|member| {
-            matches!(member.state, State::Alive | State::Suspect)
-                && accepts_work(&member.record.metadata)
-        }),
+    let is_eligible = |node: &str| {
+        if *node == *me.as_str() {
+            accepts_work(&shared.node.agent().metadata())
+        } else {
+            shared.node.member(node).is_some_and(|member| {
+                matches!(member.state, State::Alive | State::Suspect)
+                    && accepts_work(&member.record.metadata)
+            })
+        }
     };
     let nodes = table.values().flat_map(|(known, _)| &known.replicas);
     let nodes: SortedSet<_> = nodes.collect();

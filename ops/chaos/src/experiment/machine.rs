@@ -124,9 +124,10 @@ impl Machine {
                 Measured::Beyond(_) | Measured::Nothing => Some(broken.unwrap_or(now)),
             };
         }
-        self.well_since = match self.broken.iter().all(Option::is_none) {
-            true => Some(self.well_since.unwrap_or(now)),
-            false => None,
+        self.well_since = if self.broken.iter().all(Option::is_none) {
+            Some(self.well_since.unwrap_or(now))
+        } else {
+            None
         };
         if self.phase == Phase::Before {
             return;
@@ -230,20 +231,18 @@ impl Machine {
         let mut too_long = broken.filter_map(|(number, (broken, (_, grace)))| {
             let time = now - (*broken)?;
             // After the faults, the recovery time applies instead of the grace period.
-            let is_too_long = match is_after {
-                true => late,
-                false => time > *grace,
-            };
+            let is_too_long = if is_after { late } else { time > *grace };
             is_too_long.then_some(number)
         });
         let number = too_long.next()?;
         let what = self.described(number, seen);
-        let why = match is_after {
-            true => format!(
+        let why = if is_after {
+            format!(
                 "did not recover within {}: {what}",
                 crate::fields::in_words(self.terms.well_again_within)
-            ),
-            false => what,
+            )
+        } else {
+            what
         };
         Some(self.end(Conclusion::Failed(why)))
     }
@@ -308,9 +307,10 @@ mod tests {
     ) -> Vec<(u32, Command)> {
         let mut commands = Vec::new();
         for second in 0..100 {
-            let measured = match broken(second) {
-                true => Measured::Beyond(0.5),
-                false => Measured::Within(0.0),
+            let measured = if broken(second) {
+                Measured::Beyond(0.5)
+            } else {
+                Measured::Within(0.0)
             };
             let mut seen = Seen {
                 steady: vec![measured],

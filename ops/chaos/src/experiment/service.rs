@@ -63,9 +63,10 @@ impl Endpoint {
     fn get(&self, target: &str) -> Result<String, String> {
         let answer = client::request(&self.addr, target, None, ANSWER_TIME_MAX);
         let answer = answer.map_err(|error| error.to_string())?;
-        match answer.status.is_success() {
-            true => Ok(answer.body),
-            false => Err(answer.describe()),
+        if answer.status.is_success() {
+            Ok(answer.body)
+        } else {
+            Err(answer.describe())
         }
     }
 

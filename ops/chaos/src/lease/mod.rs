@@ -160,9 +160,12 @@ impl Leases {
     /// Removes the expired faults, and returns each with the reason.
     pub(crate) fn over(&mut self, now: Instant) -> Vec<(FaultId, End)> {
         let over = self.active.iter().filter(|(_, lease)| lease.end() <= now);
-        let over = over.map(|(id, lease)| match lease.latest_end <= now {
-            true => (*id, End::Over),
-            false => (*id, End::Abandoned),
+        let over = over.map(|(id, lease)| {
+            if lease.latest_end <= now {
+                (*id, End::Over)
+            } else {
+                (*id, End::Abandoned)
+            }
         });
         let over: Vec<_> = over.collect();
         for (id, _) in &over {

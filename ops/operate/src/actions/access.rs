@@ -150,11 +150,12 @@ fn check_origin(head: &HeaderMap) -> Result<(), Refused> {
     };
     let comes_from_here = text(head, header::ORIGIN).is_none_or(is_own)
         && matches!(text(head, "sec-fetch-site"), None | Some("same-origin"));
-    match comes_from_here && head.contains_key(HEADER) {
-        true => Ok(()),
-        false => Err(forbidden(
+    if comes_from_here && head.contains_key(HEADER) {
+        Ok(())
+    } else {
+        Err(forbidden(
             "cross-origin actions are not allowed; a program must send the header `Treewarden-Action: 1`",
-        )),
+        ))
     }
 }
 
@@ -191,12 +192,13 @@ fn check_token(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
 }
 
 fn check_bearer(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
-    match token.authorizes(head) {
-        true => Ok(()),
-        false => Err(Refused {
+    if token.authorizes(head) {
+        Ok(())
+    } else {
+        Err(Refused {
             status: StatusCode::UNAUTHORIZED,
             why: "the token is missing or wrong",
-        }),
+        })
     }
 }
 

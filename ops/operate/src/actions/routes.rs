@@ -150,9 +150,10 @@ async fn act(
             Err(error) => refusal(StatusCode::CONFLICT, error),
         }
     });
-    answer(match mode.is_async {
-        true => api.runs.start(action, progress).await,
-        false => action.await,
+    answer(if mode.is_async {
+        api.runs.start(action, progress).await
+    } else {
+        action.await
     })
 }
 

@@ -89,9 +89,12 @@ fn extrapolated(points: &[Point], range: f64, now: f64) -> Option<f64> {
         // A counter is never negative, so the extrapolation stops where it would reach zero.
         before = before.min(seen * (first.1 / risen));
     }
-    let missing = |gap: f64| match gap < between * 1.1 {
-        true => gap,
-        false => between / 2.0,
+    let missing = |gap: f64| {
+        if gap < between * 1.1 {
+            gap
+        } else {
+            between / 2.0
+        }
     };
     Some(risen * (seen + missing(before) + missing(now - last.0)) / seen)
 }

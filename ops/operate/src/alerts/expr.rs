@@ -95,9 +95,10 @@ impl Series {
 
     /// Returns the full name of the metric, including its prefix.
     pub(super) fn metric(&self) -> String {
-        match self.name == "up" || self.name.starts_with("process_") {
-            true => self.name.to_string(),
-            false => format!("treewarden_{}", self.name),
+        if self.name == "up" || self.name.starts_with("process_") {
+            self.name.to_string()
+        } else {
+            format!("treewarden_{}", self.name)
         }
     }
 }
@@ -198,9 +199,10 @@ impl fmt::Display for Expr {
                     Fold::Min => "min",
                     Fold::Count => "count",
                 };
-                match labels.is_empty() {
-                    true => write!(f, "{fold}({inner})"),
-                    false => write!(f, "{fold} by ({}) ({inner})", labels.join(", ")),
+                if labels.is_empty() {
+                    write!(f, "{fold}({inner})")
+                } else {
+                    write!(f, "{fold} by ({}) ({inner})", labels.join(", "))
                 }
             }
             Self::Quantile(quantile, inner) => {

@@ -79,9 +79,10 @@ impl<'t> Reader<'t> {
     }
 
     fn needs(&mut self, wanted: &str) -> Result<(), ExprError> {
-        match self.takes(wanted) {
-            true => Ok(()),
-            false => Err(self.wrong(format!("expected {wanted:?}"))),
+        if self.takes(wanted) {
+            Ok(())
+        } else {
+            Err(self.wrong(format!("expected {wanted:?}")))
         }
     }
 
@@ -232,12 +233,12 @@ impl<'t> Reader<'t> {
                 self.needs("=")?;
             }
             let text = self.quoted()?;
-            let values = match has_several {
-                true => text
-                    .split('|')
+            let values = if has_several {
+                text.split('|')
                     .map(|value| value.to_owned().into())
-                    .collect(),
-                false => vec![text.into()],
+                    .collect()
+            } else {
+                vec![text.into()]
             };
             series.labels.push((label.to_owned().into(), values));
             self.takes(",");

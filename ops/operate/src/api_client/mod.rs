@@ -215,9 +215,10 @@ fn authorities_in(file: &Path) -> io::Result<Vec<Certificate<'static>>> {
             certificates.push(certificate);
         }
     }
-    match certificates.is_empty() {
-        true => Err(failed(&"the file has none")),
-        false => Ok(certificates),
+    if certificates.is_empty() {
+        Err(failed(&"the file has none"))
+    } else {
+        Ok(certificates)
     }
 }
 
@@ -225,9 +226,10 @@ fn authorities_in(file: &Path) -> io::Result<Vec<Certificate<'static>>> {
 pub fn encoded(text: &str) -> String {
     let mut encoded = String::new();
     for byte in text.bytes() {
-        match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            true => encoded.push(byte.into()),
-            false => drop(write!(encoded, "%{byte:02X}")),
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            encoded.push(byte.into());
+        } else {
+            let _ = write!(encoded, "%{byte:02X}");
         }
     }
     encoded

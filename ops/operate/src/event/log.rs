@@ -104,9 +104,10 @@ impl EventLog {
             changed: self.last.change,
             event,
         };
-        match kept.event.is_trouble() {
-            true => self.trouble.push_back(kept),
-            false => self.calm.push_back(kept),
+        if kept.event.is_trouble() {
+            self.trouble.push_back(kept);
+        } else {
+            self.calm.push_back(kept);
         }
         self.make_room();
         number
@@ -145,9 +146,10 @@ impl EventLog {
             let oldest = |kept: &VecDeque<Kept>| kept.front().map(|kept| kept.event.number);
             let calm_first = self.trouble.len() <= TROUBLE_KEPT
                 || oldest(&self.calm).is_some_and(|calm| Some(calm) < oldest(&self.trouble));
-            let gone = match calm_first {
-                true => self.calm.pop_front().or_else(|| self.trouble.pop_front()),
-                false => self.trouble.pop_front(),
+            let gone = if calm_first {
+                self.calm.pop_front().or_else(|| self.trouble.pop_front())
+            } else {
+                self.trouble.pop_front()
             };
             let Some(gone) = gone else { return };
             self.bytes -= gone.event.bytes();
@@ -158,9 +160,10 @@ impl EventLog {
     /// Returns the events after `cursor`.
     pub(crate) fn since(&self, cursor: Cursor) -> EventPage {
         // A cursor that is ahead of this log comes from another process, so all events are new.
-        let cursor = match cursor.number > self.last.number || cursor.change > self.last.change {
-            true => Cursor::default(),
-            false => cursor,
+        let cursor = if cursor.number > self.last.number || cursor.change > self.last.change {
+            Cursor::default()
+        } else {
+            cursor
         };
         let all = self.trouble.iter().chain(&self.calm);
         let new = |kept: &&Kept| kept.event.number > cursor.number;

@@ -86,8 +86,9 @@ impl Event {
 
 /// Truncates a text to `TEXT_BYTES_MAX` bytes, at a character boundary.
 fn shortened(text: &str) -> &str {
-    match text.len() <= TEXT_BYTES_MAX {
-        true => text,
-        false => &text[..text.floor_char_boundary(TEXT_BYTES_MAX)],
+    if text.len() <= TEXT_BYTES_MAX {
+        text
+    } else {
+        &text[..text.floor_char_boundary(TEXT_BYTES_MAX)]
     }
 }

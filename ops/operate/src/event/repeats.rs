@@ -53,9 +53,10 @@ impl Repeats {
     pub(super) fn look(&mut self, occurrence: &SystemEvent, at: SystemTime) -> Seen {
         self.forget(at);
         let is_by_hand = occurrence.kind.starts_with("action.");
-        let text = match occurrence.severity >= Severity::Warn || is_by_hand {
-            true => &*occurrence.text,
-            false => "",
+        let text = if occurrence.severity >= Severity::Warn || is_by_hand {
+            &*occurrence.text
+        } else {
+            ""
         };
         let key = key_of(&occurrence.path, occurrence, text);
         if let Some(number) = self.again(key, at) {

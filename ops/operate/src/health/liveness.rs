@@ -41,13 +41,14 @@ impl Liveness {
             }
             Some(Wait::Since(since)) => {
                 let waited = now.saturating_duration_since(*since);
-                let report = match waited >= WAIT_MAX {
-                    true => HealthReport::down(vec![HealthReason::new(
+                let report = if waited >= WAIT_MAX {
+                    HealthReport::down(vec![HealthReason::new(
                         "runtime",
                         Some(waited),
                         "no worker thread has polled an empty task; all are blocked or overloaded",
-                    )]),
-                    false => HealthReport::ok(),
+                    )])
+                } else {
+                    HealthReport::ok()
                 };
                 (report, false)
             }
@@ -60,10 +61,7 @@ impl Liveness {
 
     /// Records that the task was polled, or that it was dropped without being polled.
     pub(crate) fn answered(&mut self, polled: bool) {
-        self.waits = match polled {
-            true => None,
-            false => Some(Wait::Void),
-        };
+        self.waits = if polled { None } else { Some(Wait::Void) };
     }
 }
 

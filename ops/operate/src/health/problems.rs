@@ -28,9 +28,10 @@ impl Problems {
             let key = (problem.component.clone(), problem.blocks_readiness);
             let since = before.get(&key).copied().unwrap_or(now);
             self.first_seen.insert(key, since);
-            report.status = match problem.blocks_readiness || !report.is_ready() {
-                true => HealthStatus::Down,
-                false => HealthStatus::Degraded,
+            report.status = if problem.blocks_readiness || !report.is_ready() {
+                HealthStatus::Down
+            } else {
+                HealthStatus::Degraded
             };
             let since = now.saturating_duration_since(since);
             report.why.push(HealthReason::of_problem(problem, since));

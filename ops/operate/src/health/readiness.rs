@@ -101,18 +101,20 @@ impl Readiness {
             Change::Started => self.has_started = true,
             Change::TreeEnded { path, orderly } => {
                 self.leave(&path, now);
-                match orderly {
-                    true => drop(self.trees.remove(&path)),
-                    false => drop(self.trees.insert(path, Part::AwaySince(now))),
+                if orderly {
+                    self.trees.remove(&path);
+                } else {
+                    self.trees.insert(path, Part::AwaySince(now));
                 }
             }
             Change::CoreChild { path, runs } => {
                 let part = self.core.entry(path).or_insert(Part::Unknown);
                 // An event that arrived while the state was being read is newer, so it wins.
                 if let (Part::Unknown, Some(runs)) = (&part, runs) {
-                    *part = match runs {
-                        true => Part::Runs,
-                        false => Part::Expected(now),
+                    *part = if runs {
+                        Part::Runs
+                    } else {
+                        Part::Expected(now)
                     };
                 }
             }
@@ -154,9 +156,10 @@ impl Readiness {
 
     /// Returns the parts that must run: the core children, or all trees if there are none.
     fn parts(&self) -> &BTreeMap<Arc<str>, Part> {
-        match self.core.is_empty() {
-            true => &self.trees,
-            false => &self.core,
+        if self.core.is_empty() {
+            &self.trees
+        } else {
+            &self.core
         }
     }
 
@@ -227,9 +230,10 @@ impl Readiness {
                 "has recovered, and must stay up for 3 s",
             ));
         }
-        match why.is_empty() {
-            true => HealthReport::ok(),
-            false => HealthReport::down(why),
+        if why.is_empty() {
+            HealthReport::ok()
+        } else {
+            HealthReport::down(why)
         }
     }
 

@@ -37,12 +37,11 @@ impl Hosts {
 pub(super) async fn guard(State(hosts): State<Hosts>, request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST);
     let host = host.and_then(|host| host.to_str().ok()).unwrap_or("");
-    let mut response = match hosts.has(host) {
-        true => next.run(request).await,
-        false => {
-            let text = "the dashboard is not served under this host name; use localhost, or allow the name with Listen::host\n";
-            (StatusCode::MISDIRECTED_REQUEST, text).into_response()
-        }
+    let mut response = if hosts.has(host) {
+        next.run(request).await
+    } else {
+        let text = "the dashboard is not served under this host name; use localhost, or allow the name with Listen::host\n";
+        (StatusCode::MISDIRECTED_REQUEST, text).into_response()
     };
     let head = response.headers_mut();
     for (name, value) in [

@@ -45,9 +45,10 @@ fn answer(report: &HealthReport) -> Response {
         })
     });
     let body = json!({ "status": report.status.kind(), "why": why.collect::<Vec<_>>() });
-    let status = match report.is_ready() {
-        true => StatusCode::OK,
-        false => StatusCode::SERVICE_UNAVAILABLE,
+    let status = if report.is_ready() {
+        StatusCode::OK
+    } else {
+        StatusCode::SERVICE_UNAVAILABLE
     };
     let head = [
         (header::CONTENT_TYPE, "application/json"),

@@ -147,10 +147,12 @@ impl Levels {
         let level = *metadata.level();
         let is_written = self.is_target_written(target, level);
         let mut subtrees = self.changes.iter().filter(|change| change.is_subtree());
-        match is_written {
-            _ if subtrees.any(|change| (level <= change.level) != is_written) => Enabled::Depends,
-            true => Enabled::Written,
-            false => Enabled::Ignored,
+        if subtrees.any(|change| (level <= change.level) != is_written) {
+            Enabled::Depends
+        } else if is_written {
+            Enabled::Written
+        } else {
+            Enabled::Ignored
         }
     }
 

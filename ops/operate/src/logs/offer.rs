@@ -57,11 +57,12 @@ fn change(logs: &Logs, text: &str) -> Result<String, Failure> {
     let lasts =
         lasts.map_err(|error| Failure::msg(format!("invalid duration in {text:?}: {error}")))?;
     let Some(level) = level else {
-        return match logs.end_change(&scope) {
-            true => Ok("restored the previous level".into()),
-            false => Err(Failure::msg(format!(
+        return if logs.end_change(&scope) {
+            Ok("restored the previous level".into())
+        } else {
+            Err(Failure::msg(format!(
                 "there is no active change for {text:?}"
-            ))),
+            )))
         };
     };
     logs.change(scope, level, lasts)?;

@@ -72,9 +72,10 @@ pub(super) fn printable(value: &str) -> Cow<'_, str> {
     }
     let mut escaped = String::new();
     for character in value.chars() {
-        match is_hidden(character) {
-            true => escaped.extend(character.escape_default()),
-            false => escaped.push(character),
+        if is_hidden(character) {
+            escaped.extend(character.escape_default());
+        } else {
+            escaped.push(character);
         }
     }
     escaped.into()

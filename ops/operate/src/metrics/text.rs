@@ -29,9 +29,10 @@ impl Text {
             MetricKind::Gauge => "gauge",
         };
         // The standard process metrics have no prefix.
-        let prefix = match family.name.starts_with("process_") {
-            true => "",
-            false => PREFIX,
+        let prefix = if family.name.starts_with("process_") {
+            ""
+        } else {
+            PREFIX
         };
         let name = format!("{prefix}{}", family.name);
         self.head(&name, family.help, kind);

@@ -111,12 +111,13 @@ struct View {
 
 impl View {
     fn wanted(self) -> Result<Wanted, &'static str> {
-        match self.search.len() <= TEXT_MAX && self.below.len() <= 4096 {
-            true => Ok(Wanted {
+        if self.search.len() <= TEXT_MAX && self.below.len() <= 4096 {
+            Ok(Wanted {
                 below: self.below,
                 search: self.search,
-            }),
-            false => Err("`search` is limited to 200 bytes and `below` to 4096 bytes"),
+            })
+        } else {
+            Err("`search` is limited to 200 bytes and `below` to 4096 bytes")
         }
     }
 }

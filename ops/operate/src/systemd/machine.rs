@@ -41,9 +41,10 @@ impl Notifier {
 
     /// Returns the datagram that announces the shutdown, or an empty one if it was already sent.
     pub(super) fn stop(&mut self) -> &'static str {
-        match std::mem::replace(&mut self.is_stopping, true) {
-            false => "STOPPING=1\nSTATUS=stopping\n",
-            true => "",
+        if std::mem::replace(&mut self.is_stopping, true) {
+            ""
+        } else {
+            "STOPPING=1\nSTATUS=stopping\n"
         }
     }
 }

@@ -121,9 +121,10 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
     for finding in findings {
         let error = finding.error.as_deref().unwrap_or_default();
         // The stores of one read model fail at different events.
-        let error = match finding.path.starts_with("projection/") {
-            true => finding.path.to_string(),
-            false => pattern(error, &finding.path),
+        let error = if finding.path.starts_with("projection/") {
+            finding.path.to_string()
+        } else {
+            pattern(error, &finding.path)
         };
         let what = pattern(&finding.what, &finding.path);
         let first = match positions.entry((layer(&finding), finding.remedy, what, error)) {

@@ -96,13 +96,14 @@ impl Diagnosis {
         findings.extend(health_problems(ready, false, now));
         let mut findings = grouping::grouped(findings, reading);
         findings.truncate(FINDINGS_MAX);
-        let last = match findings.is_empty() {
-            true => events
+        let last = if findings.is_empty() {
+            events
                 .iter()
                 .rev()
                 .find(|event| event.is_trouble())
-                .cloned(),
-            false => None,
+                .cloned()
+        } else {
+            None
         };
         Self { findings, last }
     }
@@ -123,15 +124,16 @@ impl Diagnosis {
 
 /// Returns the findings for the problems that block readiness, or for those that do not.
 fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec<Finding> {
-    let (status, remedy) = match blocking {
-        true => (
+    let (status, remedy) = if blocking {
+        (
             "is not ready",
             "Do not stop another node until this clears. If it lasts, read this node's log.",
-        ),
-        false => (
+        )
+    } else {
+        (
             "is degraded",
             "The node is still ready. If this lasts, read its log.",
-        ),
+        )
     };
     let findings = ready.why.iter().filter_map(|why| {
         let problem = why.problem.as_ref();

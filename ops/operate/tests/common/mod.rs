@@ -53,12 +53,13 @@ pub(crate) async fn ask(addr: SocketAddr, request: &str) -> Answer {
         .split(' ')
         .nth(1)
         .and_then(|status| status.parse().ok());
-    let body = match head
+    let body = if head
         .to_ascii_lowercase()
         .contains("transfer-encoding: chunked")
     {
-        true => joined(body),
-        false => body.into(),
+        joined(body)
+    } else {
+        body.into()
     };
     Answer {
         status: status.expect("it has a status"),

@@ -43,9 +43,10 @@ impl Moment {
         // In this order, a pause between the two readings can only make the result smaller.
         let unbroken = unbroken().saturating_sub(self.unbroken);
         let suspended = unbroken.saturating_sub(env::since(self.running));
-        match suspended >= SUSPENSION_LEAST {
-            true => suspended,
-            false => Duration::ZERO,
+        if suspended >= SUSPENSION_LEAST {
+            suspended
+        } else {
+            Duration::ZERO
         }
     }
 }

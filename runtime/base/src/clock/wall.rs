@@ -31,9 +31,10 @@ pub fn now() -> SystemTime {
 fn wrong(now: SystemTime, ahead_ms: i64) -> SystemTime {
     READ.fetch_add(1, Ordering::Relaxed);
     let by = Duration::from_millis(ahead_ms.unsigned_abs());
-    let wrong = match ahead_ms > 0 {
-        true => now.checked_add(by),
-        false => now.checked_sub(by),
+    let wrong = if ahead_ms > 0 {
+        now.checked_add(by)
+    } else {
+        now.checked_sub(by)
     };
     wrong.unwrap_or(now)
 }

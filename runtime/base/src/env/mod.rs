@@ -50,9 +50,10 @@ pub fn simulated() -> Option<Arc<dyn Process>> {
     fn current() -> Option<Arc<dyn Process>> {
         CURRENT.try_with(|current| current.borrow().clone()).ok()?
     }
-    match cfg!(feature = "simulation") && IS_USED.load(Ordering::Relaxed) {
-        true => current(),
-        false => None,
+    if cfg!(feature = "simulation") && IS_USED.load(Ordering::Relaxed) {
+        current()
+    } else {
+        None
     }
 }
 
@@ -101,9 +102,10 @@ pub fn seeded() -> Option<u64> {
 
 /// Returns the number of cores, if it is known. A simulated machine always has two.
 pub fn cores() -> Option<usize> {
-    match is_simulated() {
-        true => Some(2),
-        false => std::thread::available_parallelism().ok().map(usize::from),
+    if is_simulated() {
+        Some(2)
+    } else {
+        std::thread::available_parallelism().ok().map(usize::from)
     }
 }
 

@@ -318,9 +318,10 @@ impl Core {
     /// Returns the task set if any task is running.
     #[inline]
     pub(crate) fn running_tasks(&self) -> Option<Arc<Tasks>> {
-        match self.is_marked(mark::HAS_TASKS) {
-            true => self.look_for_tasks(),
-            false => None,
+        if self.is_marked(mark::HAS_TASKS) {
+            self.look_for_tasks()
+        } else {
+            None
         }
     }
 
@@ -389,9 +390,10 @@ impl Core {
             let watchers = &mut cold.colder().watchers;
             let is_full = watchers.len() == watchers.capacity();
             watchers.push(watcher);
-            match is_full {
-                true => watchers.clone(),
-                false => return,
+            if is_full {
+                watchers.clone()
+            } else {
+                return;
             }
         };
         self.forget_who_is_over(watchers);

@@ -97,9 +97,10 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
         };
         let ended = end(future, ended);
         if scope::is_unsettled() {
-            let error = match scope::is_interrupted() {
-                true => AskError::CrashedWhileHandling,
-                false => error,
+            let error = if scope::is_interrupted() {
+                AskError::CrashedWhileHandling
+            } else {
+                error
             };
             settle(this.cell, error);
         }

@@ -67,9 +67,10 @@ where
         if let Some(context) = &this.serving.inherited {
             scope::inherit(context);
         }
-        let polled = match W::IS_WATCHED {
-            true => poll_apart(this.handler, cx),
-            false => this.handler.poll(cx),
+        let polled = if W::IS_WATCHED {
+            poll_apart(this.handler, cx)
+        } else {
+            this.handler.poll(cx)
         };
         if this.serving.inherited.is_some() {
             scope::inherit_nothing();

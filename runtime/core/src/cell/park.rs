@@ -65,9 +65,10 @@ impl Future for Suspend {
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<()> {
-        match std::mem::replace(&mut self.has_slept, true) {
-            true => Poll::Ready(()),
-            false => Poll::Pending,
+        if std::mem::replace(&mut self.has_slept, true) {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
         }
     }
 }

@@ -116,9 +116,10 @@ impl PollBudget {
             self.polls_to_try = POLLS_TO_TRY_SOON;
             self.polls_between_tries = POLLS_TO_TRY_SOON;
             let expects = self.yields_left > 0;
-            self.yields_left = match expects {
-                true => self.yields_left - 1,
-                false => YIELDS_MAX,
+            self.yields_left = if expects {
+                self.yields_left - 1
+            } else {
+                YIELDS_MAX
             };
             return expects;
         }
@@ -151,11 +152,12 @@ impl PollBudget {
         let now_us = micros_now();
         let began_us = *self.began_us.get_or_insert(now_us);
         let is_slow = micros_between(began_us, now_us) >= POLL_TIME_MAX_US;
-        self.messages_per_look = match is_slow {
-            true => 1,
-            false => (2 * self.messages_per_look)
+        self.messages_per_look = if is_slow {
+            1
+        } else {
+            (2 * self.messages_per_look)
                 .min(POLL_MESSAGES_PER_LOOK)
-                .min(self.messages_max),
+                .min(self.messages_max)
         };
         is_slow || self.messages >= self.messages_max
     }

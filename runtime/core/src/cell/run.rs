@@ -176,15 +176,17 @@ where
             Ended::Returned(Err(Interrupted::GivenUp)) => return given_up(cell, kept),
             Ended::Killed => {
                 // The watchdog must not wait for the killed handler.
-                return match serving.recover() {
-                    true => exited(instance.cx, kept, ExitReason::Killed),
-                    false => given_up(cell, kept),
+                return if serving.recover() {
+                    exited(instance.cx, kept, ExitReason::Killed)
+                } else {
+                    given_up(cell, kept)
                 };
             }
             Ended::Panicked(panic) => {
-                return match serving.recover() {
-                    true => exited(instance.cx, kept, ExitReason::Panicked(panic)),
-                    false => given_up(cell, kept),
+                return if serving.recover() {
+                    exited(instance.cx, kept, ExitReason::Panicked(panic))
+                } else {
+                    given_up(cell, kept)
                 };
             }
         };

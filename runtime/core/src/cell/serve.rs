@@ -50,9 +50,10 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     instance.cx.in_handler = None;
                     // An actor that receives one message at a time parks without first checking for
                     // a second one.
-                    match budget.expects_no_more() && serving.cell.core.orders() == 0 {
-                        true => serving.park(),
-                        false => Parked::No,
+                    if budget.expects_no_more() && serving.cell.core.orders() == 0 {
+                        serving.park()
+                    } else {
+                        Parked::No
                     }
                 }
                 // Boxed because it is rare, and every future awaited here enlarges the run loop of
@@ -201,11 +202,16 @@ fn next_by_order<M: Send + 'static>(cell: &Cell<M>, orders: u32) -> Option<Next>
         Some(Next::Replay)
     } else if orders & order::INJECT != 0 {
         // Decide here, so that a message that arrives now cannot bypass the injector.
-        Some(match cell.queue.is_empty() {
-            false => Next::Inject,
-            true if orders & order::REPLAY != 0 => Next::Replay,
-            true if orders & order::DRAIN != 0 && is_drained(cell) => Next::End,
-            true => Next::Park,
+        Some(if cell.queue.is_empty() {
+            if orders & order::REPLAY != 0 {
+                Next::Replay
+            } else if orders & order::DRAIN != 0 && is_drained(cell) {
+                Next::End
+            } else {
+                Next::Park
+            }
+        } else {
+            Next::Inject
         })
     } else {
         None

@@ -124,9 +124,10 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
     /// Returns the message limit of one poll. A task scheduler must be able to switch tasks after
     /// each message.
     pub(super) fn messages_per_poll_max(&self) -> u8 {
-        match self.cell.core.system.has_task_scheduler() {
-            false => POLL_MESSAGES_MAX,
-            true => 1,
+        if self.cell.core.system.has_task_scheduler() {
+            1
+        } else {
+            POLL_MESSAGES_MAX
         }
     }
 

@@ -41,9 +41,12 @@ impl Drop for Spare {
 /// Returns uninitialized memory for a `T`, from the cache if the layout matches.
 #[inline(always)]
 pub(super) fn take<T>() -> Box<MaybeUninit<T>> {
-    let fitting = |spare: &Spare| match spare.1.get() == Layout::new::<T>() {
-        true => spare.0.take(),
-        false => None,
+    let fitting = |spare: &Spare| {
+        if spare.1.get() == Layout::new::<T>() {
+            spare.0.take()
+        } else {
+            None
+        }
     };
     match SPARE.try_with(fitting) {
         // SAFETY: The memory came from a box of the same layout, and `take` has removed the only

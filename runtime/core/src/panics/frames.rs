@@ -50,9 +50,10 @@ pub(super) fn useful(backtrace: &str) -> String {
         .filter(|frame| !frame.is_left_out())
         .flat_map(|frame| frame.lines.iter().copied());
     let lines: Vec<&str> = lines.collect();
-    match lines.is_empty() {
-        true => backtrace.trim_end().to_owned(),
-        false => lines.join("\n"),
+    if lines.is_empty() {
+        backtrace.trim_end().to_owned()
+    } else {
+        lines.join("\n")
     }
 }
 

@@ -103,9 +103,10 @@ fn report_held(path: Option<&str>) {
     let Some(held) = HELD.take() else {
         return;
     };
-    match tracing::enabled!(tracing::Level::ERROR) {
-        true => tracing::error!(path, "{held}"),
-        false => eprintln!("{}: {held}", path.unwrap_or_default()),
+    if tracing::enabled!(tracing::Level::ERROR) {
+        tracing::error!(path, "{held}");
+    } else {
+        eprintln!("{}: {held}", path.unwrap_or_default());
     }
 }
 

@@ -191,12 +191,11 @@ where
         let question = &self.question;
         let mut asked = Vec::new();
         for target in targets.iter() {
-            match self.router.balancer().is_eligible(target) && !target.is_current() {
-                true => {
-                    let asking = ask_target(self.router, target, self.terms.clone(), question);
-                    asked.push((target.name(), asking));
-                }
-                false => gathered.failures.push((target.name(), R::ask_error(None))),
+            if self.router.balancer().is_eligible(target) && !target.is_current() {
+                let asking = ask_target(self.router, target, self.terms.clone(), question);
+                asked.push((target.name(), asking));
+            } else {
+                gathered.failures.push((target.name(), R::ask_error(None)));
             }
         }
         collect(self.need, gathered, asked).await

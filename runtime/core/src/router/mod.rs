@@ -251,9 +251,10 @@ impl<M: Send + 'static> Router<M> {
     /// result of a tell. It counts like the end of an ask. Returns false if the worker is not
     /// there.
     pub fn report(&self, worker: &ActorRef<M>, went_well: bool) -> bool {
-        let outcome = match went_well {
-            true => Outcome::Answered,
-            false => Outcome::Failed,
+        let outcome = if went_well {
+            Outcome::Answered
+        } else {
+            Outcome::Failed
         };
         self.with_worker(worker, |worker| note(self, worker, outcome))
     }

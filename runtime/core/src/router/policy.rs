@@ -99,9 +99,10 @@ fn at_turn(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
     let index = draw.turn.checked_rem(count)?;
     // An ineligible candidate's turn goes to a random one. Using its neighbor would double that
     // neighbor's load.
-    match candidates.is_eligible(index) {
-        true => Some(index),
-        false => at_random(draw.random, None, candidates),
+    if candidates.is_eligible(index) {
+        Some(index)
+    } else {
+        at_random(draw.random, None, candidates)
     }
 }
 
@@ -118,9 +119,10 @@ fn sooner_of_two(random: u64, candidates: &impl Candidates) -> Option<usize> {
     let Some(other) = at_random(mix(random), Some(one), candidates) else {
         return Some(one);
     };
-    match cost(other, candidates) < cost(one, candidates) {
-        true => Some(other),
-        false => Some(one),
+    if cost(other, candidates) < cost(one, candidates) {
+        Some(other)
+    } else {
+        Some(one)
     }
 }
 

@@ -121,11 +121,12 @@ fn queue<R: Routes>(
         let is_unreachable = |index: usize| {
             !unreachable.is_empty() && unreachable.contains(&targets[index].identity())
         };
-        let next = match key.is_some() || passed_over.len() < CHOICES {
-            true => balancer.choose(key, targets, |index| {
+        let next = if key.is_some() || passed_over.len() < CHOICES {
+            balancer.choose(key, targets, |index| {
                 passed_over.contains(&index) || is_unreachable(index)
-            }),
-            false => others.find_map(|offset| {
+            })
+        } else {
+            others.find_map(|offset| {
                 let index = (passed_over[CHOICES - 1] + offset) % targets.len();
                 let target = &targets[index];
                 let is_its_round = rounds == 1 || target.is_near() == (offset < targets.len());
@@ -134,7 +135,7 @@ fn queue<R: Routes>(
                     && !passed_over[..CHOICES].contains(&index)
                     && !is_unreachable(index);
                 is_next.then_some(index)
-            }),
+            })
         };
         let Some(index) = next else {
             break;
@@ -223,13 +224,14 @@ where
     let mut counts = Broadcast::default();
     let mut full = Vec::new();
     for target in targets.iter() {
-        match router.balancer().is_eligible(target) {
-            false => counts.missed += 1,
-            true => match target.try_tell(message.clone()) {
+        if router.balancer().is_eligible(target) {
+            match target.try_tell(message.clone()) {
                 Ok(()) => counts.told += 1,
                 Err(Refusal::Full(unsent)) => full.push(((), target.tell(unsent))),
                 Err(_) => counts.missed += 1,
-            },
+            }
+        } else {
+            counts.missed += 1;
         }
     }
     let (Ok(gathered) | Err(TooFew { gathered, .. })) =

@@ -25,10 +25,9 @@ pub fn group_of(path: &str) -> Cow<'_, str> {
     if !path.contains('#') {
         return path.into();
     }
-    let segments = path.split('/').map(|segment| match is_dynamic(segment) {
-        true => "*",
-        false => segment,
-    });
+    let segments = path
+        .split('/')
+        .map(|segment| if is_dynamic(segment) { "*" } else { segment });
     segments.collect::<Vec<_>>().join("/").into()
 }
 

@@ -98,9 +98,10 @@ impl Wheel {
         let mut state = self.state.locked();
         let is_there = what.is_in().swap(false, Ordering::Relaxed);
         // Dropped after the lock is released, because a timer's message has a user destructor.
-        let _removed = match is_there && wheel_key.emptied == state.emptied {
-            true => state.queue.try_remove(&wheel_key.key),
-            false => None,
+        let _removed = if is_there && wheel_key.emptied == state.emptied {
+            state.queue.try_remove(&wheel_key.key)
+        } else {
+            None
         };
         drop(state);
     }

@@ -235,12 +235,14 @@ impl Watchdog {
             (OnOverrun::Cancel, true, Some(_)) => None,
             (OnOverrun::Cancel, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
             (OnOverrun::GiveUp, true, told) => {
-                match self.give_up(&tracked.entry, address, view, overrun) {
-                    true => Some((OverrunLocation::Blocking, Measure::GivenUp)),
+                if self.give_up(&tracked.entry, address, view, overrun) {
+                    Some((OverrunLocation::Blocking, Measure::GivenUp))
+                } else if tracked.entry.look() != Some(view) {
                     // If the poll has just ended, there is nothing to report.
-                    false if tracked.entry.look() != Some(view) => None,
-                    false if told == Some((OverrunLocation::Blocking, Measure::NotGivenUp)) => None,
-                    false => Some((OverrunLocation::Blocking, Measure::NotGivenUp)),
+                    None
+                } else {
+                    let report = Some((OverrunLocation::Blocking, Measure::NotGivenUp));
+                    if told == report { None } else { report }
                 }
             }
         }

@@ -146,9 +146,10 @@ impl Options {
             "alias" => text(OF_COMMAND, span, input).map(|alias| self.aliases.push(alias)),
             "default" => {
                 let is_explicit = input.peek(Token![=]);
-                let expression = match is_explicit {
-                    true => value(OF_COMMAND, span, input, "an expression", Expr::parse)?,
-                    false => parse_quote_spanned!(span=> ::core::default::Default::default()),
+                let expression = if is_explicit {
+                    value(OF_COMMAND, span, input, "an expression", Expr::parse)?
+                } else {
+                    parse_quote_spanned!(span=> ::core::default::Default::default())
                 };
                 set(
                     &mut self.default,

@@ -103,9 +103,10 @@ impl Entity {
                 let cfgs = selected(attributes, &["cfg"]);
                 let ty = &field.owned;
                 let expression = &default.expression;
-                let expression = match default.is_explicit && field.borrowed.is_some() {
-                    true => quote!(::core::convert::From::from(#expression)),
-                    false => quote!(#expression),
+                let expression = if default.is_explicit && field.borrowed.is_some() {
+                    quote!(::core::convert::From::from(#expression))
+                } else {
+                    quote!(#expression)
                 };
                 let value = local("value", ty.span());
                 let compare = quote_spanned!(ty.span()=> *#value == <#entity>::#get());
@@ -248,9 +249,10 @@ impl Entity {
                 Some(Field { ident, .. }) => quote!(#cfgs #ident),
             }
         });
-        let receiver = match command.is_mutating {
-            true => quote!(&mut #next),
-            false => quote!(#this),
+        let receiver = if command.is_mutating {
+            quote!(&mut #next)
+        } else {
+            quote!(#this)
         };
         let wait = command.is_async.then(|| quote_spanned!(at=> .await));
         let entity = &self.block.self_ty;

@@ -115,9 +115,10 @@ impl Rate {
     }
 
     fn pace(&self) -> Pace {
-        match self.is_changed.load(Ordering::Acquire) {
-            true => *self.pace.locked(),
-            false => Pace::USUAL,
+        if self.is_changed.load(Ordering::Acquire) {
+            *self.pace.locked()
+        } else {
+            Pace::USUAL
         }
     }
 

@@ -53,17 +53,19 @@ impl Pace {
 
     /// Converts a real duration to a virtual one. The cast saturates.
     pub(super) fn own_length(&self, ns: u64) -> u64 {
-        match self.speed == 1.0 {
-            true => ns,
-            false => (ns as f64 * self.speed) as u64,
+        if self.speed == 1.0 {
+            ns
+        } else {
+            (ns as f64 * self.speed) as u64
         }
     }
 
     /// Converts a virtual duration to a real one, rounding up.
     pub(super) fn length(&self, own_ns: u64) -> u64 {
-        match self.speed == 1.0 {
-            true => own_ns,
-            false => (own_ns as f64 / self.speed).ceil() as u64,
+        if self.speed == 1.0 {
+            own_ns
+        } else {
+            (own_ns as f64 / self.speed).ceil() as u64
         }
     }
 }

@@ -67,9 +67,10 @@ impl From<Full> for Failed {
 impl From<DeadlineOver> for Failed {
     /// The step may have been handled if it had started.
     fn from(over: DeadlineOver) -> Self {
-        match over.begun {
-            true => Class::MaybeHandled.into(),
-            false => Class::NotHandled.into(),
+        if over.begun {
+            Class::MaybeHandled.into()
+        } else {
+            Class::NotHandled.into()
         }
     }
 }

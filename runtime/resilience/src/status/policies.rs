@@ -92,9 +92,10 @@ impl Describe for Budget {
 impl Describe for Throttle {
     fn status(&self, now: Instant) -> Status {
         let held_back = self.rejection_probability(now);
-        let (state, passage) = match held_back > 0.0 {
-            true => ("holding back", Passage::Limited),
-            false => ("sending all", Passage::Free),
+        let (state, passage) = if held_back > 0.0 {
+            ("holding back", Passage::Limited)
+        } else {
+            ("sending all", Passage::Free)
         };
         Status::new("throttle", state, passage)
             .gauge("held_back_ratio", held_back)
@@ -116,9 +117,10 @@ impl Describe for Degradation {
 impl<A: Clone> Describe for IdempotencyStore<A> {
     fn status(&self, now: Instant) -> Status {
         let (keys, keys_max) = self.occupancy(now);
-        let (state, passage) = match keys < keys_max {
-            true => ("has room", Passage::Free),
-            false => ("full", Passage::Blocked),
+        let (state, passage) = if keys < keys_max {
+            ("has room", Passage::Free)
+        } else {
+            ("full", Passage::Blocked)
         };
         Status::new("idempotency", state, passage)
             .gauge("keys", keys as f64)
@@ -127,8 +129,9 @@ impl<A: Clone> Describe for IdempotencyStore<A> {
 }
 
 fn at_limit(kind: &'static str, is_at_limit: bool) -> Status {
-    match is_at_limit {
-        true => Status::new(kind, "at its limit", Passage::Limited),
-        false => Status::new(kind, "below its limit", Passage::Free),
+    if is_at_limit {
+        Status::new(kind, "at its limit", Passage::Limited)
+    } else {
+        Status::new(kind, "below its limit", Passage::Free)
     }
 }

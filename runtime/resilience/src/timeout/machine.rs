@@ -71,9 +71,10 @@ pub struct DeadlineOver {
 
 impl fmt::Display for DeadlineOver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self.begun {
-            false => "the deadline had passed: the work was not started",
-            true => "the deadline passed: the work was dropped, and may have had its effect",
+        f.write_str(if self.begun {
+            "the deadline passed: the work was dropped, and may have had its effect"
+        } else {
+            "the deadline had passed: the work was not started"
         })
     }
 }

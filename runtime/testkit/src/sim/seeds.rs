@@ -120,16 +120,17 @@ fn report(run: &Run, replays: bool) -> String {
     let thread = std::thread::current();
     let test = thread.name().unwrap_or_default();
     let seed = run.seed;
-    let _ = match replays {
-        true => write!(
+    let _ = if replays {
+        write!(
             text,
             "  it replays: TREEWARDEN_SEED={seed} cargo test {test}"
-        ),
-        false => write!(
+        )
+    } else {
+        write!(
             text,
             "  it did not replay: a second run with TREEWARDEN_SEED={seed} behaved differently, so the test depends on \
              something beside its seed, such as a thread, the real clock or the order of a hash map"
-        ),
+        )
     };
     text
 }

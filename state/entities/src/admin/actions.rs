@@ -133,9 +133,10 @@ async fn delete<O: Operations>(
     let stored = admin.clone().events(kind.clone(), key.clone(), 1, 1).await;
     admin.delete(kind, key).await?;
     // An entity whose events are damaged can be deleted too.
-    Ok(match stored.is_ok_and(|page| page.events.is_empty()) {
-        true => "the entity had no stored events; its timers are cancelled".into(),
-        false => "the entity is deleted; the action purge removes its bytes from the disks".into(),
+    Ok(if stored.is_ok_and(|page| page.events.is_empty()) {
+        "the entity had no stored events; its timers are cancelled".into()
+    } else {
+        "the entity is deleted; the action purge removes its bytes from the disks".into()
     })
 }
 

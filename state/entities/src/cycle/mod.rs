@@ -109,9 +109,10 @@ pub(crate) async fn unless_deadlocked<F: Future>(
             return Poll::Ready(Some(output));
         }
         let wait = wait.get_or_insert_with(|| Wait::new(waiter, target, None));
-        match wait.poll_deadlock(cx) {
-            true => Poll::Ready(None),
-            false => Poll::Pending,
+        if wait.poll_deadlock(cx) {
+            Poll::Ready(None)
+        } else {
+            Poll::Pending
         }
     })
     .await

@@ -231,9 +231,10 @@ where
         }
         if !self.is_crowded() {
             // An activation counts as a separate turn.
-            let mut left = match self.takes_turns {
-                true => 1 + usize::from(matches!(resident.stage, Stage::Passivated)),
-                false => BURST_MAX,
+            let mut left = if self.takes_turns {
+                1 + usize::from(matches!(resident.stage, Stage::Passivated))
+            } else {
+                BURST_MAX
             };
             while left > 0 && self.step(resident, token, &mut next) {
                 left -= 1;

@@ -101,14 +101,15 @@ impl<K, M> HostMessage<K, M> {
 
     #[inline(always)]
     pub(crate) fn guarded(hash: u64, key: K, message: M, guard: ReplyGuard) -> Self {
-        match guard.is_armed() {
-            false => Self::envelope(hash, key, message),
-            true => Self::control(Control::Guarded {
+        if guard.is_armed() {
+            Self::control(Control::Guarded {
                 hash,
                 key,
                 message,
                 guard,
-            }),
+            })
+        } else {
+            Self::envelope(hash, key, message)
         }
     }
 

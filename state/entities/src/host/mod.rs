@@ -99,9 +99,10 @@ where
         callbacks: Callbacks<E>,
     ) -> Self {
         let system = myself.system();
-        let seed = match system.has_task_scheduler() {
-            true => system.seed(),
-            false => random::fresh_seed(),
+        let seed = if system.has_task_scheduler() {
+            system.seed()
+        } else {
+            random::fresh_seed()
         };
         let token_of = |shard| entities.inner.token_here(shard);
         let shards = Shards::new(host, config.hosts, seed, token_of);
@@ -300,9 +301,12 @@ where
         };
         let timers = resident.extra.as_mut().map(|extra| &mut extra.timers);
         let path = || self.lifecycle.entities().path_of(&envelope.key);
-        let is_set = timers.is_some_and(|timers| match is_last {
-            true => take_timer(&path, timers, timer),
-            false => timers.iter().any(|(set, _)| *set == timer),
+        let is_set = timers.is_some_and(|timers| {
+            if is_last {
+                take_timer(&path, timers, timer)
+            } else {
+                timers.iter().any(|(set, _)| *set == timer)
+            }
         });
         if !is_set {
             return self.lifecycle.discard(envelope, DeadLetterReason::Stale);

@@ -84,9 +84,10 @@ impl Pace {
 
     /// Records the time of a handler, without its waits.
     pub(super) fn note(&mut self, took: Duration) {
-        self.every = match took > LONG {
-            true => 1,
-            false => (2 * self.every).min(SAMPLE_INTERVAL_MAX),
+        self.every = if took > LONG {
+            1
+        } else {
+            (2 * self.every).min(SAMPLE_INTERVAL_MAX)
         };
         self.left = self.left.min(self.every);
         // Limits the effect of a handler that the operating system has preempted.

@@ -131,9 +131,10 @@ impl KeyCheck {
             let mut check = |text: &str| is_reachable &= key_of::<K>(text).is_some();
             self.for_each_key(store, &mut check).await?;
         }
-        match is_reachable {
-            true => Ok(false),
-            false => Err(Failure::permanent(error)),
+        if is_reachable {
+            Ok(false)
+        } else {
+            Err(Failure::permanent(error))
         }
     }
 
@@ -145,12 +146,14 @@ impl KeyCheck {
         let mut reachable = 0_u64;
         let mut unreachable = 0_u64;
         let mut samples = Vec::new();
-        let mut count = |text: &str| match text.contains('/') {
-            true => {}
-            false if key_of::<K>(text).is_some() => reachable += 1,
-            false => {
-                unreachable += 1;
-                samples.extend((samples.len() < SAMPLES).then(|| text.to_owned()));
+        let mut count = |text: &str| {
+            if !text.contains('/') {
+                if key_of::<K>(text).is_some() {
+                    reachable += 1;
+                } else {
+                    unreachable += 1;
+                    samples.extend((samples.len() < SAMPLES).then(|| text.to_owned()));
+                }
             }
         };
         self.for_each_key(store, &mut count).await?;

@@ -74,9 +74,10 @@ fn failed(journal: &Journal, error: ReadError) -> Failure {
     let is_transient = matches!(error, ReadError::Storage(_));
     let journal = journal.name().clone();
     let error = RecoveryError::Storage { journal, error };
-    match is_transient {
-        true => error.into(),
-        false => Failure::permanent(error),
+    if is_transient {
+        error.into()
+    } else {
+        Failure::permanent(error)
     }
 }
 

@@ -269,9 +269,10 @@ impl Machine {
                 let mut record = self.remove(id)?;
                 record.failures = record.failures.saturating_add(1);
                 record.is_dead = record.failures >= self.limits.attempts;
-                let pause = match record.is_dead {
-                    true => Duration::ZERO,
-                    false => grown(first_pause, longest_pause, 2.0, record.failures),
+                let pause = if record.is_dead {
+                    Duration::ZERO
+                } else {
+                    grown(first_pause, longest_pause, 2.0, record.failures)
                 };
                 self.schedule(record, pause, now);
             }
@@ -370,10 +371,12 @@ impl Machine {
     /// Adds or removes a remembered key, and returns whether that changed the set.
     fn mark(&mut self, key: &str, is_remembered: bool) -> bool {
         let bytes = weight(8 + key.len());
-        match is_remembered {
-            true if self.remembered.insert(key.into()) => self.live_bytes += bytes,
-            false if self.remembered.remove(key) => self.live_bytes -= bytes,
-            _ => return false,
+        if is_remembered && self.remembered.insert(key.into()) {
+            self.live_bytes += bytes;
+        } else if !is_remembered && self.remembered.remove(key) {
+            self.live_bytes -= bytes;
+        } else {
+            return false;
         }
         true
     }

@@ -135,9 +135,10 @@ impl Encoded {
     pub(super) fn remembered(key: &str, is_remembered: bool) -> Self {
         let mut payload = Vec::new();
         put_bytes(&mut payload, key.as_bytes());
-        let name = match is_remembered {
-            true => "remembered",
-            false => "forgotten",
+        let name = if is_remembered {
+            "remembered"
+        } else {
+            "forgotten"
         };
         Self { name, payload }
     }

@@ -117,9 +117,12 @@ where
         }
         let now = self.now();
         let result = change(&mut self.machine, now);
-        self.replies.push(Box::new(|is_durable| match is_durable {
-            true => reply.send(result),
-            false => reply.refuse(AskError::CrashedWhileHandling),
+        self.replies.push(Box::new(|is_durable| {
+            if is_durable {
+                reply.send(result)
+            } else {
+                reply.refuse(AskError::CrashedWhileHandling)
+            }
         }));
     }
 

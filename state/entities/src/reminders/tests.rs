@@ -109,9 +109,10 @@ impl World {
             30..33 => {
                 let is_remembered = self.random.one_in(2);
                 self.machine.remember(&name.1, is_remembered);
-                match is_remembered {
-                    true => self.model.remembered.insert(name.1),
-                    false => self.model.remembered.remove(&name.1),
+                if is_remembered {
+                    self.model.remembered.insert(name.1);
+                } else {
+                    self.model.remembered.remove(&name.1);
                 };
             }
             33..48 => self.commit(),
@@ -238,9 +239,10 @@ impl World {
     /// Restarts the scheduler alone, or with the entities. Unwritten events are lost.
     fn crash(&mut self) {
         let mut next = Machine::new(LIMITS);
-        match self.random.one_in(2) {
-            true => next.adopt(self.machine.stop()),
-            false => self.sent.clear(),
+        if self.random.one_in(2) {
+            next.adopt(self.machine.stop());
+        } else {
+            self.sent.clear();
         }
         for (name, entry) in &self.durable.reminders {
             if self.model.reminders.get(name) != Some(entry) {

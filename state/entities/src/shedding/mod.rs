@@ -143,9 +143,10 @@ impl<T> Backlog<T> {
         }
         let timeout = terms.deadline.map(|at| at - now).unwrap_or_default();
         let is_stalled = now - self.served_at >= STALLED_AFTER.max(timeout / 2);
-        let limit = match is_stalled || self.is_overloaded_from(lane) {
-            true => self.capacity,
-            false => burst,
+        let limit = if is_stalled || self.is_overloaded_from(lane) {
+            self.capacity
+        } else {
+            burst
         };
         if self.len - self.lanes[DELIVERIES].len() < limit {
             return true;
@@ -244,9 +245,10 @@ impl<T> Backlog<T> {
         let lane = match (call, self.lanes[DELIVERIES].front()) {
             (Some(call), Some(delivery)) => {
                 let is_delayed = |it: &Entry<T>| now - it.since >= it.patience / 2;
-                let is_delivery = match is_delayed(call) || is_delayed(delivery) {
-                    true => !self.was_delivery,
-                    false => delivery.number < call.number,
+                let is_delivery = if is_delayed(call) || is_delayed(delivery) {
+                    !self.was_delivery
+                } else {
+                    delivery.number < call.number
                 };
                 if is_delivery { DELIVERIES } else { call.lane }
             }
@@ -259,9 +261,10 @@ impl<T> Backlog<T> {
             congestion.observe(now, now - oldest.since, oldest.patience);
             congestion.prefers_newest(now, newest.since, self.served_at, waiting.len())
         });
-        let entry = match takes_newest {
-            true => waiting.pop_back()?,
-            false => waiting.pop_front()?,
+        let entry = if takes_newest {
+            waiting.pop_back()?
+        } else {
+            waiting.pop_front()?
         };
         let joined = self.take_joined(entry.id);
         self.len -= 1 + joined.len();

@@ -189,9 +189,12 @@ impl<'c, A: EventSourced> Effects<'c, A> {
 }
 
 fn answer_with<T: Send + 'static>(reply: Reply<T>, answer: T) -> Effect {
-    Effect::Run(Box::new(move |is_durable| match is_durable {
-        true => reply.send(answer),
-        false => reply.refuse(AskError::CrashedWhileHandling),
+    Effect::Run(Box::new(move |is_durable| {
+        if is_durable {
+            reply.send(answer)
+        } else {
+            reply.refuse(AskError::CrashedWhileHandling)
+        }
     }))
 }
 

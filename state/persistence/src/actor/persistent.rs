@@ -136,16 +136,18 @@ impl<A: EventSourced> Persistent<A> {
         for event in events {
             A::apply_owned(&mut self.state, event);
         }
-        self.last += match self.options.is_whole {
-            true => u64::from(count > 0),
-            false => count as u64,
+        self.last += if self.options.is_whole {
+            u64::from(count > 0)
+        } else {
+            count as u64
         };
         if self.options.is_whole && bytes.min(self.applied_bytes) > LARGE_STATE_BYTES {
             log_large_state(self.journal.name(), bytes, &self.options.logged_bytes);
         }
-        self.applied_bytes = match self.options.is_whole && count > 0 {
-            true => bytes,
-            false => self.applied_bytes.saturating_add(bytes),
+        self.applied_bytes = if self.options.is_whole && count > 0 {
+            bytes
+        } else {
+            self.applied_bytes.saturating_add(bytes)
         };
         if !is_writing && effects.is_empty() {
             return;
@@ -197,9 +199,10 @@ impl<A: EventSourced> Persistent<A> {
         let mut ends = Vec::with_capacity(events.len());
         for event in events {
             let format = event.format();
-            match A::APPLIES_DECODED {
-                true => *event = event.encode_and_decode(&mut payloads)?,
-                false => event.encode(&mut payloads)?,
+            if A::APPLIES_DECODED {
+                *event = event.encode_and_decode(&mut payloads)?;
+            } else {
+                event.encode(&mut payloads)?;
             }
             ends.push((format, payloads.len()));
         }

@@ -112,9 +112,10 @@ pub(super) async fn recover<A: EventSourced>(
     let recoveries = &store.inner.recoveries;
     let _permit = unless_stopped(cx, recoveries.acquire()).await?;
     check_model(journal, options, cx).await?;
-    let recovered = match options.is_whole {
-        true => read_state::<A>(journal).await?,
-        false => read_events(journal, options, cx).await?,
+    let recovered = if options.is_whole {
+        read_state::<A>(journal).await?
+    } else {
+        read_events(journal, options, cx).await?
     };
     // The standby may not have the events that were written since the journal was loaded.
     if recovered.last > before
@@ -137,9 +138,10 @@ async fn check_model<A: EventSourced>(
             crate::rows::read::missing(journal.name(), 1),
         ));
     }
-    let actor = match options.is_whole {
-        true => Model::StateStored,
-        false => Model::EventSourced,
+    let actor = if options.is_whole {
+        Model::StateStored
+    } else {
+        Model::EventSourced
     };
     if let Some(migrate) = &options.migration
         && actor.conflict_in(journal).is_some()
@@ -259,9 +261,10 @@ fn failed(journal: &Journal, error: ReadError) -> Failure {
         journal: journal.name().clone(),
         error,
     };
-    match is_permanent {
-        true => Failure::permanent(error),
-        false => error.into(),
+    if is_permanent {
+        Failure::permanent(error)
+    } else {
+        error.into()
     }
 }
 

@@ -134,9 +134,10 @@ impl StoreFiles {
             crate::log::segment_of(&file.name).is_some()
                 || file.name.as_str() == crate::rows::MARKER
         };
-        match files.iter().any(is_data) {
-            true => Ok(crate::log::token::seen(&files).max()),
-            false => Err(BackupError::NoStore),
+        if files.iter().any(is_data) {
+            Ok(crate::log::token::seen(&files).max())
+        } else {
+            Err(BackupError::NoStore)
         }
     }
 

@@ -100,9 +100,10 @@ pub(super) fn check_files(
 pub(super) fn refuse_internal(store: &Shared) -> Result<(), BackupError> {
     let index = store.index();
     let mut names = index.journals().map(|journal| &*journal.name);
-    match store.is_internal || names.any(is_volume_journal) {
-        true => Err(BackupError::Internal),
-        false => Ok(()),
+    if store.is_internal || names.any(is_volume_journal) {
+        Err(BackupError::Internal)
+    } else {
+        Ok(())
     }
 }
 

@@ -199,9 +199,10 @@ impl Reading<'_> {
             (Ok(end), None) if bound == Some(kept.end.position) => {
                 let end = seals(header.place(), &mut source, end.expected, kept.end);
                 let end = end.map_err(|error| missing(kept.segment, error))?;
-                match end == kept.end {
-                    true => Ok(()),
-                    false => Err(wrong(end.offset, "this is not what was written")),
+                if end == kept.end {
+                    Ok(())
+                } else {
+                    Err(wrong(end.offset, "this is not what was written"))
                 }
             }
             (Ok(_), None) => Ok(()),

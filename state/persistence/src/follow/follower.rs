@@ -147,9 +147,10 @@ impl Follower {
             batch.is_milestone = segment != self.segment;
             if !batch.is_empty() || batch.is_milestone || batch.is_last {
                 self.segment = segment;
-                match batch.is_empty() {
-                    true => self.is_done(),
-                    false => self.progress.is_busy_with(batch.written_ms),
+                if batch.is_empty() {
+                    self.is_done();
+                } else {
+                    self.progress.is_busy_with(batch.written_ms);
                 }
                 return Ok(batch);
             }

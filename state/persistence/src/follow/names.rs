@@ -116,9 +116,10 @@ impl Names {
                     }
                 }
                 bytes += frame.head.length;
-                match known.contains_key(&number) && bytes >= AHEAD_MIN {
-                    true => Visit::Stop,
-                    false => Visit::Continue,
+                if known.contains_key(&number) && bytes >= AHEAD_MIN {
+                    Visit::Stop
+                } else {
+                    Visit::Continue
                 }
             })
             .await;

@@ -136,9 +136,10 @@ impl Reading {
                 *next = frame.end().max(*next);
                 read += frame.head.length;
                 // A batch ends only between frames, so a transaction is never split.
-                match batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX {
-                    true => Visit::Continue,
-                    false => Visit::Stop,
+                if batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX {
+                    Visit::Continue
+                } else {
+                    Visit::Stop
                 }
             })
             .await?;

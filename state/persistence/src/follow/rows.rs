@@ -220,12 +220,13 @@ fn after_deleted(
     next: u64,
     deleted: u64,
 ) -> Result<u64, FollowError> {
-    match next > deleted || filter.follow.without_deleted {
-        true => Ok(next.max(deleted + 1)),
-        false => Err(FollowError::Deleted {
+    if next > deleted || filter.follow.without_deleted {
+        Ok(next.max(deleted + 1))
+    } else {
+        Err(FollowError::Deleted {
             journal: journal.clone(),
             first: deleted + 1,
-        }),
+        })
     }
 }
 

@@ -125,9 +125,11 @@ impl Tail {
                     return Ok(());
                 }
             }
-            let longest = match self.offset == before {
-                true => usize::MAX, // One frame is longer than the whole buffer.
-                false => PIECE_MAX,
+            let longest = if self.offset == before {
+                // One frame is longer than the whole buffer.
+                usize::MAX
+            } else {
+                PIECE_MAX
             };
             wanted = (wanted * 4).min(longest);
         }

@@ -145,9 +145,10 @@ impl Transaction {
         }
         let bytes = self.size();
         let bytes_max = TRANSACTION_MAX;
-        match bytes > bytes_max {
-            true => Err(AppendError::TooLarge { bytes, bytes_max }),
-            false => Ok(()),
+        if bytes > bytes_max {
+            Err(AppendError::TooLarge { bytes, bytes_max })
+        } else {
+            Ok(())
         }
     }
 
@@ -303,9 +304,10 @@ impl Log {
             return None;
         }
         let format = self.shared.index().format;
-        match erases && format < ERASING_VERSION {
-            true => Some(ERASING_VERSION),
-            false => is_due.then_some(format),
+        if erases && format < ERASING_VERSION {
+            Some(ERASING_VERSION)
+        } else {
+            is_due.then_some(format)
         }
     }
 

@@ -203,18 +203,20 @@ pub(crate) fn check_expected(
             binding.see(number);
         }
     }
-    let is_as_expected = match is_relative {
+    let is_as_expected = if is_relative {
         // A snapshot or a deletion cannot cover events that were never written.
-        true => write.sequence <= tail,
-        false => write.expected.is_none_or(|expected| expected == tail),
+        write.sequence <= tail
+    } else {
+        write.expected.is_none_or(|expected| expected == tail)
     };
-    match is_as_expected {
-        true => Ok(()),
-        false => Err(AppendError::Conflict {
+    if is_as_expected {
+        Ok(())
+    } else {
+        Err(AppendError::Conflict {
             journal: binding.name.clone(),
             expected,
             found: tail,
-        }),
+        })
     }
 }
 

@@ -61,15 +61,12 @@ pub(crate) fn loss(
         _ => header::LENGTH,
     };
     let length = mark.length;
-    Some(match files.iter().any(|file| file.name == mark.file) {
-        true => {
-            let what = format!("its valid data ends there, but {length} bytes had been synced");
-            Damage::new(segment, offset, &what).of_kind(DamageKind::Truncated)
-        }
-        false => {
-            let what = format!("it was the newest log file, and {length} bytes had been synced");
-            Damage::new(segment, 0, &what).of_kind(DamageKind::Missing)
-        }
+    Some(if files.iter().any(|file| file.name == mark.file) {
+        let what = format!("its valid data ends there, but {length} bytes had been synced");
+        Damage::new(segment, offset, &what).of_kind(DamageKind::Truncated)
+    } else {
+        let what = format!("it was the newest log file, and {length} bytes had been synced");
+        Damage::new(segment, 0, &what).of_kind(DamageKind::Missing)
     })
 }
 

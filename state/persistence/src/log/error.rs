@@ -93,9 +93,10 @@ impl AppendError {
 }
 
 fn other_owner(journal_store: StoreId, store: StoreId) -> String {
-    match journal_store == store {
-        true => format!("another opening of store {store}"),
-        false => format!("store {journal_store}, but the transaction writes to store {store}"),
+    if journal_store == store {
+        format!("another opening of store {store}")
+    } else {
+        format!("store {journal_store}, but the transaction writes to store {store}")
     }
 }
 

@@ -184,9 +184,10 @@ impl Cursor {
         let segment = run.segment;
         let offset = run.offsets[run.at];
         let bytes = entry_bytes(shared, &self.prefetched, segment, offset, ENTRY_MIN).await?;
-        match check_entry(shared, segment, offset, &bytes)?.is_copy {
-            true => Ok(0),
-            false => Ok(time_of_frame(shared, segment, offset.into()).await?),
+        if check_entry(shared, segment, offset, &bytes)?.is_copy {
+            Ok(0)
+        } else {
+            Ok(time_of_frame(shared, segment, offset.into()).await?)
         }
     }
 
@@ -244,12 +245,13 @@ impl Cursor {
         let Some(run) = journal.runs.get(at).filter(|run| run.first <= self.next) else {
             let is_end =
                 self.next > journal.last || journal.snapshots[0].is_some_and(|s| s.is_state);
-            return match is_end {
-                true => Ok(None),
-                false => Err(ReadError::Missing {
+            return if is_end {
+                Ok(None)
+            } else {
+                Err(ReadError::Missing {
                     journal: journal.name.clone(),
                     sequence: self.next,
-                }),
+                })
             };
         };
         let first = run.first;
@@ -401,9 +403,10 @@ impl Cursor {
                 return Ok(());
             }
             let rest = piece.get((offset - start) as usize..).unwrap_or_default();
-            let length = match rest.len() >= PREFIX {
-                true => Entry::length(rest),
-                false => usize::MAX,
+            let length = if rest.len() >= PREFIX {
+                Entry::length(rest)
+            } else {
+                usize::MAX
             };
             let damaged = || damaged(segment, offset, "an event of a journal is corrupt");
             let long;
@@ -552,9 +555,10 @@ async fn complete_entry(
     let file = file_of(segment.into());
     let read = bytes.len();
     let too_long = super::TRANSACTION_MAX + HEAD_MAX;
-    let length = match bytes.len() >= PREFIX {
-        true => Entry::length(&bytes),
-        false => usize::MAX,
+    let length = if bytes.len() >= PREFIX {
+        Entry::length(&bytes)
+    } else {
+        usize::MAX
     };
     if length > too_long {
         return Err(damaged(

@@ -270,12 +270,11 @@ impl Survey {
     ) -> Result<End, ScanError> {
         let place = header.place();
         let mut source = self.source(header.segment);
-        match self.is_replicated {
-            true => {
-                let length = self.length(header.segment);
-                scan_untorn(place, &mut source, start, bound, length, visit).await
-            }
-            false => scan(place, &mut source, start, bound, visit).await,
+        if self.is_replicated {
+            let length = self.length(header.segment);
+            scan_untorn(place, &mut source, start, bound, length, visit).await
+        } else {
+            scan(place, &mut source, start, bound, visit).await
         }
     }
 
@@ -298,9 +297,10 @@ impl Survey {
                 Ok(header) => {
                     let first = frame_at(header.place(), &mut source, header::LENGTH).await?;
                     let is_used = first.is_some() || self.is_damaged_at_the_front(header).await?;
-                    let store = match is_used {
-                        true => *store.get_or_insert(header.store),
-                        false => header.store,
+                    let store = if is_used {
+                        *store.get_or_insert(header.store)
+                    } else {
+                        header.store
                     };
                     if is_used && (store != header.store || header.segment != number) {
                         let damage = other_store(&file.name, store, header.store);
@@ -318,10 +318,11 @@ impl Survey {
                 }
                 Err(Unreadable::Damaged) => false,
             };
-            let is_blank = match self.is_replicated {
+            let is_blank = if self.is_replicated {
                 // Nothing is preallocated, and a header of full length was not torn.
-                true => file.length < header::LENGTH,
-                false => !is_used && is_blank(&mut source).await?,
+                file.length < header::LENGTH
+            } else {
+                !is_used && is_blank(&mut source).await?
             };
             let candidate = Candidate {
                 header,
@@ -363,9 +364,10 @@ impl Survey {
             self.index.format = header.format;
             self.index.begin(header.segment as u32, header.position);
             let bound = headers.get(at + 1).map(|next| next.position);
-            let table = match self.is_found_damaged(header, bound).await? {
-                true => None,
-                false => self.read_table(header, bound).await?,
+            let table = if self.is_found_damaged(header, bound).await? {
+                None
+            } else {
+                self.read_table(header, bound).await?
             };
             let here = match table {
                 Some(end) => end,

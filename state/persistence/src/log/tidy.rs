@@ -99,12 +99,13 @@ pub(crate) async fn tidy(shared: &Shared, submit: &mut impl Submit) -> Result<()
 
 /// A compaction that has waited for a conversion to rows ends as if the store were closed.
 fn check_not_converted(shared: &Shared) -> Result<(), AppendError> {
-    match shared
+    if shared
         .is_converted
         .load(std::sync::atomic::Ordering::Relaxed)
     {
-        true => Err(AppendError::Closed),
-        false => Ok(()),
+        Err(AppendError::Closed)
+    } else {
+        Ok(())
     }
 }
 
@@ -341,9 +342,10 @@ async fn copy_needs(
                     payload: &payload,
                 };
                 record.put(&mut records);
-                let kind = match located.is_state {
-                    true => Kind::State,
-                    false => Kind::Snapshot,
+                let kind = if located.is_state {
+                    Kind::State
+                } else {
+                    Kind::Snapshot
                 };
                 copies
                     .add(journal, kind, located.sequence, 1, records)
@@ -432,9 +434,10 @@ impl<S: Submit> Copies<'_, S> {
             count,
             records,
         });
-        match self.size >= self.piece {
-            true => self.flush().await,
-            false => Ok(()),
+        if self.size >= self.piece {
+            self.flush().await
+        } else {
+            Ok(())
         }
     }
 

@@ -56,9 +56,10 @@ pub(crate) async fn race(one: impl Future, other: impl Future) {
     let mut one = pin!(one);
     let mut other = pin!(other);
     std::future::poll_fn(|cx| {
-        match one.as_mut().poll(cx).is_ready() || other.as_mut().poll(cx).is_ready() {
-            true => Poll::Ready(()),
-            false => Poll::Pending,
+        if one.as_mut().poll(cx).is_ready() || other.as_mut().poll(cx).is_ready() {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
         }
     })
     .await;

@@ -146,9 +146,10 @@ impl Task {
         let is_on_runtime = state.is_on_runtime;
         let proxy = state.proxy.clone();
         drop(state);
-        match is_on_runtime {
-            true => proxy.into_iter().for_each(Waker::wake),
-            false => self.lane.push(self.clone()),
+        if is_on_runtime {
+            proxy.into_iter().for_each(Waker::wake);
+        } else {
+            self.lane.push(self.clone());
         }
     }
 }

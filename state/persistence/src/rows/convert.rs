@@ -366,9 +366,10 @@ impl<'a> Conversion<'a> {
             if frame.head.position >= start {
                 is_valid &= rows.add(shared, frame).is_some();
             }
-            match rows.bytes + rows.new.entries.len() * Entry::OVERHEAD < RESPONSE_BYTES {
-                true => Visit::Continue,
-                false => Visit::Stop,
+            if rows.bytes + rows.new.entries.len() * Entry::OVERHEAD < RESPONSE_BYTES {
+                Visit::Continue
+            } else {
+                Visit::Stop
             }
         };
         self.tail.read(shared, end, &mut visit).await?;
@@ -425,9 +426,10 @@ impl Translated {
         for (position, entry) in frame.entries() {
             let transaction = open.unwrap_or(position);
             open = entry.is_more.then_some(transaction);
-            (new.position, new.written_ms) = match entry.is_copy {
-                true => (0, 0),
-                false => (transaction.max(1), frame.head.time_ms),
+            (new.position, new.written_ms) = if entry.is_copy {
+                (0, 0)
+            } else {
+                (transaction.max(1), frame.head.time_ms)
             };
             let number = entry.subject;
             let sequence = entry.sequence;

@@ -321,9 +321,10 @@ impl MemoryRows {
             .map(|(_, number)| *number);
         let written = numbers.filter(|number| self.of(*number).any(|it| it.sequence > 0));
         let rows = written.filter_map(|number| self.journal(number).cloned());
-        match scan.is_backward {
-            true => rows.rev().take(scan.limit).collect(),
-            false => rows.take(scan.limit).collect(),
+        if scan.is_backward {
+            rows.rev().take(scan.limit).collect()
+        } else {
+            rows.take(scan.limit).collect()
         }
     }
 }

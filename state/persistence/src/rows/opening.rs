@@ -29,9 +29,10 @@ fn is_of_log(file: &FileInfo) -> bool {
 pub(crate) fn refuse_as_log(files: &[FileInfo]) -> Result<(), StorageError> {
     let attempt = "read the store as a log, because its app keeps it in rows; query the view \
                    store_history, or use `treewarden backup`";
-    match has_marker(files) {
-        true => Err(StorageError::new(Failed, attempt)),
-        false => Ok(()),
+    if has_marker(files) {
+        Err(StorageError::new(Failed, attempt))
+    } else {
+        Ok(())
     }
 }
 

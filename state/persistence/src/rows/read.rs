@@ -249,12 +249,11 @@ impl Table {
         let events = ReadAhead::default()
             .read(shared, &*self.backend, span, RESPONSE_BYTES)
             .await?;
-        match events.is_empty() && current()?.state().is_none() {
-            true => {
-                self.integrity.confirm(&*self.backend, span).await?;
-                Err(missing(name, span.first))
-            }
-            false => Ok(events),
+        if events.is_empty() && current()?.state().is_none() {
+            self.integrity.confirm(&*self.backend, span).await?;
+            Err(missing(name, span.first))
+        } else {
+            Ok(events)
         }
     }
 

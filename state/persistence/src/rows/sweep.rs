@@ -68,12 +68,13 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
         let page = heads_in(found, floor);
         let mut spans = Vec::new();
         for (row, head) in page {
-            match row.is_erased_before(floor) {
-                true => spans.push(Span {
+            if row.is_erased_before(floor) {
+                spans.push(Span {
                     kind: EntryKind::Erased,
                     ..Span::events(row.number, 0, END)
-                }),
-                false => spans.extend(head.garbage(floor)),
+                });
+            } else {
+                spans.extend(head.garbage(floor));
             }
         }
         while !spans.is_empty() {

@@ -52,9 +52,10 @@ struct Held {
 
 impl Heads {
     pub(super) fn get(&self, name: &str) -> Option<Head> {
-        match is_resident(name) {
-            true => self.resident.get(name).copied(),
-            false => self.held.get(name)?.head.as_deref().copied(),
+        if is_resident(name) {
+            self.resident.get(name).copied()
+        } else {
+            self.held.get(name)?.head.as_deref().copied()
         }
     }
 

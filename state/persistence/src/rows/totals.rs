@@ -47,11 +47,12 @@ impl Head {
     pub(crate) fn weight(&self) -> u64 {
         let value = self.values().next().map_or(0, |it| it.first);
         let events = self.last_event.max(self.deleted());
-        match self.has_entries {
-            true => [self.last, self.deleted(), events, value]
+        if self.has_entries {
+            [self.last, self.deleted(), events, value]
                 .into_iter()
-                .fold(1, u64::wrapping_add),
-            false => 1,
+                .fold(1, u64::wrapping_add)
+        } else {
+            1
         }
     }
 }

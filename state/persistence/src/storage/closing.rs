@@ -122,12 +122,13 @@ impl Drop for CancelOnDrop {
 
 impl Cancellation {
     pub(crate) fn check(&self) -> Result<(), StorageError> {
-        match self.0.load(Ordering::Relaxed) {
-            false => Ok(()),
-            true => Err(StorageError::new(
+        if self.0.load(Ordering::Relaxed) {
+            Err(StorageError::new(
                 StorageErrorKind::Failed,
                 "open the store, because the caller has cancelled",
-            )),
+            ))
+        } else {
+            Ok(())
         }
     }
 }

@@ -157,9 +157,12 @@ impl Copies {
                 self.answered.notified().await;
             }
         });
-        poll_fn(|cx| match all_answered.as_mut().poll(cx).is_ready() {
-            true => Poll::Ready(()),
-            false => alarm.poll(cx, deadline),
+        poll_fn(|cx| {
+            if all_answered.as_mut().poll(cx).is_ready() {
+                Poll::Ready(())
+            } else {
+                alarm.poll(cx, deadline)
+            }
         })
         .await;
         let attempt = "replicate an append to a standby before the store was closed";

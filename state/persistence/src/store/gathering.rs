@@ -35,12 +35,11 @@ impl Gathering {
 
     /// Records whether all expected appends arrived during the wait.
     pub fn waited(&mut self, have_all_come: bool) {
-        match have_all_come {
-            true => self.skips /= 2,
-            false => {
-                self.skips_left = self.skips;
-                self.skips = (2 * self.skips).clamp(1, SKIPS_MAX);
-            }
+        if have_all_come {
+            self.skips /= 2;
+        } else {
+            self.skips_left = self.skips;
+            self.skips = (2 * self.skips).clamp(1, SKIPS_MAX);
         }
     }
 }

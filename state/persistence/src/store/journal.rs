@@ -119,9 +119,10 @@ impl Journal {
     }
 
     pub(super) async fn ensure_loaded(&self) -> Result<(), StorageError> {
-        match self.try_load() {
-            true => Ok(()),
-            false => self.load_as_read().await,
+        if self.try_load() {
+            Ok(())
+        } else {
+            self.load_as_read().await
         }
     }
 
@@ -419,9 +420,10 @@ impl Journal {
 
     /// Fails if the name is too long for the journal to be written.
     pub(crate) fn check_name(&self) -> Result<(), AppendError> {
-        match self.name().len() > NAME_MAX {
-            true => Err(transaction::name_too_long(self.name())),
-            false => Ok(()),
+        if self.name().len() > NAME_MAX {
+            Err(transaction::name_too_long(self.name()))
+        } else {
+            Ok(())
         }
     }
 

@@ -236,9 +236,10 @@ impl StoreOptions {
     }
 
     fn lane(&self, usual: Lane) -> Lane {
-        match self.is_internal {
-            true => Lane::Internal,
-            false => usual,
+        if self.is_internal {
+            Lane::Internal
+        } else {
+            usual
         }
     }
 
@@ -296,9 +297,10 @@ impl StoreOptions {
         let store = &shared.store;
         let position = log.position();
         // A node opens hundreds of stores with fencing tokens, one for each of its ranges.
-        match self.is_internal || self.token.is_some() {
-            true => tracing::debug!(%store, position, scanned, "opened a store"),
-            false => tracing::info!(%store, position, scanned, "opened a store"),
+        if self.is_internal || self.token.is_some() {
+            tracing::debug!(%store, position, scanned, "opened a store");
+        } else {
+            tracing::info!(%store, position, scanned, "opened a store");
         }
         let queue = Arc::new(Queue::new(self.queue_bytes));
         let counters = Arc::new(Counters {
@@ -309,16 +311,18 @@ impl StoreOptions {
         let written = watch::Sender::new(log.position());
         let copies = Arc::new(Copies::new(self.copies, queue.clone(), durable.clone()));
         let fence = Arc::new(OnceLock::new());
-        let tidier = match self.is_inline {
-            true => Tidier::Inline,
-            false => Tidier::Background(None),
+        let tidier = if self.is_inline {
+            Tidier::Inline
+        } else {
+            Tidier::Background(None)
         };
         let scrubbed = Arc::new(Scrubbed::default());
         let scrubber = (!self.is_inline && self.scrub_rate > 0).then(|| {
             let pacer = Pacer::new(self.scrub_rate, scrubbed.clone());
-            match has_rows {
-                true => super::scrubber::start(shared.clone(), queue.clone(), pacer),
-                false => scrub::start(shared.clone(), pacer),
+            if has_rows {
+                super::scrubber::start(shared.clone(), queue.clone(), pacer)
+            } else {
+                scrub::start(shared.clone(), pacer)
             }
         });
         let budget = self.budget.clone().filter(|_| !self.is_inline && !has_rows);
@@ -332,9 +336,10 @@ impl StoreOptions {
             copies: copies.clone(),
             fence: fence.clone(),
         };
-        let mode = match self.is_inline {
-            true => Mode::Inline(Box::new(Mutex::new(writer))),
-            false => self.spawn_writer(writer, queue.clone(), is_async, runtime),
+        let mode = if self.is_inline {
+            Mode::Inline(Box::new(Mutex::new(writer)))
+        } else {
+            self.spawn_writer(writer, queue.clone(), is_async, runtime)
         };
         let inner = Inner {
             shared,
@@ -383,9 +388,10 @@ impl StoreOptions {
         }
 
         let lane = self.lane(Lane::Commit);
-        let seal_after = self.seal_after.unwrap_or(match is_async {
-            true => SEAL_REMOTE_AFTER,
-            false => SEAL_AFTER,
+        let seal_after = self.seal_after.unwrap_or(if is_async {
+            SEAL_REMOTE_AFTER
+        } else {
+            SEAL_AFTER
         });
         let runtime = runtime.filter(|_| is_async);
         let gather = match runtime {

@@ -74,9 +74,10 @@ impl Schedule {
             // A wall clock that is behind must not extend the wait beyond the original delay.
             let left_ms = due_ms.saturating_sub(now.wall_ms).min(delay_ms);
             let at = later(now.at, Duration::from_millis(left_ms));
-            let offer_at = match is_after_crash {
-                true => at.max(now.at + AFTER_A_CRASH),
-                false => at,
+            let offer_at = if is_after_crash {
+                at.max(now.at + AFTER_A_CRASH)
+            } else {
+                at
             };
             let timer = Timer {
                 id,

@@ -201,9 +201,10 @@ async fn ring<M: Send + 'static>(shared: Arc<Shared>, actor: ActorRef<M>, messag
             let is_time = time
                 .as_mut()
                 .is_some_and(|time| time.as_mut().poll(cx).is_ready());
-            match is_time {
-                true => std::task::Poll::Ready(()),
-                false => changed.as_mut().poll(cx),
+            if is_time {
+                std::task::Poll::Ready(())
+            } else {
+                changed.as_mut().poll(cx)
             }
         })
         .await;

@@ -44,17 +44,19 @@ pub struct GroupKilled {
 
 impl fmt::Display for GroupKilled {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.status.success() || was_terminated(self.status) {
-            true => f.write_str("the process ended")?,
-            false => ProcessFailed {
+        if self.status.success() || was_terminated(self.status) {
+            f.write_str("the process ended")?;
+        } else {
+            ProcessFailed {
                 status: self.status,
             }
-            .fmt(f)?,
+            .fmt(f)?;
         }
         f.write_str(", but what was left of its group had to be killed")?;
-        match self.killed.is_empty() {
-            true => Ok(()),
-            false => write!(f, ": {}", self.killed.join(", ")),
+        if self.killed.is_empty() {
+            Ok(())
+        } else {
+            write!(f, ": {}", self.killed.join(", "))
         }
     }
 }

@@ -192,11 +192,12 @@ fn expect<T: PartialEq + std::fmt::Debug>(
     expected: &T,
     found: &T,
 ) -> Result<(), Failure> {
-    match expected == found {
-        true => Ok(()),
-        false => Err(Failure::msg(format!(
+    if expected == found {
+        Ok(())
+    } else {
+        Err(Failure::msg(format!(
             "{what}: {expected:?} expected, {found:?} found"
-        ))),
+        )))
     }
 }
 

@@ -49,9 +49,10 @@ impl Scope<'_> {
             "qualified_path" => {
                 let this = self.ty(&it["self_type"])?;
                 let name = text(&it["name"]);
-                match it["trait"].is_null() || it["trait"]["path"] == "" {
-                    true => format!("{this}::{name}"),
-                    false => format!("<{this} as {}>::{name}", self.path(&it["trait"], &[])?),
+                if it["trait"].is_null() || it["trait"]["path"] == "" {
+                    format!("{this}::{name}")
+                } else {
+                    format!("<{this} as {}>::{name}", self.path(&it["trait"], &[])?)
                 }
             }
             "function_pointer" => {
@@ -69,9 +70,10 @@ impl Scope<'_> {
 
     /// What a function returns, with the arrow.
     pub fn output(&self, output: &Value) -> Text {
-        match output.is_null() {
-            true => Ok(String::new()),
-            false => Ok(format!(" -> {}", self.ty(output)?)),
+        if output.is_null() {
+            Ok(String::new())
+        } else {
+            Ok(format!(" -> {}", self.ty(output)?))
         }
     }
 
@@ -213,17 +215,19 @@ impl Parameters {
 
     /// ` where ...`
     pub fn condition(&self) -> String {
-        match self.conditions.is_empty() {
-            true => String::new(),
-            false => format!(" where {}", self.conditions.join(", ")),
+        if self.conditions.is_empty() {
+            String::new()
+        } else {
+            format!(" where {}", self.conditions.join(", "))
         }
     }
 }
 
 pub fn with_arguments(name: &str, arguments: &[String]) -> String {
-    match arguments.is_empty() {
-        true => name.to_owned(),
-        false => format!("{name}<{}>", arguments.join(", ")),
+    if arguments.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{name}<{}>", arguments.join(", "))
     }
 }
 
@@ -231,9 +235,10 @@ pub fn with_arguments(name: &str, arguments: &[String]) -> String {
 fn higher(parameters: &Value) -> String {
     let names = parameters.as_array().into_iter().flatten();
     let names: Vec<_> = names.map(|parameter| text(&parameter["name"])).collect();
-    match names.is_empty() {
-        true => String::new(),
-        false => format!("{} ", with_arguments("for", &names)),
+    if names.is_empty() {
+        String::new()
+    } else {
+        format!("{} ", with_arguments("for", &names))
     }
 }
 

@@ -135,9 +135,10 @@ impl AsyncRead for Stranger {
             self.says.push_front(piece);
             return Poll::Ready(Ok(()));
         }
-        match self.hangs_up {
-            true => Poll::Ready(Ok(())),
-            false => Poll::Pending,
+        if self.hangs_up {
+            Poll::Ready(Ok(()))
+        } else {
+            Poll::Pending
         }
     }
 }

@@ -26,9 +26,12 @@ pub fn script(seed: u64) -> String {
     )];
     // All children of a dynamic supervisor are alike.
     let template = options(&mut random, auto, false);
-    let child = |random: &mut Random, id: &str, refusable: bool| match dynamic {
-        true => format!("{id}{template}"),
-        false => format!("{id}{}", options(random, auto, refusable)),
+    let child = |random: &mut Random, id: &str, refusable: bool| {
+        if dynamic {
+            format!("{id}{template}")
+        } else {
+            format!("{id}{}", options(random, auto, refusable))
+        }
     };
     let first = if dynamic { 0 } else { random.below(6) };
     let stubborn: Vec<_> = IDS.iter().filter(|_| random.one_in(6)).collect();
@@ -51,9 +54,10 @@ pub fn script(seed: u64) -> String {
     let mut fresh_ids = IDS.iter();
     let mut hanging: Option<&str> = None;
     for _ in 0..3 + random.below(14) {
-        let id = match dynamic || random.one_in(8) {
-            true => pick(&mut random, &IDS),
-            false => pick(&mut random, &IDS[..first.max(1)]),
+        let id = if dynamic || random.one_in(8) {
+            pick(&mut random, &IDS)
+        } else {
+            pick(&mut random, &IDS[..first.max(1)])
         };
         let step = match random.below(if hanging.is_some() { 16 } else { 20 }) {
             0..=5 => format!("exit {id} {}", pick(&mut random, &REASONS)),
@@ -97,9 +101,10 @@ fn fate(random: &mut Random, id: &str, dynamic: bool) -> String {
 fn options(random: &mut Random, auto: &str, refusable: bool) -> String {
     let restart = pick(random, &["", "", ":transient", ":temporary"]);
     let is_refused = auto.is_empty() || restart.is_empty();
-    let significant = match (!is_refused && random.one_in(2)) || (refusable && random.one_in(20)) {
-        true => ":significant",
-        false => "",
+    let significant = if (!is_refused && random.one_in(2)) || (refusable && random.one_in(20)) {
+        ":significant"
+    } else {
+        ""
     };
     let shutdown = pick(random, &["", ":1s", ":brutal"]);
     let role = if random.one_in(6) && !shutdown.is_empty() {

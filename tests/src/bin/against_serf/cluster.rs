@@ -115,9 +115,10 @@ impl<'l> Cluster<'l> {
         let status = Command::new("sh")
             .args(["-c", &format!("kill -{name} {pid}")])
             .status()?;
-        match status.success() {
-            true => Ok(()),
-            false => Err(io::Error::other(format!("node {node} has ended by itself"))),
+        if status.success() {
+            Ok(())
+        } else {
+            Err(io::Error::other(format!("node {node} has ended by itself")))
         }
     }
 

@@ -213,9 +213,10 @@ impl<'h> KeyHistory<'h> {
                 (read.call, &read.outcome),
                 (Call::Swap { from, .. }, Outcome::Value(value)) if from == *value
             );
-            match longest.starts_with(&versions) && !declined_wrongly {
-                true => ranked.push((2 * versions.len(), read)),
-                false => report(AnomalyKind::Divergence, read.to_string()),
+            if longest.starts_with(&versions) && !declined_wrongly {
+                ranked.push((2 * versions.len(), read));
+            } else {
+                report(AnomalyKind::Divergence, read.to_string());
             }
         }
         // Reads of one version commute, and the order of invocation never contradicts real time.
@@ -231,9 +232,10 @@ fn check_real_time(order: &[&Operation], report: &mut impl FnMut(AnomalyKind, St
         if let Some(successor) = first_completed
             && successor.deadline_us() < operation.invoked_us
         {
-            let kind = match operation.is_read() {
-                true => AnomalyKind::StaleRead,
-                false => AnomalyKind::Reordered,
+            let kind = if operation.is_read() {
+                AnomalyKind::StaleRead
+            } else {
+                AnomalyKind::Reordered
             };
             report(kind, format!("{operation} started after {successor}"));
         }

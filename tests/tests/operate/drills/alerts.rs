@@ -71,9 +71,10 @@ async fn error_and_latency_alerts_fire_until_the_rollback() {
     let mut pass = |minutes: u32, step: Duration, failed: bool| {
         for _ in 0..(minutes * MINUTE).as_secs() / step.as_secs() {
             for number in 0..step.as_secs() * 2 {
-                let (outcome, took) = match failed && number % 4 == 0 {
-                    true => (Outcome::Error, 3 * SECOND),
-                    false => (Outcome::Ok, SECOND / 100),
+                let (outcome, took) = if failed && number % 4 == 0 {
+                    (Outcome::Error, 3 * SECOND)
+                } else {
+                    (Outcome::Ok, SECOND / 100)
                 };
                 requests.record(outcome, took);
             }
@@ -287,9 +288,10 @@ async fn open_breaker_raises_an_alert_until_the_dependency_recovers() {
     let is_away = Arc::new(AtomicBool::new(true));
     let seen = is_away.clone();
     system.protections().add(move || {
-        let (state, passage) = match seen.load(Ordering::Relaxed) {
-            true => ("open", Passage::Blocked),
-            false => ("closed", Passage::Free),
+        let (state, passage) = if seen.load(Ordering::Relaxed) {
+            ("open", Passage::Blocked)
+        } else {
+            ("closed", Passage::Free)
         };
         Some(ProtectionSnapshot::new("db", "breaker", state, passage))
     });

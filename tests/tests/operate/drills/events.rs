@@ -88,9 +88,10 @@ async fn breaker_emits_one_event_on_open_and_one_on_close() {
     let is_open = Arc::new(AtomicBool::new(false));
     let seen = is_open.clone();
     system.protections().add(move || {
-        let (state, passage) = match seen.load(Ordering::Relaxed) {
-            true => ("open", Passage::Blocked),
-            false => ("closed", Passage::Free),
+        let (state, passage) = if seen.load(Ordering::Relaxed) {
+            ("open", Passage::Blocked)
+        } else {
+            ("closed", Passage::Free)
         };
         Some(ProtectionSnapshot::new("db", "breaker", state, passage))
     });

@@ -124,9 +124,10 @@ impl Basket {
 fn build(app: &mut App, script: Script) -> Result<Entities<Basket>, Failure> {
     app.provide(script.clone());
     app.outbox("mail", async move |mail: Delivery<Mail>| {
-        match script.run(&mail.message.0) {
-            true => Ok(()),
-            false => Err(NotDelivered::permanent("the address is unknown")),
+        if script.run(&mail.message.0) {
+            Ok(())
+        } else {
+            Err(NotDelivered::permanent("the address is unknown"))
         }
     })?;
     Ok(app.entities()?)

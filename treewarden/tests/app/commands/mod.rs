@@ -65,9 +65,10 @@ impl Desk {
             }),
             "hang, then look up" => {
                 let found = cx.of::<Tally>("t").add();
-                let found = match cx.key() == "spawning" {
-                    true => tokio::spawn(found.into_future()).await.unwrap(),
-                    false => found.await,
+                let found = if cx.key() == "spawning" {
+                    tokio::spawn(found.into_future()).await.unwrap()
+                } else {
+                    found.await
                 };
                 cx.persist(Noted(format!("{found:?}")));
             }

@@ -7,9 +7,10 @@ async fn pages(desk: &DeskClient, is_backward: bool, limit: usize) -> Vec<Vec<u6
     let mut pages = Vec::new();
     let mut next = None;
     while pages.is_empty() || next.is_some() {
-        let page = match is_backward {
-            true => desk.events_before(next, limit).await.unwrap(),
-            false => desk.events_after(next, limit).await.unwrap(),
+        let page = if is_backward {
+            desk.events_before(next, limit).await.unwrap()
+        } else {
+            desk.events_after(next, limit).await.unwrap()
         };
         assert!(
             page.events

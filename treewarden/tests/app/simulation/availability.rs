@@ -68,9 +68,12 @@ impl Order {
 type Cluster = TestCluster<Entities<Counter>>;
 
 async fn start(has_database: bool) -> Cluster {
-    let builder = TestClusterBuilder::new(3).configure(move |config| match has_database {
-        true => config.database_url("postgres://db"),
-        false => config,
+    let builder = TestClusterBuilder::new(3).configure(move |config| {
+        if has_database {
+            config.database_url("postgres://db")
+        } else {
+            config
+        }
     });
     builder.start(|app| Ok(app.entities()?)).await.unwrap()
 }

@@ -27,9 +27,10 @@ fn assert_repeatable(seeds: u64, nodes: usize) {
     const IS_SECOND: &str = "TREEWARDEN_TEST_SECOND_PROCESS";
     let runs = ledger::seeds(seeds).run(async || {
         let storage = [Storage::Disks, Storage::Database][Simulation::random(0..2) as usize];
-        match nodes == 1 || soak(false, true) {
-            true => ledger::run(nodes, storage).await,
-            false => ledger::run_briefly(nodes, storage).await,
+        if nodes == 1 || soak(false, true) {
+            ledger::run(nodes, storage).await
+        } else {
+            ledger::run_briefly(nodes, storage).await
         }
     });
     if std::env::var_os(IS_SECOND).is_some() {

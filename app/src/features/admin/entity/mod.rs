@@ -160,8 +160,9 @@ async fn key(admin: &Admin, entity_type: &str, input: String) -> Result<String, 
 }
 
 fn cause(error: &Failure) -> String {
-    match RangeErrorKind::UnknownService.matches(error) {
-        true => "the node runs an earlier release; use the actions events and list there".into(),
-        false => format!("{error:#}"),
+    if RangeErrorKind::UnknownService.matches(error) {
+        "the node runs an earlier release; use the actions events and list there".into()
+    } else {
+        format!("{error:#}")
     }
 }

@@ -116,9 +116,10 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
         );
     }
     for (id, work, is_quarantined) in owned.held.iter().flat_map(|it| &it.suspects) {
-        let text = match is_quarantined {
-            true => format!("Its {work} kept killing the process, and is quarantined."),
-            false => format!("Its {work} may have killed a process, and waits for its turn."),
+        let text = if *is_quarantined {
+            format!("Its {work} kept killing the process, and is quarantined.")
+        } else {
+            format!("Its {work} may have killed a process, and waits for its turn.")
         };
         add(
             text,

@@ -253,9 +253,10 @@ impl Journals {
         for name in self.store.scan(scan).await? {
             let place = &name[prefix.len()..];
             let key = place.split_once('.').map_or("", |it| it.1);
-            let whole = match key.len() > ENTITY_BYTES_MAX {
-                true => read::<String>(&self.store.journal(name.clone()), ENTRY).await?,
-                false => None,
+            let whole = if key.len() > ENTITY_BYTES_MAX {
+                read::<String>(&self.store.journal(name.clone()), ENTRY).await?
+            } else {
+                None
             };
             // If the entry has just been deleted, the query finds no row that has its place.
             entries.push((place.into(), RowId::of(whole.as_deref().unwrap_or(key))));
@@ -305,9 +306,10 @@ fn decode<T: DeserializeOwned>(
     let Some(state) = state.filter(|state| !state.payload.is_empty()) else {
         return Ok(None);
     };
-    let decoded = match (&*state.name, state.version) == format {
-        true => cbor::decode(&state.payload),
-        false => Err(format!("{:?} version {} is unknown", state.name, state.version).into()),
+    let decoded = if (&*state.name, state.version) == format {
+        cbor::decode(&state.payload)
+    } else {
+        Err(format!("{:?} version {} is unknown", state.name, state.version).into())
     };
     let failed = |error| Failure::msg(format!("failed to decode {journal:?}: {error}"));
     decoded.map(Some).map_err(failed)

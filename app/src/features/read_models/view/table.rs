@@ -341,9 +341,10 @@ impl Table {
 impl State {
     /// Fails if the view was reset during a query.
     fn check(&self, generation: u64) -> Result<(), Failure> {
-        match self.generation == Some(generation) {
-            true => Ok(()),
-            false => Err(Failure::msg("a rebuild of the view has started")),
+        if self.generation == Some(generation) {
+            Ok(())
+        } else {
+            Err(Failure::msg("a rebuild of the view has started"))
         }
     }
 }

@@ -202,9 +202,10 @@ async fn client(number: u64, port: u16, has_keys: bool, end: Instant) -> io::Res
     while Instant::now() < end {
         let path = format!("/counters/{}", random.up_to(KEYS - 1));
         // The key is as long as a UUID.
-        let header = match has_keys {
-            true => format!("idempotency-key: {number:08}-{count:027}\r\n"),
-            false => String::new(),
+        let header = if has_keys {
+            format!("idempotency-key: {number:08}-{count:027}\r\n")
+        } else {
+            String::new()
         };
         let response = connection.post_with(&path, &header).await?;
         response.ok_or_else(|| failed(&path))?;

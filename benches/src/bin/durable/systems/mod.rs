@@ -72,9 +72,10 @@ impl Ready {
     ///
     /// Fails if a prerequisite is missing.
     pub(crate) fn new(system: System, directory: &Path) -> Outcome<Self> {
-        let program = match system.is_peer() {
-            true => store_peers::program()?,
-            false => std::env::current_exe()?,
+        let program = if system.is_peer() {
+            store_peers::program()?
+        } else {
+            std::env::current_exe()?
         };
         let home = directory.join(system.name());
         fs::create_dir(&home)?;

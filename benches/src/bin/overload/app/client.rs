@@ -48,9 +48,10 @@ impl Client {
 
     pub(super) async fn post(&self, path: &str, has_key: bool) -> Status {
         let number = self.requests.fetch_add(1, Ordering::Relaxed);
-        let key = match has_key {
-            true => format!("idempotency-key: {number}\r\n"),
-            false => String::new(),
+        let key = if has_key {
+            format!("idempotency-key: {number}\r\n")
+        } else {
+            String::new()
         };
         let request = format!("POST {path} HTTP/1.1\r\nhost: bench\r\n{key}\r\n");
         let sending = self.nodes[number % self.nodes.len()].send(&request);

@@ -60,9 +60,10 @@ impl Service for Front {
             });
         let job = Job { request, in_flight };
         // Drop a rejected request, as its sender would.
-        let _refused = match self.context {
-            true => self.worker.try_tell_with(job, context),
-            false => self.worker.try_tell(job),
+        let _refused = if self.context {
+            self.worker.try_tell_with(job, context)
+        } else {
+            self.worker.try_tell(job)
         };
     }
 }

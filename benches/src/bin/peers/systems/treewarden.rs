@@ -35,9 +35,10 @@ pub(super) fn system() -> &'static System {
 
 fn spawn<const OBSERVED: bool, A: Actor>(actor: A) -> ActorRef<A::Msg> {
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(CAPACITY));
-    let spawned = match OBSERVED {
-        false => system().spawn_with(options, actor),
-        true => system().spawn_with(options, Observed::new(actor)),
+    let spawned = if OBSERVED {
+        system().spawn_with(options, Observed::new(actor))
+    } else {
+        system().spawn_with(options, actor)
     };
     spawned.expect("no name to clash")
 }

@@ -127,9 +127,12 @@ async fn ask_in_a_crowd(crowd: Arc<Crowd>, number: usize, count: u64) {
     for _ in 0..count {
         me.is_answered.store(false, Ordering::Relaxed);
         crowd.asking.fetch_or(1 << number, Ordering::Release);
-        poll_fn(|_| match me.is_answered.load(Ordering::Acquire) {
-            true => Poll::Ready(()),
-            false => Poll::Pending,
+        poll_fn(|_| {
+            if me.is_answered.load(Ordering::Acquire) {
+                Poll::Ready(())
+            } else {
+                Poll::Pending
+            }
         })
         .await;
     }

@@ -36,9 +36,10 @@ impl Compiled {
             .arg("remote.erl")
             .current_dir(&dir)
             .status()?;
-        match compiled.success() {
-            true => Ok(Self(dir)),
-            false => Err("erlc does not compile the benchmark".into()),
+        if compiled.success() {
+            Ok(Self(dir))
+        } else {
+            Err("erlc does not compile the benchmark".into())
         }
     }
 }

@@ -9,9 +9,10 @@ pub(crate) fn figures_of(command: &mut Command) -> Result<Vec<Figure>, Box<dyn E
     let output = command.stderr(Stdio::inherit()).output()?;
     let output = String::from_utf8(output.stdout)?;
     let figures: Vec<_> = output.lines().filter_map(figure).collect();
-    match figures.is_empty() {
-        false => Ok(figures),
-        true => Err(format!("{:?} says: {output}", command.get_program()).into()),
+    if figures.is_empty() {
+        Err(format!("{:?} says: {output}", command.get_program()).into())
+    } else {
+        Ok(figures)
     }
 }
 

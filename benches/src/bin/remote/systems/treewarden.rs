@@ -79,9 +79,10 @@ struct There(NodeId, SocketAddr);
 
 impl Directory for There {
     fn locate(&self, node: &NodeId) -> Location {
-        match *node == self.0 {
-            true => Location::At(self.1),
-            false => Location::Unknown,
+        if *node == self.0 {
+            Location::At(self.1)
+        } else {
+            Location::Unknown
         }
     }
 }

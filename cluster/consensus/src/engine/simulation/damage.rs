@@ -56,9 +56,10 @@ fn damage(disk: &SimulatedDisk, random: &mut Random) -> String {
     let (file, bytes) = files.last().expect("a running voter has a log file");
     let used = bytes.iter().rposition(|&byte| byte != 0).unwrap_or(0) as u64;
     // The end is where damage looks like a torn write.
-    let offset = match random.one_in(2) {
-        true => used - random.up_to(used.min(100)),
-        false => random.up_to(used),
+    let offset = if random.one_in(2) {
+        used - random.up_to(used.min(100))
+    } else {
+        random.up_to(used)
     };
     match random.below(5) {
         0 => {

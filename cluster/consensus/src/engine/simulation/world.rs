@@ -213,9 +213,10 @@ impl World {
             },
             build: Group::<Processes>::build,
         };
-        let journal = match has_log {
-            true => Journal::reopen(Box::new(disk.storage()), id),
-            false => Journal::open(Box::new(disk.storage()), id),
+        let journal = if has_log {
+            Journal::reopen(Box::new(disk.storage()), id)
+        } else {
+            Journal::open(Box::new(disk.storage()), id)
         };
         let journal = match journal {
             Ok(journal) => journal,
@@ -293,9 +294,10 @@ impl World {
             let Some(voter) = inner.voters.get_mut(&id) else {
                 return;
             };
-            match power {
-                true => voter.disk.cut_power(),
-                false => voter.disk.kill(),
+            if power {
+                voter.disk.cut_power();
+            } else {
+                voter.disk.kill();
             }
             voter.running.take()
         };

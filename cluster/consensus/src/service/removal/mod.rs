@@ -126,11 +126,12 @@ impl Removing<'_> {
         let old = &self.removal.old;
         let has_work = !self.remaining().await?.is_empty();
         let is_member = *old == self.me() || self.consensus.inner.node.member(old).is_some();
-        match has_vote || has_work || is_member {
-            true => Ok(()),
-            false => Err(format!(
+        if has_vote || has_work || is_member {
+            Ok(())
+        } else {
+            Err(format!(
                 "{old:?} is not a member, and has no voter, replica or range; check the name"
-            )),
+            ))
         }
     }
 

@@ -199,11 +199,12 @@ impl Look {
             if self.found.addrs.contains(addr) {
                 continue;
             }
-            match self.found.addrs.len() < ADDRS_MAX {
-                true => self.found.addrs.push(*addr),
-                false => self.fail(format_args!(
+            if self.found.addrs.len() < ADDRS_MAX {
+                self.found.addrs.push(*addr);
+            } else {
+                self.fail(format_args!(
                     "the seeds resolve to more than {ADDRS_MAX} addresses; the rest are ignored"
-                )),
+                ));
             }
         }
     }

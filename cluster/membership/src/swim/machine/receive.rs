@@ -84,9 +84,10 @@ impl Machine {
                 if let Some(slot) = sender {
                     self.note_answer(slot, *seq);
                 }
-                match self.conversation.is_some() {
-                    true => self.handle_streamed_ack(&packet.header.from, *seq),
-                    false => self.handle_ack(&packet.header.from, *seq),
+                if self.conversation.is_some() {
+                    self.handle_streamed_ack(&packet.header.from, *seq);
+                } else {
+                    self.handle_ack(&packet.header.from, *seq);
                 }
             }
             Body::Nack { seq } => self.handle_nack(&packet.header.from, *seq),

@@ -140,13 +140,15 @@ impl Machine {
         if let Some(touch) = found {
             self.introduce_to(touch.with, None);
         }
-        self.try_some(match was_heard && found.is_none() {
-            true => BURST_DOWNED,
-            false => BURST_UNHEARD,
+        self.try_some(if was_heard && found.is_none() {
+            BURST_DOWNED
+        } else {
+            BURST_UNHEARD
         });
-        let more_often = match was_heard {
-            true => TRY_MORE_OFTEN,
-            false => TRY_MORE_OFTEN_UNHEARD,
+        let more_often = if was_heard {
+            TRY_MORE_OFTEN
+        } else {
+            TRY_MORE_OFTEN_UNHEARD
         };
         self.config.contact_interval / more_often
     }

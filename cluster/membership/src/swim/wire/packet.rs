@@ -173,9 +173,10 @@ impl Packet {
         let mut notices = Vec::new();
         while let Some(item) = next_item(&mut from)? {
             let is_notice = item.rest().first() == Some(&NOTICE) && version >= VERSION_OF_NOTICES;
-            match is_notice {
-                true => notices.push(read_notice(item)?),
-                false => updates.extend(read_update(item)?),
+            if is_notice {
+                notices.push(read_notice(item)?);
+            } else {
+                updates.extend(read_update(item)?);
             }
         }
         Ok(Self {

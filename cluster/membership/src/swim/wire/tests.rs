@@ -140,9 +140,10 @@ fn packets_round_trip() {
                     version,
                     ..header()
                 };
-                let notices = match version >= VERSION_OF_NOTICES {
-                    true => vec![notice(0, 0), notice(3, 100)],
-                    false => Vec::new(),
+                let notices = if version >= VERSION_OF_NOTICES {
+                    vec![notice(0, 0), notice(3, 100)]
+                } else {
+                    Vec::new()
                 };
                 let mut writer = PacketWriter::new(&header, &body, 2000);
                 updates

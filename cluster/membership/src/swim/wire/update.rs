@@ -195,9 +195,10 @@ fn read_record(mut part: Reader<'_>) -> Result<Record, PacketError> {
         roles,
         values,
     };
-    let versions = match part.is_empty() {
-        true => Versions::FIRST,
-        false => Versions::from_byte(part.u8()?)?,
+    let versions = if part.is_empty() {
+        Versions::FIRST
+    } else {
+        Versions::from_byte(part.u8()?)?
     };
     Ok(Record {
         version,

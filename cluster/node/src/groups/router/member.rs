@@ -113,9 +113,10 @@ impl<M: RemoteMessage> Target for Member<M> {
     }
 
     fn outcome(error: &RemoteAskError) -> Outcome {
-        match error.blames_target() {
-            true => Outcome::Failed,
-            false => Outcome::NotToBlame,
+        if error.blames_target() {
+            Outcome::Failed
+        } else {
+            Outcome::NotToBlame
         }
     }
 }

@@ -282,9 +282,10 @@ impl<M: RemoteMessage> GroupRouter<M> {
     /// or the result of a tell. It counts like the outcome of an ask. Returns `false` if the member
     /// is unknown.
     pub fn report(&self, member: &Address, went_well: bool) -> bool {
-        let outcome = match went_well {
-            true => Outcome::Answered,
-            false => Outcome::Failed,
+        let outcome = if went_well {
+            Outcome::Answered
+        } else {
+            Outcome::Failed
         };
         self.with_member(member, |member| note(self, member, outcome))
     }

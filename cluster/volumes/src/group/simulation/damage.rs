@@ -88,9 +88,10 @@ impl World {
         }
         let random = &mut inner.random;
         // The end of the newest file is where damage looks like a torn write.
-        let (file, length) = match random.one_in(2) {
-            true => &files[files.len() - 1],
-            false => &files[random.below(files.len())],
+        let (file, length) = if random.one_in(2) {
+            &files[files.len() - 1]
+        } else {
+            &files[random.below(files.len())]
         };
         let back = if random.one_in(2) { SECTOR } else { u64::MAX };
         let offset = length - 1 - random.up_to(back.min(length - 1));

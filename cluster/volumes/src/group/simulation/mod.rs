@@ -623,9 +623,10 @@ impl Peers for Network {
             let is_too_new = world.lock().of_format_1.contains(&to.0)
                 && wire::read_call(&request).unwrap().0.version > 1;
             let refusal = "the request has format 2, and this copy reads up to 1";
-            let reply = match is_too_new {
-                true => raft::encode(&wire::Reply::Refused(refusal.into())),
-                false => replica.receive(VoterId(me), &request).await,
+            let reply = if is_too_new {
+                raft::encode(&wire::Reply::Refused(refusal.into()))
+            } else {
+                replica.receive(VoterId(me), &request).await
             };
             world.travel().await;
             if their_life.load(Ordering::Relaxed) && passes(to.0, me) {

@@ -172,9 +172,10 @@ async fn serve(world: World, questions: Receiver<Question>) {
     while let Ok((call, answer)) = questions.recv() {
         let patience = {
             let random = &mut world.lock().random;
-            match random.one_in(40) {
-                true => random.duration_below(Duration::from_millis(20)),
-                false => CALL_TIMEOUT,
+            if random.one_in(40) {
+                random.duration_below(Duration::from_millis(20))
+            } else {
+                CALL_TIMEOUT
             }
         };
         let served = SimRuntime::timeout(patience, ask_any(&world, call)).await;

@@ -78,9 +78,10 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
         if is_last {
             return told;
         }
-        match random.one_in(2) {
-            true => store.close_blocking().unwrap(),
-            false => before = Some(store),
+        if random.one_in(2) {
+            store.close_blocking().unwrap();
+        } else {
+            before = Some(store);
         }
     }
 }

@@ -37,9 +37,10 @@ pub(super) fn next(answer: Answer, attempt: u32, tried_for: Duration) -> Next {
         Answer::Status(_) | Answer::None => {}
     }
     let pause = grown(PAUSE_FIRST, PAUSE_MAX, 2.0, attempt);
-    match tried_for + pause > PATIENCE {
-        true => Next::GiveUp,
-        false => Next::Again(pause),
+    if tried_for + pause > PATIENCE {
+        Next::GiveUp
+    } else {
+        Next::Again(pause)
     }
 }
 

@@ -84,9 +84,10 @@ pub(super) fn one_seed(picture: &Picture) -> Found {
         .is_some_and(|seeds| seeds.fixed == 1 && !seeds.looks_up);
     // In a cluster of two nodes, the other node is the only possible seed.
     let reason = "it has only one seed address";
-    match has_one && picture.members.len() > 2 {
-        true => vec![("node".into(), reason.into())],
-        false => Found::new(),
+    if has_one && picture.members.len() > 2 {
+        vec![("node".into(), reason.into())]
+    } else {
+        Found::new()
     }
 }
 

@@ -9,9 +9,10 @@ use opentelemetry_sdk::trace::{SpanData, SpanEvents, SpanLinks};
 use super::super::{Attributes, FinishedSpan, SpanKind, TraceContext, Value};
 
 fn context(context: TraceContext, is_remote: bool) -> SpanContext {
-    let flags = match context.is_sampled {
-        true => TraceFlags::SAMPLED,
-        false => TraceFlags::NOT_SAMPLED,
+    let flags = if context.is_sampled {
+        TraceFlags::SAMPLED
+    } else {
+        TraceFlags::NOT_SAMPLED
     };
     SpanContext::new(
         TraceId::from(context.trace_id),
@@ -65,9 +66,10 @@ pub(super) fn span(span: FinishedSpan, scope: InstrumentationScope) -> SpanData 
         attributes: attributes(&span.attributes),
         events,
         links,
-        status: match span.is_error {
-            true => Status::error(""),
-            false => Status::Unset,
+        status: if span.is_error {
+            Status::error("")
+        } else {
+            Status::Unset
         },
         instrumentation_scope: scope,
     }

@@ -129,9 +129,10 @@ impl<T> Fifo<T> {
             self.tail.fetch_or(WAITERS, SeqCst);
             dekker();
             // A new sender must not overtake senders that are already waiting.
-            let pushed = match line.is_empty() {
-                true => self.push(value, Entry::FromLine),
-                false => Err((Denied::Full, value)),
+            let pushed = if line.is_empty() {
+                self.push(value, Entry::FromLine)
+            } else {
+                Err((Denied::Full, value))
             };
             match pushed {
                 Err((Denied::Full, value)) => {

@@ -59,9 +59,10 @@ fn late_reply_wakes_the_note_but_a_refusal_does_not() {
             let note = Arc::new(Alarm::default());
             let left = asker.answer.give_up(note.clone().into());
             assert!(left.is_pending());
-            match refuses {
-                true => right.refuse(value),
-                false => right.answer(value),
+            if refuses {
+                right.refuse(value);
+            } else {
+                right.answer(value);
             }
             assert_eq!(note.0.load(Ordering::SeqCst), i64::from(!refuses));
             assert_eq!(Arc::strong_count(&note), 1, "notes alive");

@@ -116,9 +116,10 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
                 let mut values: VecDeque<_> = (0..random.below(70)).map(|_| fresh()).collect();
                 let asked: Vec<_> = values.iter().map(|message| message.value).collect();
                 let batch = queue.push_all(&mut values);
-                let room = match model.closed || !model.waiting.is_empty() {
-                    true => 0,
-                    false => model.capacity.saturating_sub(model.occupied()),
+                let room = if model.closed || !model.waiting.is_empty() {
+                    0
+                } else {
+                    model.capacity.saturating_sub(model.occupied())
                 };
                 assert_eq!(batch.pushed, asked.len().min(room), "{at}");
                 assert_eq!(batch.stop.is_none(), values.is_empty(), "{at}");

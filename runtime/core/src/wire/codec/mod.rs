@@ -121,9 +121,10 @@ impl Guard {
 
     #[cold]
     fn explain(&self, error: postcard::Error) -> Error {
-        match self.is_exceeded.get() {
-            true => Error::TooDeep,
-            false => Error::Postcard(error),
+        if self.is_exceeded.get() {
+            Error::TooDeep
+        } else {
+            Error::Postcard(error)
         }
     }
 }

@@ -31,9 +31,10 @@ impl<'a> LimitedWriter<'a> {
     }
 
     pub(super) fn finish(mut self) -> io::Result<()> {
-        match self.bytes.len() - self.start > DEPTH_MAX {
-            true => self.scan(),
-            false => Ok(()),
+        if self.bytes.len() - self.start > DEPTH_MAX {
+            self.scan()
+        } else {
+            Ok(())
         }
     }
 
@@ -75,9 +76,10 @@ impl io::Write for LimitedWriter<'_> {
     #[inline]
     fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.bytes.extend_from_slice(bytes);
-        match self.bytes.len() > self.scanned + DEPTH_MAX {
-            true => self.scan(),
-            false => Ok(()),
+        if self.bytes.len() > self.scanned + DEPTH_MAX {
+            self.scan()
+        } else {
+            Ok(())
         }
     }
 

@@ -219,9 +219,10 @@ impl ServiceBackup {
 
     /// Reads a range within `block`.
     async fn read(&self, pack: Name, block: Block, range: Range<u64>) -> Result<Vec<u8>> {
-        match self.archive.is_remote() && self.windows.suit(block) {
-            true => self.windows.read(&self.archive, pack, range).await,
-            false => self.archive.read(pack, range).await,
+        if self.archive.is_remote() && self.windows.suit(block) {
+            self.windows.read(&self.archive, pack, range).await
+        } else {
+            self.archive.read(pack, range).await
         }
     }
 
@@ -234,9 +235,10 @@ impl ServiceBackup {
     ) -> Result<Vec<(Change, Body)>> {
         let changes = self.decode::<Change>(pack, block.changes, read)?;
         let bodies = self.decode::<Body>(pack, block.bodies, read)?;
-        match changes.len() == bodies.len() {
-            true => Ok(changes.into_iter().zip(bodies).collect()),
-            false => Err(self.archive.corrupt(pack, block.changes)),
+        if changes.len() == bodies.len() {
+            Ok(changes.into_iter().zip(bodies).collect())
+        } else {
+            Err(self.archive.corrupt(pack, block.changes))
         }
     }
 

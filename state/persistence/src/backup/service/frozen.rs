@@ -240,16 +240,18 @@ pub(super) async fn read_piece(
     for want in wants {
         let failed = |error: ReadError| {
             let text = format!("failed to read {:?}: {error}", want.journal);
-            match error.is_damage() {
-                true => format!("{text}; {}", remedy(&want.journal)),
-                false => text,
+            if error.is_damage() {
+                format!("{text}; {}", remedy(&want.journal))
+            } else {
+                text
             }
         };
         let copied = copy(contents, want, &mut spent).await;
         let (change, body, is_complete) = copied.map_err(failed)?;
-        match is_complete {
-            true => served += 1,
-            false => partial.clone_from(&change.summary),
+        if is_complete {
+            served += 1;
+        } else {
+            partial.clone_from(&change.summary);
         }
         if !is_complete || change.summary != want.known {
             changes.push(change);

@@ -107,9 +107,10 @@ impl Listings {
         range: u16,
     ) -> Result<(), StorageError> {
         let first = range - range % self.width;
-        let ranges = match listed.contains_key(&range) {
-            true => range..=range,
-            false => first..=first.saturating_add(self.width - 1),
+        let ranges = if listed.contains_key(&range) {
+            range..=range
+        } else {
+            first..=first.saturating_add(self.width - 1)
         };
         listed.append(&mut self.pass(ranges).await?);
         Ok(())

@@ -112,12 +112,13 @@ pub(super) fn expired(files: &[Name], age: impl Fn(Id) -> Duration, keep: Durati
         let id = latest.entry(file.chain).or_insert(file.id);
         *id = file.id.max(*id);
     }
-    let is_expired = |file: &Name| match finished.contains(&file.id) {
-        true => {
+    let is_expired = |file: &Name| {
+        if finished.contains(&file.id) {
             let latest = latest.get(&file.chain);
             file.chain != newest.chain && latest.is_some_and(|id| age(*id) > keep)
+        } else {
+            file.id < newest.id && age(file.id) > ABANDONED_AFTER.min(keep)
         }
-        false => file.id < newest.id && age(file.id) > ABANDONED_AFTER.min(keep),
     };
     let mut expired: Vec<_> = files.iter().copied().filter(is_expired).collect();
     sort::by_key(&mut expired, |file| {

@@ -96,12 +96,13 @@ impl RestoreSource {
                 started.id.as_ref().is_some_and(|id| ids.contains(id))
             }
         };
-        match is_same {
-            true => Ok(Self {
+        if is_same {
+            Ok(Self {
                 dir: self.dir.clone(),
                 id: started.id.clone(),
-            }),
-            false => Err(self.refusal(format_args!("was restored from {started}"))),
+            })
+        } else {
+            Err(self.refusal(format_args!("was restored from {started}")))
         }
     }
 
@@ -161,11 +162,12 @@ impl RestoreSource {
     fn encode(&self) -> Result<String> {
         let id = self.id.as_deref().unwrap_or("newest");
         let text = format!("{id}\n{}\n", self.dir.display());
-        match Self::decode(&text).as_ref() == Some(self) {
-            true => Ok(text),
-            false => Err(ServiceBackupError::NotFound(format!(
+        if Self::decode(&text).as_ref() == Some(self) {
+            Ok(text)
+        } else {
+            Err(ServiceBackupError::NotFound(format!(
                 "failed to record {self}: the path must be one line of UTF-8, and the ID valid"
-            ))),
+            )))
         }
     }
 
@@ -284,9 +286,10 @@ impl ServiceBackup {
     async fn mark(&self, store: &Store, revision: u64) -> Result<()> {
         let text = self.source().encode()?;
         // Release 0.1.2 must not serve newer journals, even if the process ends after this write.
-        let version = match revision > 0 && self.newest().1.is_upgraded {
-            true => UPGRADED,
-            false => MARKER_FORMAT.1,
+        let version = if revision > 0 && self.newest().1.is_upgraded {
+            UPGRADED
+        } else {
+            MARKER_FORMAT.1
         };
         let state = NewEvent::new(MARKER_FORMAT.0, version, text.as_bytes());
         let put = store.journal(MARKER).put(Expected::At(revision), state);

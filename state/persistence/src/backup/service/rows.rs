@@ -70,17 +70,18 @@ impl FrozenRows {
         let mut weights = Vec::new();
         while page.len() < PAGE {
             let limit = (PAGE - page.len()).max(PAGE / 4);
-            let select = match self.is_divided {
-                true => Select::Part {
+            let select = if self.is_divided {
+                Select::Part {
                     first,
                     limit,
                     part: range,
-                },
-                false => Select::Page {
+                }
+            } else {
+                Select::Page {
                     first,
                     limit,
                     prefix: "".into(),
-                },
+                }
             };
             let found = heads(&*self.table.backend, select, self.position).await;
             let found = found.map_err(|error| format!("failed to list the journals: {error}"))?;
@@ -150,9 +151,10 @@ impl FrozenRows {
             let sums = totals.iter().filter(|it| is_of_part(it.0));
             sums.fold(0_u64, |sum, it| sum.wrapping_add(it.1))
         });
-        match expected.is_none_or(|it| it == weight) {
-            true => Ok(()),
-            false => Err(integrity.found_loss(Slot::Range(Some(range)))),
+        if expected.is_none_or(|it| it == weight) {
+            Ok(())
+        } else {
+            Err(integrity.found_loss(Slot::Range(Some(range))))
         }
     }
 

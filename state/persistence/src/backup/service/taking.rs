@@ -117,11 +117,10 @@ impl Taking<'_> {
             if manifest.service == self.service && manifest.parts.iter().any(is_own) {
                 return Ok(());
             }
-            let whose = match manifest.service == self.service {
-                true => {
-                    "another instance of this service, such as the one it was restored from".into()
-                }
-                false => format!("the service {:?}", manifest.service),
+            let whose = if manifest.service == self.service {
+                "another instance of this service, such as the one it was restored from".into()
+            } else {
+                format!("the service {:?}", manifest.service)
             };
             return Err(ServiceBackupError::OtherService(format!(
                 "{} holds the backups of {whose}; choose a new directory for backups",

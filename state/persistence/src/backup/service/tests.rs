@@ -388,9 +388,10 @@ impl Cut for FlakyCut {
         part: &'a PartId,
         request: Bytes,
     ) -> BoxFuture<'a, Result<Bytes, String>> {
-        match self.1 && part.range == 3 {
-            true => Box::pin(async { Err("its node has died".into()) }),
-            false => self.0.call(part, request),
+        if self.1 && part.range == 3 {
+            Box::pin(async { Err("its node has died".into()) })
+        } else {
+            self.0.call(part, request)
         }
     }
 }

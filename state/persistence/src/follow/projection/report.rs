@@ -87,13 +87,15 @@ fn snapshot(group: &Group<Status>) -> Option<ProtectionSnapshot> {
 
 fn problem(name: &str, status: &Status) -> Option<HealthProblem> {
     let failure = status.failure()?;
-    let reason = match failure.is_stalled {
-        true => "the read model is stalled",
-        false => "the read model is failing",
+    let reason = if failure.is_stalled {
+        "the read model is stalled"
+    } else {
+        "the read model is failing"
     };
-    let actions = match failure.events.is_empty() {
-        true => "rebuild",
-        false => "skip-event or rebuild",
+    let actions = if failure.events.is_empty() {
+        "rebuild"
+    } else {
+        "skip-event or rebuild"
     };
     let path = &status.path;
     let problem = HealthProblem::degraded(format!("projection/{name}"), reason);

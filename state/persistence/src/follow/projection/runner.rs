@@ -146,9 +146,10 @@ impl Runner {
                 }
                 Interruption::Failed(error) => {
                     self.record_failure(&error);
-                    let delay = match error.chain().any(crate::Store::is_outage) {
-                        true => self.backoff.min(OUTAGE_BACKOFF_MAX),
-                        false => self.backoff,
+                    let delay = if error.chain().any(crate::Store::is_outage) {
+                        self.backoff.min(OUTAGE_BACKOFF_MAX)
+                    } else {
+                        self.backoff
                     };
                     self.backoff = (delay * 2).min(BACKOFF_MAX);
                     self.interruptible(sleep(delay)).await
@@ -272,9 +273,10 @@ impl Runner {
         let resetting = projection.reset(why);
         self.call("Projection::reset", None, resetting).await?;
         let path = &self.status.path;
-        match is_expected {
-            true => tracing::info!(%path, reason, "rebuilding a read model"),
-            false => tracing::warn!(%path, reason, "rebuilding a read model"),
+        if is_expected {
+            tracing::info!(%path, reason, "rebuilding a read model");
+        } else {
+            tracing::warn!(%path, reason, "rebuilding a read model");
         }
         Ok(self.open(Cursor::start())?)
     }
@@ -442,11 +444,10 @@ impl Runner {
         };
         if before.is_none_or(has_other_events) {
             let path = &self.status.path;
-            match failure.is_stalled {
-                true => tracing::warn!(%path, %failure, "a read model is stalled"),
-                false => {
-                    crate::log_limited!(within self.log, warn, %path, %failure, "a read model is failing; retrying with backoff")
-                }
+            if failure.is_stalled {
+                tracing::warn!(%path, %failure, "a read model is stalled");
+            } else {
+                crate::log_limited!(within self.log, warn, %path, %failure, "a read model is failing; retrying with backoff");
             }
         }
         self.host.ready();

@@ -76,9 +76,10 @@ impl fmt::Display for ProjectionFailure {
                 for event in others.iter().take(EVENTS_SHOWN - 1) {
                     write!(f, ", {event}")?;
                 }
-                f.write_str(match self.events.len() > EVENTS_SHOWN {
-                    true => ", ...): ",
-                    false => "): ",
+                f.write_str(if self.events.len() > EVENTS_SHOWN {
+                    ", ...): "
+                } else {
+                    "): "
                 })?;
             }
         }

@@ -73,9 +73,10 @@ impl Disk {
         bytes.truncate(read.map_err(|error| {
             *self.unreadable.locked() = Some((file.clone(), offset, length));
             let code = error.cause.as_ref().and_then(|cause| cause.raw_os_error());
-            match error.kind == StorageErrorKind::NotFound || cfg!(unix) && code == Some(EIO) {
-                true => self.damaged(error),
-                false => error,
+            if error.kind == StorageErrorKind::NotFound || cfg!(unix) && code == Some(EIO) {
+                self.damaged(error)
+            } else {
+                error
             }
         })?);
         Ok(bytes)
@@ -110,9 +111,10 @@ impl Disk {
             at += block.size();
             blocks.push(block);
         }
-        match blocks.is_empty() {
-            true => Err(self.damaged(format_args!("{file} is damaged at offset {offset}"))),
-            false => Ok(blocks),
+        if blocks.is_empty() {
+            Err(self.damaged(format_args!("{file} is damaged at offset {offset}")))
+        } else {
+            Ok(blocks)
         }
     }
 
@@ -273,9 +275,10 @@ impl Files {
     pub(super) async fn seek(self, key: &[u8], is_backward: bool) -> Result<Walk, StorageError> {
         let mut heads = Vec::new();
         for tree in &*self.trees {
-            heads.push(match is_backward {
-                true => self.below(tree, key).await?,
-                false => self.at_least(tree, key, None).await?,
+            heads.push(if is_backward {
+                self.below(tree, key).await?
+            } else {
+                self.at_least(tree, key, None).await?
             });
         }
         Ok(Walk {
@@ -298,9 +301,10 @@ impl Walk {
     pub(super) async fn next(&mut self) -> Result<Option<Found>, StorageError> {
         let heads = self.heads.iter().flatten();
         // Of equal elements, `max` returns the last one, and `min` the first.
-        let next = match self.is_backward {
-            true => heads.max_by_key(|head| head.key()),
-            false => heads.rev().min_by_key(|head| head.key()),
+        let next = if self.is_backward {
+            heads.max_by_key(|head| head.key())
+        } else {
+            heads.rev().min_by_key(|head| head.key())
         };
         let Some(next) = next.map(|next| Found(next.0.clone(), next.1)) else {
             return Ok(None);
@@ -311,11 +315,16 @@ impl Walk {
             let Some(Found(block, at)) = head.as_mut().filter(|head| head.key() == key) else {
                 continue;
             };
-            match self.is_backward {
-                true if *at > 0 => *at -= 1,
-                true => *head = files.below(tree, key).await?,
-                false if *at + 1 < block.count() => *at += 1,
-                false => *head = files.at_least(tree, &[key, &[0]].concat(), None).await?,
+            if self.is_backward {
+                if *at > 0 {
+                    *at -= 1;
+                } else {
+                    *head = files.below(tree, key).await?;
+                }
+            } else if *at + 1 < block.count() {
+                *at += 1;
+            } else {
+                *head = files.at_least(tree, &[key, &[0]].concat(), None).await?;
             }
         }
         Ok(Some(next))

@@ -309,9 +309,10 @@ impl Index {
         let names = self.numbers.range::<str, _>(scan.bounds());
         let names = names.filter(|(_, at)| self.journal(**at).is_some_and(|it| it.last > 0));
         let names = names.map(|(name, _)| name.clone());
-        match scan.is_backward {
-            true => names.rev().take(scan.limit).collect(),
-            false => names.take(scan.limit).collect(),
+        if scan.is_backward {
+            names.rev().take(scan.limit).collect()
+        } else {
+            names.take(scan.limit).collect()
         }
     }
 

@@ -107,13 +107,14 @@ impl Model {
     /// Makes a random change to a journal whose name has this suffix.
     async fn change(&mut self, store: &Store, random: &mut Random, suffix: &str) {
         let is_long = random.one_in(2);
-        let name = match is_long {
-            true => format!("{}{suffix}", ["long", "$long"][random.below(2) as usize]),
-            false => format!(
+        let name = if is_long {
+            format!("{}{suffix}", ["long", "$long"][random.below(2) as usize])
+        } else {
+            format!(
                 "{}/{}{suffix}",
                 ["events", "state"][random.below(2) as usize],
                 random.below(12)
-            ),
+            )
         };
         let journal = store.journal(&*name);
         let byte = random.below(256) as u8;
@@ -129,12 +130,11 @@ impl Model {
             1 => {
                 (new.last, new.events, new.snapshot) = (1, Vec::new(), Some((1, byte)));
                 let deletion = store.transaction().delete(&journal, expected);
-                match name.starts_with("state") {
-                    true => deletion.put(&journal, expected, value).commit(),
-                    false => {
-                        new.events.extend(new.snapshot.take());
-                        deletion.append(&journal, expected, &[value]).commit()
-                    }
+                if name.starts_with("state") {
+                    deletion.put(&journal, expected, value).commit()
+                } else {
+                    new.events.extend(new.snapshot.take());
+                    deletion.append(&journal, expected, &[value]).commit()
                 }
             }
             _ if name.starts_with("state") => {
@@ -252,9 +252,10 @@ fn index_matches_the_log_after_crashes_full_disks_and_older_releases() {
                 disk.cut_power();
             }
             disk.cut_power_after(u64::MAX / 2);
-            let store = match random.one_in(5) {
-                true => open_ignoring_index(&disk),
-                false => open(&disk, cache),
+            let store = if random.one_in(5) {
+                open_ignoring_index(&disk)
+            } else {
+                open(&disk, cache)
             };
             block_on(model.check(&store, random, ""));
             compare_with_log(&store, &disk);
@@ -642,9 +643,10 @@ async fn new_follower_gets_each_event_once_while_journals_change() {
         rounds += 1;
         for _ in 0..30 {
             let journal = store.journal(format!("key/{}", random.below(KEYS + 5)));
-            let written = match random.one_in(6) {
-                true => journal.delete(Expected::Any),
-                false => journal.append(Expected::Any, &[event(b"x")]),
+            let written = if random.one_in(6) {
+                journal.delete(Expected::Any)
+            } else {
+                journal.append(Expected::Any, &[event(b"x")])
             };
             written.await.unwrap();
         }

@@ -104,9 +104,10 @@ impl Block {
         let mut high = self.count();
         while low < high {
             let middle = low.midpoint(high);
-            match self.entry(middle).0 < key {
-                true => low = middle + 1,
-                false => high = middle,
+            if self.entry(middle).0 < key {
+                low = middle + 1;
+            } else {
+                high = middle;
             }
         }
         low

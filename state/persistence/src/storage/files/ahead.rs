@@ -181,18 +181,17 @@ impl Ahead {
     /// write rate is so high that zeros would only slow it down.
     pub(super) fn make_now(&self, length: u64, short: u64) -> Result<Made, StorageError> {
         let path = name(&self.directory, self.owner, "now");
-        match self.is_in_bulk {
-            true => make(&path, self.mode, length, |file| {
+        if self.is_in_bulk {
+            make(&path, self.mode, length, |file| {
                 file.set_len(length)?;
                 file.sync_all()
-            }),
-            false => {
-                let length = length.min(short);
-                make(&path, self.mode, length, |file| {
-                    write_zeros(file, 0, length)?;
-                    file.sync_all()
-                })
-            }
+            })
+        } else {
+            let length = length.min(short);
+            make(&path, self.mode, length, |file| {
+                write_zeros(file, 0, length)?;
+                file.sync_all()
+            })
         }
     }
 }
@@ -221,9 +220,10 @@ impl Work {
             .map_or_else(|| create(&self.path, self.mode), |(file, _)| Ok(file));
         let grown = grown.and_then(|file| {
             write_zeros(&file, written, piece)?;
-            match piece == length {
-                true => file.sync_all()?,
-                false => file.sync_data()?,
+            if piece == length {
+                file.sync_all()?;
+            } else {
+                file.sync_data()?;
             }
             Ok(file)
         });

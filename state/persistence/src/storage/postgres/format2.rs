@@ -220,9 +220,10 @@ pub(super) async fn read(
     let arguments = [name, Number(id), Number(start), Number(end)];
     let read = call(link, Function::Read, arguments, (end - start) as usize);
     let rows = link.call(read).await?;
-    match rows.is_empty() {
-        true => Err(Failure::no_file()),
-        false => Ok(Chunks(rows)),
+    if rows.is_empty() {
+        Err(Failure::no_file())
+    } else {
+        Ok(Chunks(rows))
     }
 }
 

@@ -187,9 +187,10 @@ impl Link {
     pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
         let batches = &self.server.batches;
         let call = self.guarded(call)?;
-        let result = match self.is_failing.load(Relaxed) {
-            true => batches.call_isolated(call).await,
-            false => batches.call(call).await,
+        let result = if self.is_failing.load(Relaxed) {
+            batches.call_isolated(call).await
+        } else {
+            batches.call(call).await
         };
         self.record(result)
     }

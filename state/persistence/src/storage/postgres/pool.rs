@@ -255,9 +255,10 @@ impl managed::Manager for Connector {
     }
 
     async fn recycle(&self, pooled: &mut Pooled, _: &Metrics) -> RecycleResult<Failure> {
-        match pooled.client.is_closed() || pooled.generation != self.generation.load(Relaxed) {
-            true => Err(RecycleError::message("the connection is obsolete")),
-            false => Ok(()),
+        if pooled.client.is_closed() || pooled.generation != self.generation.load(Relaxed) {
+            Err(RecycleError::message("the connection is obsolete"))
+        } else {
+            Ok(())
         }
     }
 }

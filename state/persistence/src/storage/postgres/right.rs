@@ -33,9 +33,10 @@ impl Right {
     /// Explains why the store has another stamp, given the epoch that it has now.
     pub(super) fn superseded(self, found: i64) -> Failure {
         let Self { epoch, .. } = self;
-        match found > epoch {
-            true => Failure::found(Fenced, format!("the epoch is {found} now, and was {epoch}")),
-            false => lost("the right to write"),
+        if found > epoch {
+            Failure::found(Fenced, format!("the epoch is {found} now, and was {epoch}"))
+        } else {
+            lost("the right to write")
         }
     }
 }

@@ -116,13 +116,14 @@ impl Schema {
             && name.bytes().all(is_allowed)
             && !name.starts_with(|first: char| first.is_ascii_digit())
             && !name.starts_with("pg_");
-        match is_good {
-            true => Ok(Self(name.into())),
-            false => Err(format!(
+        if is_good {
+            Ok(Self(name.into()))
+        } else {
+            Err(format!(
                 "invalid schema name {name:?}: use up to {} of the characters a to z, 0 to 9 and _, \
                  and do not start with a digit or pg_",
                 Self::LENGTH_MAX
-            )),
+            ))
         }
     }
 
@@ -179,14 +180,16 @@ impl Schema {
         );
         let name = [(&self.name() as _, Type::TEXT)];
         let facts = client.query_typed_one(&facts, &name).await?;
-        let schema = match facts.try_get(0)? {
+        let schema = if facts.try_get(0)? {
             // A role that may not create schemas can still use an existing one.
-            true => String::new(),
-            false => format!("CREATE SCHEMA {self};"),
+            String::new()
+        } else {
+            format!("CREATE SCHEMA {self};")
         };
-        let (format, tables) = match facts.try_get(1)? && !is_named {
-            true => (Format::One, format1::TABLES),
-            false => (Format::Two, TABLES),
+        let (format, tables) = if facts.try_get(1)? && !is_named {
+            (Format::One, format1::TABLES)
+        } else {
+            (Format::Two, TABLES)
         };
         // The statements are one transaction.
         let create = format!("{schema} SET LOCAL search_path = {self}; {tables}");

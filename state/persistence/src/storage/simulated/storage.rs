@@ -33,9 +33,10 @@ impl SimulatedStorage {
     /// Returns the state, unless this process has ended. The call does not count as a change.
     fn powered(&self, operation: Operation) -> Result<MutexGuard<'_, State>, StorageError> {
         let state = lock(&self.state);
-        match state.generation == self.generation {
-            true => Ok(state),
-            false => Err(no_power(operation, &"metadata")),
+        if state.generation == self.generation {
+            Ok(state)
+        } else {
+            Err(no_power(operation, &"metadata"))
         }
     }
 
@@ -51,9 +52,10 @@ impl SimulatedStorage {
         }
         let is_cut = state.cut_at.is_some_and(|at| at <= state.changes);
         state.changes += 1;
-        let fate = match is_cut {
-            true => Some(Fate::Cut),
-            false => state.next_fault(operation).map(Fate::Fault),
+        let fate = if is_cut {
+            Some(Fate::Cut)
+        } else {
+            state.next_fault(operation).map(Fate::Fault)
         };
         Ok((state, fate))
     }
@@ -184,9 +186,10 @@ impl Storage for SimulatedStorage {
         if let Some(fate) = fate {
             return end(state, fate, Operation::Sync, &"all");
         }
-        match state.epoch == self.epoch {
-            true => Ok(()),
-            false => Err(StorageError::new(Kind::Fenced, "sync")),
+        if state.epoch == self.epoch {
+            Ok(())
+        } else {
+            Err(StorageError::new(Kind::Fenced, "sync"))
         }
     }
 

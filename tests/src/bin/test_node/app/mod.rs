@@ -190,8 +190,11 @@ impl Service {
 }
 
 fn outcome(result: Result<Outcome, CallError>) -> Outcome {
-    result.unwrap_or_else(|error| match error.is_safe_to_retry() {
-        true => Outcome::Rejected(error.to_string()),
-        false => Outcome::Unknown(error.to_string()),
+    result.unwrap_or_else(|error| {
+        if error.is_safe_to_retry() {
+            Outcome::Rejected(error.to_string())
+        } else {
+            Outcome::Unknown(error.to_string())
+        }
     })
 }

@@ -183,8 +183,9 @@ async fn call_entry(
 }
 
 fn failed(had_no_effect: bool, error: &dyn std::error::Error) -> Outcome {
-    match had_no_effect {
-        true => Outcome::Rejected(error.to_string()),
-        false => Outcome::Unknown(error.to_string()),
+    if had_no_effect {
+        Outcome::Rejected(error.to_string())
+    } else {
+        Outcome::Unknown(error.to_string())
     }
 }

@@ -166,9 +166,10 @@ async fn check_disk_report(cluster: &TestCluster<Bank>, node: usize, fault: Node
     };
     eventually(&format!("node {node} reports that {reason}"), async || {
         let problems = problems(cluster.system(node));
-        match problems.iter().any(|it| it.reason == reason) {
-            true => Ok(()),
-            false => Err(Failure::msg(format!("it reports {problems:?}"))),
+        if problems.iter().any(|it| it.reason == reason) {
+            Ok(())
+        } else {
+            Err(Failure::msg(format!("it reports {problems:?}")))
         }
     })
     .await;

@@ -419,11 +419,12 @@ fn amounts<'a>(transfers: impl IntoIterator<Item = &'a Transfer>) -> Vec<i64> {
 }
 
 fn same<T: PartialEq + std::fmt::Debug>(found: T, expected: T) -> Result<(), Failure> {
-    match found == expected {
-        true => Ok(()),
-        false => Err(Failure::msg(format!(
+    if found == expected {
+        Ok(())
+    } else {
+        Err(Failure::msg(format!(
             "found {found:?}, expected {expected:?}"
-        ))),
+        )))
     }
 }
 

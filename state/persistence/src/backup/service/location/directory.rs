@@ -99,9 +99,10 @@ pub(crate) fn write_atomically(
 }
 
 fn sync_parent(path: &Path) -> io::Result<()> {
-    match cfg!(unix) {
-        true => File::open(path.with_file_name("."))?.sync_all(),
-        false => Ok(()),
+    if cfg!(unix) {
+        File::open(path.with_file_name("."))?.sync_all()
+    } else {
+        Ok(())
     }
 }
 

@@ -75,9 +75,10 @@ impl Writer<'_> {
         self.check(self.right.stamp).await?;
         let end = format!("SELECT {}", end_of(&table));
         let end: i64 = self.client.query_typed_one(&end, &[]).await?.try_get(0)?;
-        match self.is_again && end == offset + bytes.len() as i64 {
-            true => Ok(()),
-            false => Err(lost(&format!("bytes of a file (it now ends at {end})"))),
+        if self.is_again && end == offset + bytes.len() as i64 {
+            Ok(())
+        } else {
+            Err(lost(&format!("bytes of a file (it now ends at {end})")))
         }
     }
 
@@ -101,10 +102,11 @@ impl Writer<'_> {
             work.await?;
             Ok(true)
         });
-        match changed.await? {
-            true => Ok(()),
+        if changed.await? {
+            Ok(())
+        } else {
             // Either an earlier attempt has made the change, or the right is lost.
-            false => self.check(next).await,
+            self.check(next).await
         }
     }
 
@@ -130,9 +132,10 @@ impl Writer<'_> {
         let schema = self.schema;
         let current = format!("SELECT epoch, stamp FROM {schema}.store WHERE {DURABLY} FOR UPDATE");
         let row = self.client.query_typed_one(&current, &[]).await?;
-        match row.try_get::<_, i64>(1)? == stamp {
-            true => Ok(()),
-            false => Err(self.right.superseded(row.try_get(0)?)),
+        if row.try_get::<_, i64>(1)? == stamp {
+            Ok(())
+        } else {
+            Err(self.right.superseded(row.try_get(0)?))
         }
     }
 }

@@ -46,9 +46,10 @@ impl Owner {
 
     /// Explains why a process with this name must not use the schema.
     pub(super) fn refusal_of(&self, name: &str) -> String {
-        let difference = match self.name == name {
-            true => "and this cluster of the same name has another Raft store and key".into(),
-            false => format!("not to {name}"),
+        let difference = if self.name == name {
+            "and this cluster of the same name has another Raft store and key".into()
+        } else {
+            format!("not to {name}")
         };
         format!(
             "the schema belongs to {}, {difference}; correct database_url or database_schema, or \

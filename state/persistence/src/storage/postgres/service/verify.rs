@@ -128,10 +128,11 @@ impl Service {
             state.known.is_some() || !state.claims.is_empty()
         };
         link.layout.forget().await;
-        let format = match has_used {
+        let format = if has_used {
             // New tables would hide the loss of the old ones, and get in the way of a restore.
-            true => link.layout.current(link).await?,
-            false => Some(link.layout.prepare(link).await?),
+            link.layout.current(link).await?
+        } else {
+            Some(link.layout.prepare(link).await?)
         };
         match format {
             None => Ok(Verdict::Refused(GONE.into())),
@@ -244,9 +245,10 @@ impl Service {
             .collect();
         let found = tables.find(&stores).await?;
         let mut lost = 0;
-        let commits = match stores.iter().any(|(_, it)| it.commits > 0) {
-            true => tables.commits().await?,
-            false => Default::default(),
+        let commits = if stores.iter().any(|(_, it)| it.commits > 0) {
+            tables.commits().await?
+        } else {
+            Default::default()
         };
         for ((claim, (name, acknowledged)), found) in claims.values().zip(stores).zip(found) {
             let lacks_rows = commits.get(name).copied().unwrap_or(0) < acknowledged.commits;
