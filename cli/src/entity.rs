@@ -266,7 +266,7 @@ impl Page<'_> {
 /// Escapes what a terminal would interpret. Backslashes stay, so that JSON is printed as it is.
 fn shown(value: &Value) -> String {
     let parts = value.as_str().unwrap_or_default().split('\\');
-    Vec::from_iter(parts.map(escape::line)).join("\\")
+    parts.map(escape::line).collect::<Vec<_>>().join("\\")
 }
 
 fn span(milliseconds: u64) -> String {
@@ -289,7 +289,7 @@ fn quoted(word: &str) -> String {
             format!("\\{byte:03o}")
         }
     });
-    format!("$'{}'", String::from_iter(bytes))
+    format!("$'{}'", bytes.collect::<String>())
 }
 
 #[cfg(test)]

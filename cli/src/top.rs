@@ -251,7 +251,7 @@ pub fn render(state: &Value, before: &mut Before) -> String {
                 let _ = writeln!(text, "  {path} {what}{others}");
                 let error: Vec<char> = shown(&finding["error"], ERROR_MAX).chars().collect();
                 for line in error.chunks(74) {
-                    let _ = writeln!(text, "    {}", String::from_iter(line));
+                    let _ = writeln!(text, "    {}", line.iter().collect::<String>());
                 }
                 let _ = writeln!(text, "    do: {}", shown(&finding["remedy"], 200));
             }
@@ -280,7 +280,10 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     }
     tree(&mut text, &state["tree"], before);
     text += "\nEVENTS\n";
-    let mut events = Vec::from_iter(service::list(&state["events"]["events"]).iter().rev());
+    let mut events: Vec<_> = service::list(&state["events"]["events"])
+        .iter()
+        .rev()
+        .collect();
     for remote in service::list(&state["service"]["whole"]["events"]) {
         let older = events
             .iter()
@@ -325,7 +328,11 @@ fn others(finding: &Value) -> String {
 /// Names the nodes that report this finding.
 fn nodes(finding: &Value) -> String {
     let nodes = service::list(&finding["nodes"]).iter();
-    match Vec::from_iter(nodes.map(|node| shown(node, 64))).join(", ") {
+    match nodes
+        .map(|node| shown(node, 64))
+        .collect::<Vec<_>>()
+        .join(", ")
+    {
         nodes if nodes.is_empty() => nodes,
         nodes => format!(" [reported by {nodes}]"),
     }

@@ -100,7 +100,7 @@ async fn visit(client: &TestClient<Service>, tenant: &str, id: u64) -> Option<u6
 
 async fn serve_bill_and_erase(client: &TestClient<Service>) {
     let visits = [("a", 1), ("a", 2), ("a/1", 1)].map(|(tenant, id)| visit(client, tenant, id));
-    let winners = Vec::from_iter(join_all(visits).await.into_iter().flatten());
+    let winners: Vec<_> = join_all(visits).await.into_iter().flatten().collect();
     assert_eq!(winners.len(), 2);
 
     on(client, |s| s.office.bill().idempotency_key("bill")).await;

@@ -59,7 +59,7 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     };
     if facts.status == Status::Stopped {
         let start = (Verb::Start, format!("Starts {with_whom}."));
-        return Vec::from_iter(is_kept.then_some(start));
+        return is_kept.then_some(start).into_iter().collect();
     }
     let stop = if is_kept {
         format!(

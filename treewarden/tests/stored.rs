@@ -258,9 +258,11 @@ fn nesting_that_encodes_also_decodes() {
         );
     }
     // Siblings are not nested, with definite or indefinite lengths.
-    assert_round_trips(Vec::from_iter(
-        (0..1000).map(|n| (flat(vec![n]), [(); 0], u128::MAX)),
-    ));
+    assert_round_trips(
+        (0..1000)
+            .map(|n| (flat(vec![n]), [(); 0], u128::MAX))
+            .collect::<Vec<_>>(),
+    );
 }
 
 #[test]

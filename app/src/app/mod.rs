@@ -147,7 +147,7 @@ impl App {
     /// to other nodes and closes its stores.
     pub fn child(self) -> Child {
         let mut wiring = self.wiring;
-        let types = Vec::from_iter(self.supervision.types.keys().copied());
+        let types: Vec<_> = self.supervision.types.keys().copied().collect();
         delivery::install(&mut wiring, self.program);
         admin::install(&mut wiring, self.entity_types);
         admin::unclaimed::install(&mut wiring, [&types[..], &self.retired_types].concat());

@@ -30,7 +30,7 @@ impl Compactor<'_> {
         let journal = &self.queue.journal;
         let copies = self.copies().await?;
         if !copies.is_empty() {
-            let mut notes = Vec::from_iter(self.note_for(&copies).encode());
+            let mut notes: Vec<_> = self.note_for(&copies).encode().into_iter().collect();
             let now = Now::read();
             self.queue.with(|queue, _| {
                 notes.extend(

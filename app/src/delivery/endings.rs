@@ -108,7 +108,7 @@ async fn stopped(
     }
     let mut moved = holds.read(|it| {
         let handovers = it.stored.handovers.iter().filter(|it| *it.outbox == *name);
-        Vec::from_iter(handovers.map(|it| it.id))
+        handovers.map(|it| it.id).collect::<Vec<_>>()
     });
     // The ID of a record that has ended is unknown, so this waits for all such records.
     if !moved.is_empty() && queue.catch_up().await.is_ok() {

@@ -120,7 +120,10 @@ impl RangeState {
             .with(|queue, _| queue.stuck().take(STUCK_MAX).map(|it| it.0).collect());
         for &id in &stuck {
             let described = self.describe(&self.messages, id, has_content).await?;
-            let listed = Vec::from_iter(described.filter(|it| it.from.as_deref() == Some(entity)));
+            let listed: Vec<_> = described
+                .filter(|it| it.from.as_deref() == Some(entity))
+                .into_iter()
+                .collect();
             listing.add(Listing {
                 total: listed.len(),
                 listed,

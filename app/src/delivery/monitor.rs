@@ -209,7 +209,7 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
     let overlapping = messaging
         .served()
         .flat_map(|state| state.overlaps(|it| it.clone()));
-    let overlapping = Vec::from_iter(overlapping.filter(|it| it.1 >= OVERLAPS_REPORTED));
+    let overlapping: Vec<_> = overlapping.filter(|it| it.1 >= OVERLAPS_REPORTED).collect();
     if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|it| it.1)
         && let Some(activity) = ActivityTimer::parse(timer)
     {

@@ -493,7 +493,12 @@ fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
             found.sort_unstable();
             assert_eq!(
                 found,
-                Vec::from_iter(BTreeSet::from_iter(pending.values().copied()))
+                pending
+                    .values()
+                    .copied()
+                    .collect::<BTreeSet<_>>()
+                    .into_iter()
+                    .collect::<Vec<_>>()
             );
         }
     });

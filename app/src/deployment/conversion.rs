@@ -48,7 +48,10 @@ pub(crate) fn install(wiring: &mut Wiring) {
         let error = conversions.errors.locked().iter().find_map(Weak::upgrade);
         let problem =
             HealthProblem::degraded(&*component, "the conversion of a store to rows has failed");
-        Vec::from_iter(error.map(|error| problem.with_detail(&**error)))
+        error
+            .map(|error| problem.with_detail(&**error))
+            .into_iter()
+            .collect::<Vec<_>>()
     });
     let work = move |ranges, store| conversions.clone().run(ranges, store);
     wiring.deployment.for_each_store("conversion to rows", work);

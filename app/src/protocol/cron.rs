@@ -117,12 +117,16 @@ fn with_plain_weekdays(expression: &str) -> Option<String> {
         let (first, last) = range.split_once('-')?;
         let (first, last) = number(first).zip(number(last)).filter(|it| it.0 > it.1)?;
         let days = (first..=last + 7).step_by(step.parse().ok().filter(|it| *it > 0)?);
-        Some(Vec::from_iter(days.map(|day| &DAYS[day % 7][..3])).join(","))
+        Some(
+            days.map(|day| &DAYS[day % 7][..3])
+                .collect::<Vec<_>>()
+                .join(","),
+        )
     };
     let parts = days
         .split(',')
         .map(|part| unwrapped(part).unwrap_or_else(|| part.into()));
-    Some(format!("{others} {}", Vec::from_iter(parts).join(",")))
+    Some(format!("{others} {}", parts.collect::<Vec<_>>().join(",")))
 }
 
 fn field_with_excessive_step(expression: &str) -> Option<&str> {

@@ -11,12 +11,12 @@ pub struct KeyError(String);
 /// Escapes and joins the parts.
 pub fn join(parts: &[&dyn Display]) -> String {
     let escape = |part: &&dyn Display| part.to_string().replace('%', "%25").replace('/', "%2F");
-    Vec::from_iter(parts.iter().map(escape)).join("/")
+    parts.iter().map(escape).collect::<Vec<_>>().join("/")
 }
 
 /// Splits a key into the parts with these names.
 pub fn split<'a>(text: &'a str, names: &[&str]) -> Result<Vec<&'a str>, KeyError> {
-    let parts = Vec::from_iter(text.split('/'));
+    let parts: Vec<_> = text.split('/').collect();
     if parts.len() == names.len() {
         Ok(parts)
     } else {

@@ -42,10 +42,12 @@ mod tests {
     fn only_a_busy_range_defers_events_and_only_a_few_for_a_short_time() {
         let mut delivered = Delivered::default();
         let now = Instant::now();
-        let written = Vec::from_iter((0..10).map(|id| {
-            delivered.ids.push(id);
-            delivered.take_due(now).len()
-        }));
+        let written: Vec<_> = (0..10)
+            .map(|id| {
+                delivered.ids.push(id);
+                delivered.take_due(now).len()
+            })
+            .collect();
         assert_eq!(written, [1, 0, 0, 0, 0, 0, 0, 0, DEFERRED_MAX, 0]);
         assert_eq!(delivered.due_at(), Some(now + DELAY_MAX));
         assert_eq!(delivered.take_due(now + DELAY_MAX), [9]);

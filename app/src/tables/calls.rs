@@ -54,7 +54,7 @@ impl RecentCalls {
 
     /// Forgets the records up to `last`, and returns the event that replaces them.
     fn expire(&mut self, last: u64) -> Vec<u8> {
-        let mut ended = Vec::from_iter(self.sequences.extract_if(|_, at| *at <= last));
+        let mut ended: Vec<_> = self.sequences.extract_if(|_, at| *at <= last).collect();
         ended.sort_unstable_by_key(|it| it.1);
         ended.into_iter().for_each(|it| self.note_expired(it.0));
         self.sequences.shrink_to(2 * self.sequences.len());

@@ -152,7 +152,7 @@ async fn compact(queue: &Queue, damaged: &[u64], may_lose: bool) -> Result<(), F
     let lost = queue.with(|scheduler, _| {
 let records = &scheduler.records;
         let is_lost = |id: &u64| matches!(records.find(*id), Some((at, None)) if damaged.binary_search(&at).is_ok());
-        Vec::from_iter(records.ids().filter(is_lost).map(|id| numbers(&[id])))
+        records.ids().filter(is_lost).map(|id| numbers(&[id])).collect::<Vec<_>>()
     });
     if !lost.is_empty() && !may_lose {
         return Err(Failure::msg("a pending record is unreadable"));

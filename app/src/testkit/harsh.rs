@@ -157,7 +157,7 @@ impl<T: Send + 'static> TestCluster<T> {
                 Ok(Err(error)) => format!("fails: {error:#}"),
                 Err(_) => "does not reply".to_owned(),
             };
-            let problems = Vec::from_iter(problems.iter().map(ToString::to_string));
+            let problems: Vec<_> = problems.iter().map(ToString::to_string).collect();
             Err(format!("node {node} {why}; it reports {problems:#?}"))
         };
         let started = Instant::now();

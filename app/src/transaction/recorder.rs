@@ -359,7 +359,7 @@ impl Recorder {
         if cancels_all {
             let mut names = self
                 .timer_names(entity, |names| {
-                    Vec::from_iter(names.into_iter().map(String::from))
+                    names.into_iter().map(String::from).collect::<Vec<_>>()
                 })
                 .await?;
             names.extend(timers.keys().cloned());

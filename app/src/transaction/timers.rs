@@ -100,7 +100,9 @@ impl Recorder {
         };
         let timers = self.timer_names(entity, |pending| {
             let all = pending.into_iter().chain(changes.keys().map(|it| &**it));
-            BTreeSet::from_iter(all.filter(is_wanted).map(String::from))
+            all.filter(is_wanted)
+                .map(String::from)
+                .collect::<BTreeSet<_>>()
         });
         for name in timers.await? {
             let timer = match changes.get(&name) {

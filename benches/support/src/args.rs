@@ -84,7 +84,10 @@ impl Args {
         name: fn(T) -> N,
     ) -> Result<T, Usage> {
         let text: String = self.value()?;
-        let names = Vec::from_iter(choices.iter().map(|choice| name(*choice).to_string()));
+        let names: Vec<_> = choices
+            .iter()
+            .map(|choice| name(*choice).to_string())
+            .collect();
         match names.iter().position(|name| *name == text) {
             Some(index) => Ok(choices[index]),
             None => Err(self.invalid(&text, format!("expected one of {}", names.join(", ")))),

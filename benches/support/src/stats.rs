@@ -25,7 +25,7 @@ impl Summary {
 
 /// Returns the median of the values, or `None` if there are none.
 pub fn median(values: impl IntoIterator<Item = f64>) -> Option<f64> {
-    Summary::of(&Vec::from_iter(values)).map(|summary| summary.median)
+    Summary::of(&values.into_iter().collect::<Vec<_>>()).map(|summary| summary.median)
 }
 
 /// Returns a percentile of values in ascending order, by the nearest-rank method.

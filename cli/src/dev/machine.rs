@@ -183,7 +183,10 @@ impl Machine {
 
     fn exit_when_done(&self) -> Vec<Command> {
         let is_done = self.with_process().is_empty();
-        Vec::from_iter(is_done.then_some(Command::Exit { is_failure: false }))
+        is_done
+            .then_some(Command::Exit { is_failure: false })
+            .into_iter()
+            .collect()
     }
 }
 

@@ -189,7 +189,7 @@ async fn a_node_is_not_ready_while_most_of_its_stores_fail_to_open() {
     let writable = metrics.iter().find(|one| one.name == "store_writable");
     let writable = writable.unwrap().samples.iter().map(|sample| sample.value);
     assert_eq!(
-        Vec::from_iter(writable),
+        writable.collect::<Vec<_>>(),
         [0.0],
         "one sample covers all ranges"
     );

@@ -69,7 +69,7 @@ async fn a_sender_keeps_its_order_if_the_previous_owner_is_slow() {
     count(EARLIER).await;
     let is_complete = |numbers: &Vec<u64>| numbers.len() as u64 > EARLIER;
     let numbers = until(async || Some(lab.record.numbers(key, 0)).filter(is_complete)).await;
-    assert_eq!(numbers, Vec::from_iter(0..=EARLIER));
+    assert_eq!(numbers, (0..=EARLIER).collect::<Vec<_>>());
     assert_eq!(owner(&b, key).await, "b");
 }
 

@@ -92,7 +92,7 @@ async fn a_range_without_credit_delays_no_other_range_and_loses_no_reply() {
         soon(told).await.unwrap();
     }
     until(async || (answered.load(Ordering::Relaxed) == 6000).then_some(())).await;
-    assert_eq!(lab.record.numbers(other, 0), Vec::from_iter(0..5000));
+    assert_eq!(lab.record.numbers(other, 0), (0..5000).collect::<Vec<_>>());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -104,7 +104,7 @@ async fn full_queue_delays_neither_other_keys_nor_its_own_move() {
     neighbour_answers(&b, key).await;
     assert_eq!(a.sharding.drain(SAFETY_NET).await, 0);
     count(&b, key, 400..410).await;
-    assert_eq!(handled(&lab, key, 410).await, Vec::from_iter(0..410));
+    assert_eq!(handled(&lab, key, 410).await, (0..410).collect::<Vec<_>>());
     assert_eq!(a.figure(REFUSED, &[]), 0);
 }
 
@@ -148,5 +148,8 @@ async fn slow_entity_loses_no_message_of_a_flood_during_a_move() {
         a.sharding.drain(SAFETY_NET).await
     };
     assert_eq!(tokio::join!(flood, drain).1, 0);
-    assert_eq!(handled(&lab, key, 8000).await, Vec::from_iter(0..8000));
+    assert_eq!(
+        handled(&lab, key, 8000).await,
+        (0..8000).collect::<Vec<_>>()
+    );
 }

@@ -117,7 +117,11 @@ pub(crate) async fn writes_across_a_move<S: Storage>(
     let all_have = async |node: &str, count| {
         for key in 0..KEYS {
             let read = soon(ledgers.ask(&key, LedgerMsg::Read)).await;
-            assert_eq!(read, Ok((node.into(), Vec::from_iter(0..count))), "{key}");
+            assert_eq!(
+                read,
+                Ok((node.into(), (0..count).collect::<Vec<_>>())),
+                "{key}"
+            );
         }
     };
     write(0).await;
@@ -183,7 +187,7 @@ pub(crate) async fn writes_with_all_sizes_of_tokens<S: Storage>(
             "raised by {raised_by}"
         );
         let read = soon(ledgers.ask(&7, LedgerMsg::Read)).await;
-        assert_eq!(read, Ok(("a".into(), Vec::from_iter(0..=number))));
+        assert_eq!(read, Ok(("a".into(), (0..=number).collect::<Vec<_>>())));
         soon(tree.shutdown()).await;
     }
 }

@@ -130,6 +130,6 @@ async fn reminders_and_remembered_entities_survive_a_cluster_restart() {
     tokio::time::sleep(LATER).await;
     tokio::time::resume();
     until(async || (seen.keys("reminded").len() >= 19).then_some(())).await;
-    assert_eq!(seen.keys("reminded"), Vec::from_iter(1..20));
+    assert_eq!(seen.keys("reminded"), (1..20).collect::<Vec<_>>());
     soon(tree.shutdown()).await;
 }

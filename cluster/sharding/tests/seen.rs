@@ -48,7 +48,7 @@ async fn metrics_and_reports_show_the_owners_of_ranges_and_keys() {
         "on a:",
         "counters: 256 ranges, 4 messages",
     ];
-    assert_eq!(Vec::from_iter(report.lines()), lines);
+    assert_eq!(report.lines().collect::<Vec<_>>(), lines);
     let text = key.to_string();
     let shard = ShardId::of(&key);
     let place = a.sharding.locate(&key);

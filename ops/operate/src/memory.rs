@@ -22,7 +22,7 @@ fn limits(read: impl Fn(&Path) -> String) -> Vec<MemoryLimit> {
         bytes: 1024 * total,
         used: 1024 * total.saturating_sub(number(&machine, "MemAvailable:").unwrap_or(total)),
     });
-    let mut limits = Vec::from_iter(machine);
+    let mut limits: Vec<_> = machine.into_iter().collect();
     for line in read(Path::new("/proc/self/cgroup")).lines() {
         let mut parts = line.splitn(3, ':').skip(1);
         // Each limit is a file, and the start of its line.

@@ -146,8 +146,8 @@ async fn health_problems_reach_probes_metrics_and_dashboard_and_clear() {
         let state: serde_json::Value = serde_json::from_str(&state).expect("it is JSON");
         let listed = state["verdict"]["findings"].as_array().expect("a list");
         // A loaded machine adds a finding about the runtime.
-        let listed = Vec::from_iter(listed.iter().filter(|it| it["path"] != "runtime"));
-        let what = Vec::from_iter(listed.iter().filter_map(|it| it["what"].as_str()));
+        let listed: Vec<_> = listed.iter().filter(|it| it["path"] != "runtime").collect();
+        let what: Vec<_> = listed.iter().filter_map(|it| it["what"].as_str()).collect();
         assert_eq!(what, findings);
         for (problem, finding) in found.iter().rev().zip(listed) {
             assert!(ready.body.contains(&problem.reason), "{}", ready.body);

@@ -177,7 +177,10 @@ async fn otlp_variables_apply_with_the_precedence_of_the_specification() {
     );
     let (headers, body) = server.request_to("/v1/metrics").await;
     assert_eq!(headers["general"], "a b=");
-    assert_eq!(Vec::from_iter(headers.get_all("both")), ["program"]);
+    assert_eq!(
+        headers.get_all("both").into_iter().collect::<Vec<_>>(),
+        ["program"]
+    );
     assert_eq!(headers["content-type"], "application/x-protobuf");
     let sent = ExportMetricsServiceRequest::decode(body)
         .unwrap()
@@ -187,7 +190,7 @@ async fn otlp_variables_apply_with_the_precedence_of_the_specification() {
     let attributes = attributes.map(|pair| (pair.key, pair.value.unwrap().value.unwrap()));
     let expected = [("service.name", "shop"), ("team", "a,b")];
     let expected = expected.map(|(key, value)| (key.to_owned(), Value::StringValue(value.into())));
-    assert_eq!(Vec::from_iter(attributes), expected);
+    assert_eq!(attributes.collect::<Vec<_>>(), expected);
     let metrics = &sent.scope_metrics[0].metrics;
     assert!(metrics.len() > 10 && metrics.iter().all(|metric| metric.data.is_some()));
 
@@ -271,7 +274,7 @@ async fn untrusted_server_is_logged_once_with_the_cause_and_no_secret() {
     .await;
     for what in ["alerts", "metrics", "spans"] {
         let message = format!("failed to send {what} to {};", server.url());
-        let found = Vec::from_iter(log.iter().filter(|line| line.contains(&message)));
+        let found: Vec<_> = log.iter().filter(|line| line.contains(&message)).collect();
         assert!(
             found.len() == 1 && found[0].contains("UnknownIssuer"),
             "{what}: {log:#?}"

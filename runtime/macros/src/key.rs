@@ -30,7 +30,7 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
     let krate = facade(None);
     let app = quote!(#krate::app);
     let parts = quote!(#krate::app::key_parts);
-    let names = Vec::from_iter(fields.iter().map(|it| it.unraw().to_string()));
+    let names: Vec<_> = fields.iter().map(|it| it.unraw().to_string()).collect();
     let prefixes = (1..fields.len()).map(|count| {
         let fields = &fields[..count];
         let types = &types[..count];

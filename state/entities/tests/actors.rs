@@ -96,7 +96,7 @@ async fn queued_messages_are_handed_off_even_if_the_handler_hangs() {
     let shards = players.entities.shards();
     let closing = shards.close(ShardId::of(&1u32), Instant::now() + SECOND);
     assert_eq!(closing.await.cut_off, 1);
-    assert_eq!(others.notes(), Vec::from_iter(0..100));
+    assert_eq!(others.notes(), (0..100).collect::<Vec<_>>());
 }
 
 #[tokio::test(start_paused = true)]

@@ -313,7 +313,10 @@ async fn listings_and_read_models_do_not_see_the_record() {
     let mut follower = Follow::all().open(&store, Cursor::start()).unwrap();
     let batch = follower.next().await.unwrap().unwrap();
     assert_eq!(
-        Vec::from_iter(batch.iter().map(|(journal, _)| &**journal)),
+        batch
+            .iter()
+            .map(|(journal, _)| &**journal)
+            .collect::<Vec<_>>(),
         ["accounts/1"]
     );
 }

@@ -372,7 +372,7 @@ async fn deleted_keys_cost_no_disk_space() {
                     append(&journal(key), SECRET)
                 }
             });
-            for appending in Vec::from_iter(writes) {
+            for appending in writes.collect::<Vec<_>>() {
                 appending.await.unwrap();
             }
         }

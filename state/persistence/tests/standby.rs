@@ -575,6 +575,6 @@ async fn replica_that_lost_a_file_takes_over_only_after_refetching_it() {
     let successor = open(&there, StoreOptions::new()).await;
     assert_eq!(
         numbers(&successor.journal("a")).await,
-        Vec::from_iter(0..120)
+        (0..120).collect::<Vec<_>>()
     );
 }

@@ -206,7 +206,11 @@ fn large_cycles(sources: &Sources) -> BTreeSet<Vec<String>> {
     let reachable: BTreeMap<_, _> = imports.keys().copied().map(reachable).collect();
     let cycles = reachable.iter().map(|(file, others)| {
         let returns = |other: &&&Path| reachable.get(**other).is_some_and(|it| it.contains(file));
-        Vec::from_iter(others.iter().filter(returns).map(|it| it.join("::")))
+        others
+            .iter()
+            .filter(returns)
+            .map(|it| it.join("::"))
+            .collect::<Vec<_>>()
     });
     cycles.filter(|it| it.len() > CYCLE_FILES_MAX).collect()
 }
@@ -237,12 +241,11 @@ fn no_import_cycle_has_more_than_ten_files() {
 fn higher_layers_do_not_know_the_cluster() {
     let crates =
         ["cluster", "consensus", "sharding", "volumes"].map(|it| format!("treewarden_{it}"));
-    let words = Vec::from_iter(
-        crates
-            .iter()
-            .map(|it| &**it)
-            .chain(["\"cluster\"", "Deployment"]),
-    );
+    let words: Vec<_> = crates
+        .iter()
+        .map(|it| &**it)
+        .chain(["\"cluster\"", "Deployment"])
+        .collect();
     let found = files_with(
         &words,
         &["base", "protocol", "deployment", "app", "testkit"],

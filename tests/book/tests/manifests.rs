@@ -21,7 +21,7 @@ fn locked_prereleases() -> impl Iterator<Item = (&'static str, &'static str)> {
 /// `1.0.0-alpha`, although their APIs may differ.
 #[test]
 fn no_dependency_is_a_prerelease() {
-    assert_eq!(Vec::from_iter(locked_prereleases()), []);
+    assert_eq!(locked_prereleases().collect::<Vec<_>>(), []);
 }
 
 #[test]

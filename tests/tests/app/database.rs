@@ -445,7 +445,7 @@ async fn query_of_the_guide_returns_the_history_of_an_entity() {
     let rows = server.sql(&query.replace("shop.", "queried."));
     let without_time = rows.lines().map(|row| row.rsplit_once('|').unwrap().0);
     assert_eq!(
-        Vec::from_iter(without_time),
+        without_time.collect::<Vec<_>>(),
         [r"1|event|amount|1|\x05", r"2|event|amount|1|\x09"]
     );
 }

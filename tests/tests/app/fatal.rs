@@ -120,7 +120,7 @@ impl Drop for Node {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn fatal_work_never_costs_a_cluster_its_majority() {
     if let Ok(arguments) = std::env::var(ARGUMENTS) {
-        let words = Vec::from_iter(arguments.lines());
+        let words: Vec<_> = arguments.lines().collect();
         return run_node(words[0].as_ref(), words[1], &words[2..]).await;
     }
     let dir = temp_dir();
@@ -144,7 +144,7 @@ async fn fatal_work_never_costs_a_cluster_its_majority() {
         }
         let dead = until_some(report, async || {
             let has_ended = |&node: &usize| nodes[node].0.try_wait().unwrap().is_some();
-            let dead = Vec::from_iter((0..3).filter(has_ended));
+            let dead: Vec<_> = (0..3).filter(has_ended).collect();
             assert!(dead.len() <= 1, "{}", read("log"));
             let dead = *dead.first()?;
             let is_reported = (0..3).any(|node| node != dead && health()[node].contains(report));

@@ -50,7 +50,7 @@ impl ConsulAgent {
             "limits": { "http_max_conns_per_client": 2000 },
             "server": server.is_none(),
             "bootstrap": server.is_none(),
-            "retry_join": Vec::from_iter(server.map(|it| format!("127.0.0.1:{}", it.gossip))),
+            "retry_join": server.map(|it| format!("127.0.0.1:{}", it.gossip)).into_iter().collect::<Vec<_>>(),
             "ports": {
                 "http": http, "serf_lan": gossip, "server": free_port(),
                 "dns": -1, "grpc": -1, "serf_wan": -1,

@@ -84,7 +84,10 @@ async fn two_pages_see_every_bid_once_while_the_owner_is_killed() {
     for page in [&near, &far] {
         page.until_text("#bids", "€6 ").await;
         let bids = page.text("#bids").await;
-        let amounts = Vec::from_iter(bids.lines().filter_map(|line| line.split(' ').next()));
+        let amounts: Vec<_> = bids
+            .lines()
+            .filter_map(|line| line.split(' ').next())
+            .collect();
         assert_eq!(amounts, ["€6", "€5", "€4", "€3", "€2", "€1"]);
         assert_eq!(page.text("#title").await, TITLE);
     }

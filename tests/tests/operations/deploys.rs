@@ -225,7 +225,12 @@ fn rolling_restart_fails_no_request_and_repeats_no_delivery() {
 
     let requests = load.finish();
     until_blocking("all mails are sent", || {
-        BTreeSet::from_iter(cluster.deliveries()).len() == requests
+        cluster
+            .deliveries()
+            .into_iter()
+            .collect::<BTreeSet<_>>()
+            .len()
+            == requests
     });
-    assert_eq!(cluster.deliveries(), Vec::from_iter(0..requests));
+    assert_eq!(cluster.deliveries(), (0..requests).collect::<Vec<_>>());
 }

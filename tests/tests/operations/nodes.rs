@@ -28,7 +28,7 @@ impl Cluster {
         let own = format!("127.0.0.1:{}", free_port());
         let data_dir = self.dir.path().join(format!("{name}{}", seeds.len()));
         let file = data_dir.with_extension("toml");
-        let voters = Vec::from_iter(voters.chars());
+        let voters: Vec<_> = voters.chars().collect();
         let settings = format!(
             "cluster = 'test'\nnode = {name:?}\nlisten = {own:?}\nseeds = {seeds:?}\n\
              key_file = 'gossip.key'\nplaintext_links_on_loopback = true\n\

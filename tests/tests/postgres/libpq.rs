@@ -338,7 +338,9 @@ async fn credentials_come_from_the_url_the_environment_or_default_files() {
         if default.ends_with(".crt") {
             f.write(
                 default,
-                Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
+                text.encode_utf16()
+                    .flat_map(u16::to_le_bytes)
+                    .collect::<Vec<_>>(),
             );
         } else {
             f.write(default, text);

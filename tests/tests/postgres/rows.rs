@@ -135,7 +135,7 @@ async fn stores_share_the_round_trips_of_loads_and_commits() {
         (0..64).map(|it| Store::open(process.storage(true).store(format!("ranges/{it}")))),
     )
     .await;
-    let stores = Vec::from_iter(stores.into_iter().map(Result::unwrap));
+    let stores: Vec<_> = stores.into_iter().map(Result::unwrap).collect();
     proxy.latency_ms.store(200, Relaxed);
     proxy.requests.store(0, Relaxed);
     join_all(

@@ -228,7 +228,7 @@ async fn a_fenced_failing_or_locked_store_does_not_affect_its_batch() {
     let fenced = StorageErrorKind::Fenced;
     let full = StorageErrorKind::Full;
     assert_eq!(
-        Vec::from_iter(errors),
+        errors.collect::<Vec<_>>(),
         [None, Some(fenced), Some(full), None]
     );
     for append in &mut locked {

@@ -133,7 +133,10 @@ pub(super) fn files_with_secret(path: &Path) -> Vec<String> {
     }
     let bytes = fs::read(path).unwrap_or_default();
     let has_secret = String::from_utf8_lossy(&bytes).contains(SECRET);
-    Vec::from_iter(has_secret.then(|| path.display().to_string()))
+    has_secret
+        .then(|| path.display().to_string())
+        .into_iter()
+        .collect()
 }
 
 #[test]

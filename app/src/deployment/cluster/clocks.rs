@@ -44,7 +44,9 @@ pub(super) fn child(system: &System, peers: Arc<Peers>) -> Child {
         offsets: Mutex::default(),
     });
     add_check(system, &clocks, |clocks| {
-        Vec::from_iter(problem(&clocks.name, &clocks.offsets.locked()))
+        problem(&clocks.name, &clocks.offsets.locked())
+            .into_iter()
+            .collect::<Vec<_>>()
     });
     add_metrics(system, &clocks, |clocks| {
         let name = &clocks.peers.app;

@@ -66,7 +66,7 @@ pub(super) async fn node_config(
     let host = host.take_while(|c| c.is_ascii_alphanumeric() || *c == '-');
     let name = format!(
         "{}-{:08x}",
-        String::from_iter(host.take(HOST_BYTES_MAX)),
+        host.take(HOST_BYTES_MAX).collect::<String>(),
         fresh_seed() as u32
     );
     Ok(NodeConfig::new(app, name)

@@ -87,7 +87,7 @@ impl Replica {
             error: Mutex::default(),
         });
         add_check(replica.node.system(), &replica, |it| {
-            Vec::from_iter(it.problem())
+            it.problem().into_iter().collect::<Vec<_>>()
         });
         replica
     }
@@ -149,7 +149,11 @@ impl Replica {
                 }
                 rows = listed;
                 let own = self.own_row(&rows, sharding);
-                let addresses = Vec::from_iter(own.unreached.iter().map(|peer| rows[peer].address));
+                let addresses: Vec<_> = own
+                    .unreached
+                    .iter()
+                    .map(|peer| rows[peer].address)
+                    .collect();
                 if was_searching || !addresses.is_empty() {
                     was_searching = !addresses.is_empty();
                     self.node.agent().contact(addresses).await;
@@ -224,10 +228,10 @@ impl Replica {
     }
 
     fn report<'a>(&self, rows: &Rows, lost: impl Iterator<Item = &'a String>) {
-        let lost = Vec::from_iter(
-            lost.take(LISTED_MAX)
-                .map(|peer| format!("{peer} at {}", rows[peer].address)),
-        );
+        let lost: Vec<_> = lost
+            .take(LISTED_MAX)
+            .map(|peer| format!("{peer} at {}", rows[peer].address))
+            .collect();
         let own = self.node.agent().addr();
         let detail = (!lost.is_empty()).then(|| {
             format!(

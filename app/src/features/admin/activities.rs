@@ -39,7 +39,7 @@ async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure>
             .ids()
             .filter(|&id| queue.stage(id) != Stage::Failing);
         let ids = queue.stuck().map(|it| it.0).chain(others);
-        (queue.records.len(), Vec::from_iter(ids.take(LINES_MAX)))
+        (queue.records.len(), ids.take(LINES_MAX).collect::<Vec<_>>())
     });
     let mut listed = Vec::new();
     for id in ids {

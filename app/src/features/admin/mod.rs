@@ -44,7 +44,7 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: entity::EntityTypes) {
     queues::install(wiring);
     damage::install(wiring);
     let admin = Arc::new(Admin::of(wiring));
-    let names = Vec::from_iter(entity_types.keys().copied());
+    let names: Vec<_> = entity_types.keys().copied().collect();
     let weak = Arc::downgrade(&admin);
     admin.shared.system.actions().add(move || {
         let path = format!("app/{}", weak.upgrade()?.shared.name);

@@ -339,7 +339,10 @@ impl Part {
     /// Returns the records whose handlers this node reports as hung, and that are not stuck yet.
     async fn hung(&self, shared: &Shared) -> Vec<u64> {
         let mut hung = Vec::new();
-        for id in self.queue.with(|queue, _| Vec::from_iter(queue.unstuck())) {
+        for id in self
+            .queue
+            .with(|queue, _| queue.unstuck().collect::<Vec<_>>())
+        {
             let elapsed = Handling::of(&self.queue, id)
                 .await
                 .and_then(|it| it.elapsed(shared));
@@ -364,7 +367,7 @@ impl Part {
             .strip_prefix(PENDING)
             .and_then(parse_id)
             .filter(|it| it.0 == range && in_memory == 0);
-        for id in Vec::from_iter(unreadable.chain(pending.map(|it| it.1))) {
+        for id in unreadable.chain(pending.map(|it| it.1)).collect::<Vec<_>>() {
             count += disk_timers.discard_one(id).await?;
         }
         if let Some(entity) = wanted.strip_prefix(ENTITIES) {
@@ -403,7 +406,9 @@ impl Part {
                         || queue.stuck().any(|it| it.0 == id)
                 };
                 let one = parse_id(wanted).filter(|it| it.0 == range).map(|it| it.1);
-                Vec::from_iter(one.filter(|&id| queue.records.contains(id) && is_listed(id)))
+                one.filter(|&id| queue.records.contains(id) && is_listed(id))
+                    .into_iter()
+                    .collect::<Vec<_>>()
             }
         });
         if wanted == ALL && Arc::ptr_eq(&self.queue, &self.state.timers) {

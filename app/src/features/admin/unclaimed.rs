@@ -70,7 +70,10 @@ pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
                 let mut others = stored_types(&store).await?;
                 drop(store);
                 others.retain(|stored| !claimed.contains(&stored.as_str()));
-                let held = Vec::from_iter(others.into_iter().map(|it| unclaimed.hold(&name, it)));
+                let held: Vec<_> = others
+                    .into_iter()
+                    .map(|it| unclaimed.hold(&name, it))
+                    .collect();
                 let _reported = (unclaimed, held);
                 std::future::pending().await
             }

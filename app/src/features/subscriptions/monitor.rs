@@ -59,7 +59,9 @@ pub(super) fn install(wiring: &Wiring, types: &[&'static str]) -> Arc<Counts> {
     let shared = &wiring.shared;
     let own = counts.clone();
     add_metrics(&shared.system, shared, move |it| metrics(it, &own));
-    add_check(&shared.system, shared, |it| Vec::from_iter(problem(it)));
+    add_check(&shared.system, shared, |it| {
+        problem(it).into_iter().collect::<Vec<_>>()
+    });
     counts
 }
 

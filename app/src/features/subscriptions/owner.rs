@@ -49,7 +49,7 @@ impl Watchers {
             let count = left.min(CONCURRENT_READS);
             left -= count;
             let changed = session.state.locked().take_changed(count);
-            let reads = Vec::from_iter(changed.iter().map(|it| it.2.read(store, it.1)));
+            let reads: Vec<_> = changed.iter().map(|it| it.2.read(store, it.1)).collect();
             let read = try_join_all(reads).await?;
             let mut state = session.state.locked();
             for ((id, change, before), page) in changed.into_iter().zip(read) {

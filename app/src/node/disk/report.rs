@@ -16,7 +16,9 @@ const LOG_POLL: Duration = Duration::from_secs(1);
 
 /// Registers the check and the metrics for as long as `disk` exists.
 pub(super) fn register(system: &System, disk: &Arc<Disk>) {
-    add_check(system, disk, |disk| Vec::from_iter(problem(disk)));
+    add_check(system, disk, |disk| {
+        problem(disk).into_iter().collect::<Vec<_>>()
+    });
     add_metrics(system, disk, metrics);
 }
 

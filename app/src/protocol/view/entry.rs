@@ -42,7 +42,7 @@ impl Definition {
         row: &RowData,
     ) -> Result<Result<BTreeSet<Vec<u8>>, String>, Failure> {
         let keys = match catch_unwind(AssertUnwindSafe(|| (self.keys)(row))) {
-            Ok(keys) => BTreeSet::from_iter(keys?),
+            Ok(keys) => keys?.into_iter().collect::<BTreeSet<_>>(),
             Err(panic) => return Ok(Err(format!("panic: {}", Panic::from_payload(panic)))),
         };
         Ok(match keys.len() {

@@ -216,7 +216,7 @@ impl Rows {
         let scan = Scan::prefix(&self.by_time(""), places.len()).at_least(&self.by_time(first));
         // After an error, the single reads show which rows are affected.
         let states = self.store.scan_states(scan).await.unwrap_or_default();
-        let mut states = BTreeMap::from_iter(states);
+        let mut states: BTreeMap<_, _> = states.into_iter().collect();
         let mut timers = Vec::new();
         for &place in places {
             let journal = self.by_time(place);

@@ -307,7 +307,7 @@ impl KeyIndex {
             let (blocks, next) = self.keys.with(|keys, read| {
                 let missing = BLOCK_KEYS - keys.records.len() as u64 % BLOCK_KEYS;
                 (
-                    Vec::from_iter(keys.blocks().take(APPENDED_MAX)),
+                    keys.blocks().take(APPENDED_MAX).collect::<Vec<_>>(),
                     read + missing,
                 )
             });
@@ -351,7 +351,10 @@ impl KeyIndex {
         }
         if !blocks.is_empty() {
             // One append, because the blocks must have no gap.
-            let events = Vec::from_iter(blocks.iter().map(|it| NewEvent::new(Block::NAME, 1, it)));
+            let events: Vec<_> = blocks
+                .iter()
+                .map(|it| NewEvent::new(Block::NAME, 1, it))
+                .collect();
             self.rewritten.store(last + events.len() as u64, Relaxed);
             let appended = journal.append(Expected::Any, &events).await;
             self.end.locked().0 = appended

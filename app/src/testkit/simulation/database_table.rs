@@ -90,6 +90,9 @@ impl ClusterTable {
                 Some(revision)
             }
         };
-        Vec::from_iter(changed.map(|revision| entry(&name, revision, &[])))
+        changed
+            .map(|revision| entry(&name, revision, &[]))
+            .into_iter()
+            .collect()
     }
 }

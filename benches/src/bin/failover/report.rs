@@ -39,7 +39,7 @@ pub(crate) struct Row {
 impl Row {
     pub(crate) fn of(fault: Fault, place: Place, plan: &Plan, runs: &[Run]) -> Self {
         let p50_and_max = |what: fn(&Run) -> f64| {
-            let values = Vec::from_iter(runs.iter().map(what));
+            let values: Vec<_> = runs.iter().map(what).collect();
             let summary = Summary::of(&values).expect("a series has a run");
             (summary.median, summary.max)
         };

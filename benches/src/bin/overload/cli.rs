@@ -46,7 +46,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
     let mut systems = Vec::new();
     let mut policy = String::new();
     let mut loads = Vec::new();
-    let mut names = Vec::from_iter(ALL.iter().map(|contender| contender.system));
+    let mut names: Vec<_> = ALL.iter().map(|contender| contender.system).collect();
     names.dedup();
     while let Some(arg) = args.next_arg()? {
         match arg.as_str() {

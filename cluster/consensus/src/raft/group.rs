@@ -133,7 +133,10 @@ impl<R: AsyncRuntime> Group<R> {
     ) -> Result<Vec<(O, Position)>, GroupError> {
         self.check_in_service()?;
         let count = commands.len();
-        let proposals = Vec::from_iter(commands.into_iter().map(|command| Proposal(command)));
+        let proposals: Vec<_> = commands
+            .into_iter()
+            .map(|command| Proposal(command))
+            .collect();
         let results = self
             .raft
             .client_write_many(proposals, WriteOption::default());

@@ -21,7 +21,7 @@ pub(super) fn register(consensus: &Consensus) {
     consensus.inner.node.system().health().add(move || {
         let inner = inner.upgrade()?;
         let voter = Consensus { inner, timeout }.voter();
-        Some(Vec::from_iter(problem(voter.as_deref())))
+        Some(problem(voter.as_deref()).into_iter().collect::<Vec<_>>())
     });
 }
 

@@ -48,7 +48,10 @@ impl Transport {
         timeout: Duration,
     ) -> Result<Result<M::Response, Status>, Failure> {
         let token = token.filter(|token| !token.is_empty());
-        let headers = Vec::from_iter(token.map(|token| ("authorization", token.to_owned())));
+        let headers: Vec<_> = token
+            .map(|token| ("authorization", token.to_owned()))
+            .into_iter()
+            .collect();
         if !self.uses_grpc.load(Ordering::Relaxed) {
             let call = Call {
                 method: "POST",

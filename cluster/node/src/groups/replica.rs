@@ -529,7 +529,7 @@ impl Replica {
     /// Returns the neighbors, and the members whose distance in the ring is a power of two. As in
     /// Chord, both the links of a node and the hops of an update grow only logarithmically.
     fn partners(&self) -> Vec<NodeId> {
-        let mut ring = Vec::from_iter(self.reachable());
+        let mut ring: Vec<_> = self.reachable().collect();
         sort::by_key(&mut ring, |node| **node < self.me);
         (1usize..)
             .zip(ring)

@@ -358,7 +358,7 @@ fn replica_of_a_large_cluster_syncs_with_few_members() {
     let partners = std::iter::from_fn(|| replica.poll_transmit()).map(|(to, _)| to);
     let expected = [151, 152, 153, 154, 155, 156, 158, 166, 182, 114];
     assert_eq!(
-        BTreeSet::from_iter(partners),
+        partners.collect::<BTreeSet<_>>(),
         BTreeSet::from(expected.map(id))
     );
 }

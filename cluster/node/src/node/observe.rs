@@ -85,15 +85,16 @@ pub(super) fn check_health(node: &Arc<Inner>) {
                 vec![HealthProblem::degraded(component, REASON)]
             }
             State::Down(_) => vec![HealthProblem::not_ready("membership", REASON)],
-            _ => Vec::from_iter(relayed(&node)),
+            _ => relayed(&node).into_iter().collect::<Vec<_>>(),
         })
     });
 }
 
 fn relayed(node: &Inner) -> Option<HealthProblem> {
     let routes = node.links.relayed().into_iter();
-    let routes =
-        Vec::from_iter(routes.map(|(to, via)| format!("{} through {}", to.name, via.name)));
+    let routes: Vec<_> = routes
+        .map(|(to, via)| format!("{} through {}", to.name, via.name))
+        .collect();
     routes.first()?;
     let reason = format!(
         "members that this node reaches only through a relay: {}",

@@ -26,7 +26,7 @@ impl Peer {
             (state.phase, state.queue) = (Phase::Dialing, Queue::for_next_link());
             return;
         }
-        for slot in Vec::from_iter(state.slot_of_number.values().copied()) {
+        for slot in state.slot_of_number.values().copied().collect::<Vec<_>>() {
             state.close(slot);
         }
         state.idle.clear();

@@ -42,7 +42,7 @@ async fn messages_arrive_in_order_at_any_moment_of_the_closing() {
     }
     until(|| b.links.incoming() == 0).await;
     let notes = soon(recorder.ask(Msg::Noted)).await.unwrap();
-    assert_eq!(notes, Vec::from_iter(0..50));
+    assert_eq!(notes, (0..50).collect::<Vec<_>>());
     assert_eq!([a, b].map(|it| it.count(LinkCount::LinksLost)), [0, 0]);
 }
 
@@ -66,7 +66,7 @@ async fn link_stays_open_until_its_backlog_is_delivered() {
     until(|| b.links.incoming() == 0).await;
     assert_eq!(
         soon(slow.ask(Msg::Noted)).await.unwrap(),
-        Vec::from_iter(0..6)
+        (0..6).collect::<Vec<_>>()
     );
 }
 

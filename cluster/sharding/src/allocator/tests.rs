@@ -625,7 +625,7 @@ fn a_hot_range_does_not_keep_the_other_nodes_from_being_balanced() {
     cluster.run_with(rate);
     let hot = cluster.owner_of(Range(0));
     let others = NAMES[..4].iter().copied().filter(|name| *name != hot);
-    cluster.assert_is_even(&Vec::from_iter(others));
+    cluster.assert_is_even(&others.collect::<Vec<_>>());
 }
 
 #[test]

@@ -151,6 +151,6 @@ mod tests {
     #[test]
     fn a_stream_is_reported_until_it_has_stopped() {
         let increases = [[10; 10], [0; 10]];
-        assert_eq!(active(increases.concat()), Vec::from_iter(4..17));
+        assert_eq!(active(increases.concat()), (4..17).collect::<Vec<_>>());
     }
 }

@@ -227,7 +227,7 @@ mod tests {
             .sum();
         assert_eq!(parked, BEGIN_MAX);
         assert_eq!(parked + fill(&mut parking, 0, true), MOVING_MAX);
-        assert_eq!(parking.take(&1), Vec::from_iter(0..QUEUE_MAX));
+        assert_eq!(parking.take(&1), (0..QUEUE_MAX).collect::<Vec<_>>());
         assert_eq!(parking.take_all().count(), MOVING_MAX - QUEUE_MAX);
         assert_eq!(parking.judge(&0, false), Admission::Park);
     }

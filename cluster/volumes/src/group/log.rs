@@ -386,7 +386,7 @@ mod tests {
 
     #[tokio::test]
     async fn small_events_do_not_overtake_one_that_waits_for_the_queue() {
-        let sizes = Vec::from_iter((1..30).flat_map(|size| [3000 + size, size]));
+        let sizes: Vec<_> = (1..30).flat_map(|size| [3000 + size, size]).collect();
         write_in_order(StoreOptions::new().queue_bytes(4096), None, &sizes).await;
     }
 

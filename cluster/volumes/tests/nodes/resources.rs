@@ -91,7 +91,9 @@ fn unrelated_files_are_kept_and_a_replica_opens_once_its_problem_is_gone() {
 fn a_replica_keeps_only_its_lock_file_open() {
     let scratch = temp_dir();
     let parts = filled_cluster(&scratch);
-    let stores = Vec::from_iter((0..20).map(|number| open(&parts[0], &format!("many/{number}"))));
+    let stores: Vec<_> = (0..20)
+        .map(|number| open(&parts[0], &format!("many/{number}")))
+        .collect();
     stores.iter().for_each(|store| append(store, 0, 1));
     let dir = scratch
         .path()

@@ -53,7 +53,7 @@ mod tests {
             let mut report = HealthReport::ok();
             let found = reason.map(|reason| HealthProblem::degraded("volumes", reason));
             let now = start + Duration::from_secs(second);
-            problems.add_to(&mut report, Vec::from_iter(found), now);
+            problems.add_to(&mut report, found.into_iter().collect::<Vec<_>>(), now);
             Some(report.why.first()?.since?.as_secs())
         };
         assert_eq!(age_at(0, Some("2 replicas are missing")), Some(0));

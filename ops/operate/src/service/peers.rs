@@ -95,7 +95,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
             .filter(|it| it.severity >= Severity::Warn);
         let mut report = json!({
             "findings": json::verdict(&verdict)["findings"],
-            "events": Vec::from_iter(events.take(EVENTS_MAX).map(json::event)),
+            "events": events.take(EVENTS_MAX).map(json::event).collect::<Vec<_>>(),
             "entities": entities,
             "queues": work::queues(&reading),
             "read_models": work::read_models(&reading),

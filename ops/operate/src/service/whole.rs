@@ -255,7 +255,7 @@ mod tests {
         let whole = whole(&[("b", "alive", 1), ("c", "alive", 1)], &replies);
         let mut findings = vec![json!({ "path": "db" })];
         whole.complete(&mut findings);
-        let nodes = Vec::from_iter(findings.iter().map(|it| &it["nodes"]));
+        let nodes: Vec<_> = findings.iter().map(|it| &it["nodes"]).collect();
         assert_eq!(json!(nodes), json!([["a", "b", "c"], ["b"], ["c"]]));
         assert!(findings.iter().all(|it| it["caused_by"].is_null()));
         let whole = json!(whole);

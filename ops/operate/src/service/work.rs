@@ -92,15 +92,18 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
         }
     });
     let types = samples(reading, "entities_reminders").map(|it| label(it, "kind"));
-    let reminders = BTreeSet::from_iter(types).into_iter().map(|name| Queue {
-        name: format!("reminders/{name}"),
-        path: format!("reminders/{name}"),
-        pending: count(reading, "entities_reminders", &[("kind", name)]),
-        running: 0,
-        lag: None,
-        failing: 0,
-        dead_letters: count(reading, "entities_reminders_dead", &[("kind", name)]),
-    });
+    let reminders = types
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .map(|name| Queue {
+            name: format!("reminders/{name}"),
+            path: format!("reminders/{name}"),
+            pending: count(reading, "entities_reminders", &[("kind", name)]),
+            running: 0,
+            lag: None,
+            failing: 0,
+            dead_letters: count(reading, "entities_reminders_dead", &[("kind", name)]),
+        });
     of_apps.chain(reminders).take(ROWS_MAX).collect()
 }
 

@@ -75,7 +75,7 @@ impl Monitor {
         let weak = Arc::downgrade(self);
         system
             .health()
-            .add(move || Some(Vec::from_iter(weak.upgrade()?.problem())));
+            .add(move || Some(weak.upgrade()?.problem().into_iter().collect::<Vec<_>>()));
         let weak = Arc::downgrade(self);
         system
             .actions()

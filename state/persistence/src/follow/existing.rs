@@ -205,7 +205,7 @@ impl Existing {
         while seen < BATCH_EVENTS && batch.size() < BATCH_BYTES {
             self.list(shared, filter, 0).await?;
             if self.rest.len() == self.uncovered {
-                let upcoming = Vec::from_iter(self.rest.iter().rev().map(Rest::upcoming));
+                let upcoming: Vec<_> = self.rest.iter().rev().map(Rest::upcoming).collect();
                 let prefetch = Prefetch::new(shared, &upcoming, BATCH_BYTES).await?;
                 self.uncovered -= prefetch.covered;
                 self.prefetched = prefetch.run(shared).await?;

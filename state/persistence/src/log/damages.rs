@@ -47,7 +47,10 @@ impl Shared {
     pub(crate) fn damages(&self) -> Vec<Damage> {
         if let Some(table) = &self.rows {
             let summary = table.integrity.findings.borrow().summary();
-            return Vec::from_iter(summary.map(|it| crate::rows::findings::damage(0, &it)));
+            return summary
+                .map(|it| crate::rows::findings::damage(0, &it))
+                .into_iter()
+                .collect();
         }
         let mut known: Vec<_> = self.damaged.locked().values().cloned().collect();
         let index = self.index();

@@ -75,7 +75,10 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, O
         }
         Err(error) => return Err(error),
     };
-    let needless = Vec::from_iter(needless.iter().filter_map(|file| segment_of(&file.name)));
+    let needless: Vec<_> = needless
+        .iter()
+        .filter_map(|file| segment_of(&file.name))
+        .collect();
     close(storage, behind, needless).await?;
     Ok(storage.io().list().await?)
 }

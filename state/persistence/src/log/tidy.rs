@@ -154,7 +154,13 @@ pub(crate) fn excess(shared: &Shared) -> u64 {
 /// most of the log, it is finished first.
 pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<(), Stopped> {
     check_not_converted(shared)?;
-    let finished = || Vec::from_iter(shared.index().finished().map(|(segment, _)| segment));
+    let finished = || {
+        shared
+            .index()
+            .finished()
+            .map(|(segment, _)| segment)
+            .collect::<Vec<_>>()
+    };
     // A reader that is behind must not cause a new segment on each call.
     if finished()
         .first()
@@ -210,7 +216,7 @@ pub(crate) async fn retire(
 
 /// Returns the finished segments, with the size of their live data.
 fn census(shared: &Shared) -> Vec<Census> {
-    let finished = Vec::from_iter(shared.index().finished());
+    let finished: Vec<_> = shared.index().finished().collect();
     let usage = shared.usage();
     let census = finished.into_iter().map(|(segment, bytes)| {
         let needed = usage.0.get(&segment).copied().unwrap_or_default();
@@ -322,7 +328,7 @@ async fn copy_needs(
     needs: &[Need],
     copies: &mut Copies<'_, impl Submit>,
 ) -> Result<(), Stopped> {
-    let upcoming = Vec::from_iter(needs.iter().map(Need::upcoming));
+    let upcoming: Vec<_> = needs.iter().map(Need::upcoming).collect();
     let mut covered = 0;
     for (at, need) in needs.iter().enumerate() {
         if at == covered {

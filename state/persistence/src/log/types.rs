@@ -62,7 +62,9 @@ impl Types {
     /// Returns the number, the name and the segment of each type that is in the log.
     pub(crate) fn durable(&self) -> Vec<(u32, Arc<str>, u32)> {
         let written = (0..).zip(&self.names).filter(|(_, it)| it.home != 0);
-        Vec::from_iter(written.map(|(number, it)| (number, it.name.clone(), it.home)))
+        written
+            .map(|(number, it)| (number, it.name.clone(), it.home))
+            .collect()
     }
 
     /// Returns the types whose names are in this segment.

@@ -27,11 +27,10 @@ pub(super) async fn time_of_frame(
         let words = (start..)
             .step_by(ALIGNMENT as usize)
             .zip(words.chunks(ALIGNMENT as usize));
-        let candidates = Vec::from_iter(
-            words
-                .filter(|it| FrameHead::looks_like(it.1))
-                .map(|it| it.0),
-        );
+        let candidates: Vec<_> = words
+            .filter(|it| FrameHead::looks_like(it.1))
+            .map(|it| it.0)
+            .collect();
         for at in candidates.into_iter().rev() {
             if let Some(found) = frame_at(place, &mut source, at).await? {
                 let is_around = offset < found.head.end(at);

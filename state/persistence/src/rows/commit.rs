@@ -196,10 +196,10 @@ impl RowWriter {
             changes: Vec::new(),
             kept: Vec::new(),
         };
-        let mut outcomes = Vec::from_iter(
-            all.iter()
-                .map(|it| draft.add(it).or_else(|error| it.refuse(&error))),
-        );
+        let mut outcomes: Vec<_> = all
+            .iter()
+            .map(|it| draft.add(it).or_else(|error| it.refuse(&error)))
+            .collect();
         let Draft {
             mut header,
             heads,

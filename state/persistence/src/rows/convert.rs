@@ -306,12 +306,11 @@ impl<'a> Conversion<'a> {
     fn describe(&mut self, shared: &Shared) {
         let index = shared.index();
         let header = &mut self.header;
-        header.segments = Vec::from_iter(
-            index
-                .begun()
-                .iter()
-                .map(|(number, first)| Segment::new(*number, *first)),
-        );
+        header.segments = index
+            .begun()
+            .iter()
+            .map(|(number, first)| Segment::new(*number, *first))
+            .collect::<Vec<_>>();
         header.histories.clone_from(&shared.histories);
         header.next_journal = header.next_journal.max(index.next_number);
         (header.journals, header.position) = (index.len() as u64, header.position.max(1));
@@ -384,9 +383,13 @@ impl<'a> Conversion<'a> {
         &self,
         mut entries: Vec<Entry>,
     ) -> Result<Vec<Entry>, StorageError> {
-        let copies = Vec::from_iter(entries.iter().filter(|it| it.position == 0).cloned());
+        let copies: Vec<_> = entries
+            .iter()
+            .filter(|it| it.position == 0)
+            .cloned()
+            .collect();
         let identity = |it: &Entry| (it.journal, it.kind, it.sequence);
-        let mut known = BTreeSet::from_iter(self.find(&copies).await?.iter().map(identity));
+        let mut known: BTreeSet<_> = self.find(&copies).await?.iter().map(identity).collect();
         let is_replacement = |it: &Entry| it.kind == EntryKind::Snapshot && it.position > 0;
         entries.retain(|it| known.insert(identity(it)) || is_replacement(it));
         Ok(entries)
@@ -397,11 +400,14 @@ impl<'a> Conversion<'a> {
         if entries.is_empty() {
             return Ok(Vec::new());
         }
-        let spans = Vec::from_iter(entries.iter().map(|it| Span {
-            kind: it.kind,
-            position: (it.position > 0).then_some(it.position),
-            ..Span::events(it.journal, it.sequence, it.sequence)
-        }));
+        let spans: Vec<_> = entries
+            .iter()
+            .map(|it| Span {
+                kind: it.kind,
+                position: (it.position > 0).then_some(it.position),
+                ..Span::events(it.journal, it.sequence, it.sequence)
+            })
+            .collect();
         Ok(self
             .backend
             .read(Query(Request::Entries(spans, usize::MAX)))

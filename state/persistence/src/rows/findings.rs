@@ -118,7 +118,11 @@ impl Findings {
 
     pub(crate) fn summary(&self) -> Option<String> {
         let shown = 1 + usize::from(self.has_loss());
-        let text = Vec::from_iter(self.describe().take(shown)).join(". Also, ");
+        let text = self
+            .describe()
+            .take(shown)
+            .collect::<Vec<_>>()
+            .join(". Also, ");
         Some(match self.unreadable.len() {
             _ if text.is_empty() => return None,
             0 | 1 => text,
@@ -129,7 +133,7 @@ impl Findings {
 
 /// Returns a text such as ` of range 7`, which is empty if no range is known.
 pub(crate) fn of_ranges(ranges: impl Iterator<Item = u16>) -> String {
-    let mut ranges = Vec::from_iter(ranges.map(|it| it.to_string()));
+    let mut ranges: Vec<_> = ranges.map(|it| it.to_string()).collect();
     let count = ranges.len();
     ranges.truncate(LISTED_MAX);
     match count {

@@ -195,11 +195,11 @@ impl Integrity {
     fn finish(&self, is_accepted: bool, lacks_entries: bool) -> Vec<Slot> {
         let mut state = self.state.locked();
         let rest = std::mem::take(&mut state.rest);
-        let mut lost = Vec::from_iter(
-            rest.iter()
-                .map(|it| it.0)
-                .filter(|it| *it != Slot::Journals),
-        );
+        let mut lost: Vec<_> = rest
+            .iter()
+            .map(|it| it.0)
+            .filter(|it| *it != Slot::Journals)
+            .collect();
         if is_accepted || !state.has_totals {
             rest.iter()
                 .for_each(|(slot, sum)| state.totals.add(slot, sum.wrapping_neg()));
@@ -340,13 +340,13 @@ impl Integrity {
 
     /// Forgets the unreadable entries that have been restored, replaced or deleted.
     pub(crate) async fn recheck(&self, backend: &dyn RowBackend) -> Result<(), StorageError> {
-        let known = Vec::from_iter(
-            self.findings
-                .borrow()
-                .unreadable
-                .values()
-                .map(|it| it.entry),
-        );
+        let known: Vec<_> = self
+            .findings
+            .borrow()
+            .unreadable
+            .values()
+            .map(|it| it.entry)
+            .collect();
         for entry in known {
             let read = ReadAhead::default()
                 .read_unverified(backend, entry, 1)

@@ -205,7 +205,7 @@ impl MemoryRows {
                     .take(left)
                     .collect(),
             };
-            for key in Vec::from_iter(entries.into_iter().map(Entry::key)) {
+            for key in entries.into_iter().map(Entry::key).collect::<Vec<_>>() {
                 self.entries.remove(&key);
                 self.positions.remove(&(key.3, key));
                 left -= 1;
@@ -309,7 +309,11 @@ impl MemoryRows {
                 let changes = self
                     .at(positions)
                     .filter(|it| it.kind != Event && (it.kind, it.sequence) != (State, 1));
-                Vec::from_iter(BTreeSet::from_iter(changes.map(|it| it.journal)))
+                changes
+                    .map(|it| it.journal)
+                    .collect::<BTreeSet<_>>()
+                    .into_iter()
+                    .collect::<Vec<_>>()
             }
         }
     }

@@ -269,7 +269,7 @@ impl Table {
             let lost = (!head.has_entries).then(|| Span::events(head.number, 1, 1));
             head.values().chain(lost).find(|it| it.first <= up_to)
         };
-        let spans = Vec::from_iter(names.iter().map(locate));
+        let spans: Vec<_> = names.iter().map(locate).collect();
         let mut ahead = ReadAhead::new(spans.iter().flatten().copied());
         let mut values = Vec::new();
         for (name, mut next) in names.iter().zip(spans) {

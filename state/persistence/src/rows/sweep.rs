@@ -21,7 +21,7 @@ pub(crate) async fn tidy(
     table: &Table,
     submit: &mut impl Submit,
 ) -> Result<(), AppendError> {
-    let finished = Vec::from_iter(shared.index().finished());
+    let finished: Vec<_> = shared.index().finished().collect();
     let bytes: u64 = finished.iter().map(|(_, bytes)| bytes).sum();
     let is_awaited = shared.expects_follower()
         && bytes < AWAITED_SEGMENTS * table.backend.options().segment_bytes;

@@ -41,11 +41,14 @@ pub(super) async fn verify(
                 "the rows have other journals than the log".into(),
             ));
         }
-        let upcoming = Vec::from_iter(journals.iter().map(|(number, it)| Upcoming {
-            journal: *number,
-            events: it.deleted + 1..u64::MAX,
-            snapshots: it.snapshots,
-        }));
+        let upcoming: Vec<_> = journals
+            .iter()
+            .map(|(number, it)| Upcoming {
+                journal: *number,
+                events: it.deleted + 1..u64::MAX,
+                snapshots: it.snapshots,
+            })
+            .collect();
         let mut sides = Sides {
             log: pinned.excerpt(journals.iter().cloned()),
             prefetched: Prefetched::default(),
@@ -146,8 +149,8 @@ impl Sides<'_> {
         journal: &Journal,
         head: &Head,
     ) -> Result<bool, ReadError> {
-        let located = Vec::from_iter(journal.snapshots.into_iter().flatten());
-        let spans = Vec::from_iter(head.values());
+        let located: Vec<_> = journal.snapshots.into_iter().flatten().collect();
+        let spans: Vec<_> = head.values().collect();
         for (located, span) in located.iter().zip(&spans) {
             let (kind, version, payload) =
                 read_snapshot_with(&self.log, &self.prefetched, *located).await?;

@@ -95,7 +95,7 @@ impl Store {
     fn problems(group: &Group<Registered>) -> Option<Vec<HealthProblem>> {
         let members = group.members();
         let stores = members.iter().filter_map(|member| member.current());
-        let stores = Vec::from_iter(stores.map(|inner| Self { inner }));
+        let stores: Vec<_> = stores.map(|inner| Self { inner }).collect();
         let component = format!("store/{}", group.name);
         let compaction = stores.iter().find_map(Self::compaction_error);
         let compaction = compaction.map(|it| Self::compaction_problem(&component, &it));

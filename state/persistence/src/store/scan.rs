@@ -118,7 +118,10 @@ impl Store {
             return Ok(Vec::new());
         }
         if let Some(table) = self.rows() {
-            let journals = Vec::from_iter(names.iter().map(|name| self.journal(name.clone())));
+            let journals: Vec<_> = names
+                .iter()
+                .map(|name| self.journal(name.clone()))
+                .collect();
             self.load_all(&journals).await?;
             let states = Box::pin(table.values(&self.inner.shared, &names, u64::MAX)).await;
             return states.map_err(|it| it.error);

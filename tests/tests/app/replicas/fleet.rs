@@ -45,7 +45,10 @@ pub(super) fn serve_if_replica() {
         };
         let owners = async move || {
             let ranges = sharding.unwrap().report().ranges.into_iter();
-            Vec::from_iter(ranges.map(|it| it.owner.unwrap_or_default())).join(" ")
+            ranges
+                .map(|it| it.owner.unwrap_or_default())
+                .collect::<Vec<_>>()
+                .join(" ")
         };
         Ok(axum::Router::new()
             .route("/add/{key}/{amount}", get(add))
@@ -168,7 +171,7 @@ impl Process {
     pub(super) fn until_owners(&self, count: usize) {
         until_blocking("all replicas own ranges", || {
             thread::sleep(Duration::from_millis(100));
-            BTreeSet::from_iter(self.owners()).len() == count
+            self.owners().into_iter().collect::<BTreeSet<_>>().len() == count
         });
     }
 }

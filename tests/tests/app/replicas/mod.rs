@@ -21,7 +21,9 @@ fn server() -> Option<(Server, String)> {
 
 /// Starts the missing replicas at the same time.
 fn grow(replicas: &mut Vec<Process>, url: &str, count: usize) {
-    let started = Vec::from_iter((replicas.len()..count).map(|_| Process::replica(url)));
+    let started: Vec<_> = (replicas.len()..count)
+        .map(|_| Process::replica(url))
+        .collect();
     replicas.extend(started.into_iter().map(Process::ready));
     replicas[0].until_owners(count);
 }

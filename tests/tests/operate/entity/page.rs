@@ -20,7 +20,7 @@ async fn until_top(page: SocketAddr, parts: &[&str]) {
     until_async(&format!("top shows {parts:?}"), async || {
         let state = poll_state(page).await;
         let text = top::render(&state, &mut top::Before::default());
-        let words = Vec::from_iter(text.split_whitespace()).join(" ");
+        let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
         parts.iter().all(|part| words.contains(part))
     })
     .await;

@@ -102,7 +102,7 @@ async fn span_of_a_delivery_is_a_child_of_the_command_that_sent_it() {
     until("all spans have ended", || spans.lock().unwrap().len() >= 3).await;
     tree.shutdown().await;
     let spans = spans.lock().unwrap();
-    let names = Vec::from_iter(spans.iter().map(|span| &*span.name));
+    let names: Vec<_> = spans.iter().map(|span| &*span.name).collect();
     assert_eq!(names, ["carts/work", "carts/work", "outbox/mail/deliver"]);
     assert!(
         spans

@@ -103,7 +103,11 @@ fn overload_refuses_calls_without_an_effect_and_spares_messages() {
 #[tokio::test]
 async fn computing_handlers_leave_the_runtime_to_other_tasks() {
     let (app, script) = start(1, |it| it).await;
-    let on_all = |text| Vec::from_iter((0..8).map(|key| spawn(note(&app, &key.to_string(), text))));
+    let on_all = |text| {
+        (0..8)
+            .map(|key| spawn(note(&app, &key.to_string(), text)))
+            .collect::<Vec<_>>()
+    };
     join_all(on_all("compute")).await;
     let blocked = on_all("block");
     until("as many block as the node has workers", || {

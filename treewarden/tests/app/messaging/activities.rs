@@ -68,7 +68,11 @@ impl Outside {
         let attempts = self.attempts.lock().unwrap();
         (
             attempts.len(),
-            BTreeSet::from_iter(attempts.iter().map(|it| &it.0)).len(),
+            attempts
+                .iter()
+                .map(|it| &it.0)
+                .collect::<BTreeSet<_>>()
+                .len(),
         )
     }
 

@@ -139,7 +139,7 @@ fn derived_records_are_rebuilt_on_disk() {
             append(&app, "a", key).await.unwrap();
         }
         let timers = (0..40).map(|it| Step::Timer(it.to_string(), 2 * 3_600_000, vec![note(it)]));
-        act(&app, "b", Vec::from_iter(timers)).await;
+        act(&app, "b", timers.collect::<Vec<_>>()).await;
         sleep(MINUTE).await;
         until_metric(&app, "app_timers_on_disk", "", 40).await;
         flip(&app, "/key-digests", 1..=1);

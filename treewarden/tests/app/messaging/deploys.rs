@@ -20,7 +20,14 @@ fn millis(range: std::ops::Range<u64>) -> Duration {
 /// Sends calls without idempotency keys while there are backends, and returns their number.
 async fn load(backends: &Backends) -> usize {
     let mut calls = Vec::new();
-    let current = || Vec::from_iter(backends.lock().unwrap().values().cloned());
+    let current = || {
+        backends
+            .lock()
+            .unwrap()
+            .values()
+            .cloned()
+            .collect::<Vec<_>>()
+    };
     while let all = current()
         && !all.is_empty()
     {

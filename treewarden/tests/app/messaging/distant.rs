@@ -45,7 +45,7 @@ fn distant_timers_stay_on_disk_until_they_fire_on_time() {
     simulate_small(async || {
         let (mut app, _) = start().await;
         let set = (0..40).map(|it| timer(format!("/\0é{it}"), (2 + it % 4) * HOUR, Step::NoteTime));
-        act(&app, "k", Vec::from_iter(set)).await;
+        act(&app, "k", set.collect::<Vec<_>>()).await;
         until_placed(&app, 0, 40).await;
         crash(&mut app).await;
         until_placed(&app, 0, 40).await;
@@ -88,7 +88,9 @@ fn timers_on_disk_are_replaced_cancelled_and_limited() {
         act(
             &app,
             "k",
-            Vec::from_iter((3..1000).map(|it| Step::Cancel(it.to_string()))),
+            (3..1000)
+                .map(|it| Step::Cancel(it.to_string()))
+                .collect::<Vec<_>>(),
         )
         .await;
         crash(&mut app).await;
@@ -122,7 +124,7 @@ fn timers_that_change_while_they_move_fire_once_or_never() {
         sleep(60 * SECOND).await;
         let mut notes = notes(&app, "k").await;
         notes.sort();
-        assert_eq!(notes, Vec::from_iter((30..60).map(|it| it.to_string())));
+        assert_eq!(notes, (30..60).map(|it| it.to_string()).collect::<Vec<_>>());
         until_placed(&app, 0, 0).await;
     });
 }
@@ -135,7 +137,7 @@ fn overdue_timers_return_only_as_fast_as_they_fire() {
             .map(|it: u32| it.to_string())
             .filter(|it| treewarden::sharding::range_of(it) == 0);
         let keys = app
-            .spawn(0, async { Vec::from_iter(keys.take(800)) })
+            .spawn(0, async { keys.take(800).collect::<Vec<_>>() })
             .await
             .unwrap();
         let set = keys
@@ -190,7 +192,7 @@ fn delays_on_disk_ignore_a_clock_that_is_set() {
         let (mut app, _) = start().await;
         for jump in [YEAR, -2 * YEAR, 0] {
             let set = (0..40).map(|it| timer(format!("{jump} {it}"), 2 * HOUR, note(it)));
-            act(&app, "k", Vec::from_iter(set)).await;
+            act(&app, "k", set.collect::<Vec<_>>()).await;
             app.inject(0, NodeFault::ClockJump(jump));
         }
         app.advance(2 * HOUR - 90 * SECOND).await;
@@ -219,11 +221,13 @@ fn timers_on_disk_recover_from_a_clock_that_was_ahead() {
             (0..40).map(|it| Step::Schedule(it.to_string(), daily.clone(), vec![note(it)]));
         let at = UNIX_EPOCH + Duration::from_secs(now) + 2 * HOUR;
         act(&app, "delays", timers(40, 2 * HOUR)).await;
-        act(&app, "schedules", Vec::from_iter(schedules)).await;
+        act(&app, "schedules", schedules.collect::<Vec<_>>()).await;
         act(
             &app,
             "absolute",
-            Vec::from_iter((0..40).map(|it| Step::TimerAt(it.to_string(), at))),
+            (0..40)
+                .map(|it| Step::TimerAt(it.to_string(), at))
+                .collect::<Vec<_>>(),
         )
         .await;
         until_placed(&app, 0, 120).await;

@@ -117,7 +117,7 @@ fn schedule_runs_at_its_local_time_until_it_is_cancelled() {
             .await
             .into_iter()
             .map(|(due, late)| (due % 86_400, late));
-        assert_eq!(Vec::from_iter(in_utc), [(1800, 0); 3]);
+        assert_eq!(in_utc.collect::<Vec<_>>(), [(1800, 0); 3]);
     });
 }
 
@@ -289,10 +289,10 @@ fn setting_an_unchanged_schedule_keeps_its_due_run() {
         act(&app, "k", [Step::Cancel("s".into())]).await;
         let daily =
             |name: u32| Step::Schedule(name.to_string(), cron("0 18 * * *"), vec![note("ran")]);
-        act(&app, "daily", Vec::from_iter((0..40).map(daily))).await;
+        act(&app, "daily", (0..40).map(daily).collect::<Vec<_>>()).await;
         until_metric(&app, "app_timers_on_disk", "", 40).await;
         app.inject(0, NodeFault::ClockJump(24 * 3600));
-        act(&app, "daily", Vec::from_iter((0..40).map(daily))).await;
+        act(&app, "daily", (0..40).map(daily).collect::<Vec<_>>()).await;
         sleep(seconds(70)).await;
         assert_eq!(notes(&app, "daily").await.len(), 40);
     });
@@ -315,9 +315,9 @@ fn schedule_that_keeps_skipping_runs_is_named_until_its_activity_ends() {
 fn weekdays_can_have_full_names_and_wrap_around() {
     let runs = |days: &str| {
         let schedule = cron(&format!("0 9 * * {days}"));
-        Vec::from_iter(
-            std::iter::successors(Some(UNIX_EPOCH), |at| schedule.next_after(*at)).take(9),
-        )
+        std::iter::successors(Some(UNIX_EPOCH), |at| schedule.next_after(*at))
+            .take(9)
+            .collect::<Vec<_>>()
     };
     for (days, same) in [
         ("FRI-MON", "5,6,0,1"),

@@ -108,7 +108,7 @@ fn bulk_and_requests_take_effect_once_under_random_faults() {
             assert_eq!(notes(&office.desks.of(2), 1).await.len(), 1);
             let mut totals = totals(office).await;
             totals.sort_unstable();
-            assert_eq!(totals, Vec::from_iter((1..=100).map(|it| 100 * it)));
+            assert_eq!(totals, (1..=100).map(|it| 100 * it).collect::<Vec<_>>());
         });
     }
 }

@@ -79,8 +79,9 @@ impl Desk {
     }
 
     pub fn ask_all(&self, cx: &mut Context<Self>, count: u64) {
-        let calls =
-            Vec::from_iter((0..count).map(|it| cx.of::<Item>(it.to_string()).add(100 * it)));
+        let calls: Vec<_> = (0..count)
+            .map(|it| cx.of::<Item>(it.to_string()).add(100 * it))
+            .collect();
         cx.request_all(calls, DeskClient::gathered);
     }
 

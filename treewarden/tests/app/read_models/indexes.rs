@@ -61,7 +61,7 @@ fn market_with(
             assert!(lot.0 != "poison", "the lot is poisoned");
             *row = (!lot.0.is_empty()).then(|| lot.clone());
         })?;
-        let tags = move |lot: &Lot| Vec::from_iter(lot.0.split(' ').map(tag));
+        let tags = move |lot: &Lot| lot.0.split(' ').map(tag).collect::<Vec<_>>();
         Ok(Market {
             by_tag: app.index_many(&offers, "tag", tags)?,
             by_price: app.index(&offers, price_index, |lot| (lot.1, lot.0.clone()))?,
@@ -79,7 +79,10 @@ impl Market {
 }
 
 fn numbered_tags(count: usize) -> String {
-    Vec::from_iter((0..count).map(|it| format!("#{it}"))).join(" ")
+    (0..count)
+        .map(|it| format!("#{it}"))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// Returns the keys of all pages, and checks that the other direction agrees.
@@ -129,7 +132,7 @@ fn queries_agree_with_a_sorted_list_through_changes_and_a_failover() {
             let lots = model
                 .iter()
                 .filter(|it| it.1.1.split(' ').any(|it| it == tag));
-            Vec::from_iter(lots.map(|it| it.0.clone()))
+            lots.map(|it| it.0.clone()).collect::<Vec<_>>()
         };
         let found = keys(&|| market.by_tag.find("a").including(&token), 4).await;
         assert_eq!(found, tagged("a"));
@@ -143,10 +146,14 @@ fn queries_agree_with_a_sorted_list_through_changes_and_a_failover() {
         let found = keys(&|| market.by_tag.prefix("a"), 9).await;
         assert_eq!(found, [tagged("a"), tagged("ab")].concat());
 
-        let mut sorted = Vec::from_iter(&model);
+        let mut sorted: Vec<_> = model.iter().collect();
         sorted.sort_by_key(|it| it.1);
         let priced = |has: &dyn Fn(&(i64, String)) -> bool| {
-            Vec::from_iter(sorted.iter().filter(|it| has(it.1)).map(|it| it.0.clone()))
+            sorted
+                .iter()
+                .filter(|it| has(it.1))
+                .map(|it| it.0.clone())
+                .collect::<Vec<_>>()
         };
         let found = keys(&|| market.by_price.prefix(&-1), 3).await;
         assert_eq!(found, priced(&|lot| lot.0 == -1));

@@ -88,7 +88,10 @@ async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
     let mut cluster = start(has_database).await;
     let (victim, fault) = fault(raft_leader(&cluster).unwrap());
     let survives = |node: &usize| *node != victim || matches!(fault, NodeFault::CannotSendTo(_));
-    let nodes = Vec::from_iter((0..3).filter(survives).map(|it| cluster.node(it).clone()));
+    let nodes: Vec<_> = (0..3)
+        .filter(survives)
+        .map(|it| cluster.node(it).clone())
+        .collect();
     let call = |round: u64, key: u64| {
         let counter = nodes[(round / 2 + key) as usize % nodes.len()].of(key);
         let id = round.is_multiple_of(2).then(|| round.to_string());
@@ -98,16 +101,18 @@ async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
             (counter.add().idempotency_key(id).await, begun.elapsed())
         })
     };
-    let calls = Vec::from_iter((0..keys).map(|key| join_all((0..ROUNDS).map(|it| call(it, key)))));
+    let calls: Vec<_> = (0..keys)
+        .map(|key| join_all((0..ROUNDS).map(|it| call(it, key))))
+        .collect();
     sleep(Duration::from_millis(Simulation::random(1000..2000))).await;
     cluster.inject(victim, fault);
     let mut slowest = Duration::ZERO;
     for (key, calls) in (0..keys).zip(calls) {
         let (replies, times): (Vec<_>, Vec<_>) =
             calls.await.into_iter().map(Result::unwrap).unzip();
-        let mut totals = Vec::from_iter(replies.into_iter().map(Result::unwrap));
+        let mut totals: Vec<_> = replies.into_iter().map(Result::unwrap).collect();
         totals.sort_unstable();
-        assert_eq!(totals, Vec::from_iter(1..=ROUNDS));
+        assert_eq!(totals, (1..=ROUNDS).collect::<Vec<_>>());
         assert_eq!(nodes[0].of(key).total().await, Ok(ROUNDS));
         slowest = times.into_iter().fold(slowest, Duration::max);
     }

@@ -70,7 +70,10 @@ async fn serve_within(cluster: &Cluster, nodes: &[usize], seconds: u32) {
         assert!(
             started.elapsed() <= seconds * SECOND,
             "{written:?}, {:?}",
-            Vec::from_iter(nodes.iter().map(|node| health(node).read()))
+            nodes
+                .iter()
+                .map(|node| health(node).read())
+                .collect::<Vec<_>>()
         );
         if matches!(written, Ok(Ok(_))) && nodes.iter().all(|node| health(node).is_ready()) {
             return;

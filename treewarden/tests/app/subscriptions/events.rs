@@ -36,7 +36,7 @@ fn subscriber_gets_stored_and_new_events_after_its_position() {
 fn subscribers_of_a_node_share_one_stream() {
     simulate_small(async || {
         let app = start(3).await;
-        let mut all = Vec::from_iter((0..90).map(|it| lot(&app, it % 3).subscribe(0)));
+        let mut all: Vec<_> = (0..90).map(|it| lot(&app, it % 3).subscribe(0)).collect();
         assert_quiet(&mut all).await;
         lot(&app, 0).bid(5, 0).await.unwrap();
         for bids in &mut all {

@@ -139,9 +139,12 @@ fn event_that_json_cannot_express_is_skipped_and_counted() {
         lot.bid(2, 0).await.unwrap();
         // The key of a JSON object cannot be a tuple.
         let select = |bid: super::Bid| {
-            Some(std::collections::BTreeMap::from_iter(
-                (bid.0 == 1).then_some(((1, 2), 3)),
-            ))
+            Some(
+                (bid.0 == 1)
+                    .then_some(((1, 2), 3))
+                    .into_iter()
+                    .collect::<std::collections::BTreeMap<_, _>>(),
+            )
         };
         let route = async move |sse: ServerSentEvents| sse.stream_with(lot.subscribe(0), select);
         let mut client = Client::open(&Router::new().route("/", get(route)), "/", "").await;

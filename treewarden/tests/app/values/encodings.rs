@@ -219,7 +219,12 @@ async fn skipped_field_of_a_state_lasts_while_the_entity_is_active() {
 fn unordered_collections_and_nan_are_accepted() {
     let sets: HashMap<u8, HashSet<u8>> = (0..30).map(|n| (n, (0..n).collect())).collect();
     let json = serde_json::json!({ "a": [null, 1.0, -1, u64::MAX] });
-    let value = (sets, BinaryHeap::from_iter(0..30), -f32::NAN, Some(json));
+    let value = (
+        sets,
+        (0..30).collect::<BinaryHeap<_>>(),
+        -f32::NAN,
+        Some(json),
+    );
     cbor::encode_checked(&value, &mut Vec::new()).unwrap();
 }
 

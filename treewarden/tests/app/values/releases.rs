@@ -144,7 +144,9 @@ enum Contact {
 
 #[test]
 fn unknown_field_is_reported_at_any_depth_unless_it_is_declared() {
-    let many = HashMap::<_, _>::from_iter((0..500).map(|n| (n.to_string(), json!({ "code": n }))));
+    let many: HashMap<_, _> = (0..500)
+        .map(|n| (n.to_string(), json!({ "code": n })))
+        .collect();
     for (version, stored, expected) in [
         (3, json!({ "a": 1 }), Some("a")),
         (2, json!({ "home": { "b": 1 } }), Some("home.b")),
@@ -185,7 +187,7 @@ fn unknown_field_is_reported_at_any_depth_unless_it_is_declared() {
         let fields = lines
             .iter()
             .filter_map(|it| it.split_once("field=")?.1.split(' ').next());
-        assert_eq!(Vec::from_iter(fields), expected.as_slice(), "{stored}");
+        assert_eq!(fields.collect::<Vec<_>>(), expected.as_slice(), "{stored}");
     }
 }
 

@@ -49,7 +49,7 @@ pub(super) fn of(
         "range": Range::of(&query.key),
         "activity": owned.activity,
         "problems": problems(app, owned, incoming),
-        "gaps": Vec::from_iter(owned.gaps.iter().chain(&gaps)),
+        "gaps": owned.gaps.iter().chain(&gaps).collect::<Vec<_>>(),
         "running": running,
         "incoming": listed_incoming,
         "outgoing": owned.outgoing.as_ref().map(|it| listing(app, it)),

@@ -104,11 +104,10 @@ impl Journals {
     }
 
     pub(super) async fn has_entries(&self, entries: &BTreeSet<String>) -> Result<bool, Failure> {
-        let names = Vec::from_iter(
-            entries
-                .iter()
-                .map(|it| Arc::from(format!("{}{it}", self.entry_prefix))),
-        );
+        let names: Vec<_> = entries
+            .iter()
+            .map(|it| Arc::from(format!("{}{it}", self.entry_prefix)))
+            .collect();
         Ok(self.store.states(names).await?.iter().all(Option::is_some))
     }
 
@@ -270,13 +269,13 @@ impl Journals {
         ids: Vec<RowId>,
     ) -> impl Stream<Item = Result<Option<RowData>, Failure>> + Send {
         let read = move |ids: Vec<RowId>| async move {
-            let names = Vec::from_iter(ids.iter().map(|id| self.row_name(id)));
+            let names: Vec<_> = ids.iter().map(|id| self.row_name(id)).collect();
             let states = self.store.states(names.clone()).await?;
             let rows = names.iter().zip(states).map(|(name, state)| {
                 let stored = decode::<(u64, RowData)>(name, state, ROW)?;
                 Ok(stored.and_then(|(of, row)| (of == generation).then_some(row)))
             });
-            Ok::<_, Failure>(stream::iter(Vec::from_iter(rows)))
+            Ok::<_, Failure>(stream::iter(rows.collect::<Vec<_>>()))
         };
         let batches = stream::iter(ids).chunks(BATCH).map(read);
         batches.buffered(CONCURRENT_BATCHES).try_flatten()

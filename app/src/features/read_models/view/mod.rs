@@ -103,7 +103,10 @@ impl ReadModels {
         self.indexes.0.insert(name.clone(), indexes.clone());
         add_check(&wiring.shared.system, &parts, move |parts| {
             let aside = parts.all().iter().find_map(|it| it.target.table.aside());
-            Vec::from_iter(aside.map(|it| checks::problem(&name, &it)))
+            aside
+                .map(|it| checks::problem(&name, &it))
+                .into_iter()
+                .collect::<Vec<_>>()
         });
         Ok(View {
             read_model,

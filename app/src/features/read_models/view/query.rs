@@ -207,7 +207,7 @@ impl Plan {
         let found = fetch_all(view, ids).await.map_err(failed)?;
         index.rows.fetch_add(hits.len() as u64, Relaxed);
         // A row may have changed since its entry was read.
-        let wanted = BTreeSet::from_iter(hits.iter().map(|it| &it.place));
+        let wanted: BTreeSet<_> = hits.iter().map(|it| &it.place).collect();
         let mut current = BTreeMap::new();
         for row in found.values() {
             let places = match index

@@ -91,12 +91,11 @@ impl<'a> Deployment<'a> {
             command.env("TREEWARDEN__DATABASE_SCHEMA", schema.to_ascii_lowercase());
         }
         if self.nodes > 1 {
-            let seeds = Vec::from_iter(
-                (0..self.nodes)
-                    .filter(|it| *it != node)
-                    .map(|it| address(it, 3)),
-            );
-            let voters = Vec::from_iter((0..self.nodes).map(|it| format!("n{it}")));
+            let seeds: Vec<_> = (0..self.nodes)
+                .filter(|it| *it != node)
+                .map(|it| address(it, 3))
+                .collect();
+            let voters: Vec<_> = (0..self.nodes).map(|it| format!("n{it}")).collect();
             let text = format!(
                 "cluster = 'storage'\nnode = 'n{node}'\nlisten = '{}'\nseeds = {seeds:?}\n\
                  key_file = 'gossip.key'\nplaintext_links_on_loopback = true\n\

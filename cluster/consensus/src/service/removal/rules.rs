@@ -75,7 +75,7 @@ impl Voters {
             text += ", and remove another voter before you change the files of the other nodes, \
                      because a node does not start with a list of four voters";
         } else if voters != configured.iter().collect() {
-            let voters = Vec::from_iter(voters);
+            let voters: Vec<_> = voters.into_iter().collect();
             text += &format!(", and set voters = {voters:?} in the files of all other nodes");
         }
         text

@@ -162,7 +162,10 @@ impl Frozen {
             }
             (View::Log(_, listings), Request::List(offset)) => {
                 let page = listings.page(range, offset).await.map_err(failed)?;
-                let page = Vec::from_iter(page.iter().map(|(_, journal)| Listed::of(journal)));
+                let page: Vec<_> = page
+                    .iter()
+                    .map(|(_, journal)| Listed::of(journal))
+                    .collect();
                 Ok(format::encode(&page))
             }
             (View::Log(pinned, listings), Request::Read(wants)) => {

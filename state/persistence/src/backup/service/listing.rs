@@ -69,7 +69,10 @@ impl Listings {
         }
         let listing = listed.get_mut(&range).expect("it was listed");
         let places = offset - listing.dropped..listing.journals.len();
-        let page = Journals::from_iter(places.take(PAGE).filter_map(|at| listing.journals.get(at)));
+        let page: Journals = places
+            .take(PAGE)
+            .filter_map(|at| listing.journals.get(at))
+            .collect();
         if page.len() < PAGE {
             (listing.dropped, listing.journals) = (offset, Packed::default());
             for (number, journal) in &page {
@@ -82,11 +85,10 @@ impl Listings {
     /// Returns the wanted journals that the range has.
     pub(super) async fn find(&self, range: u16, wants: &[Want]) -> Result<Journals, StorageError> {
         let find = |listing: &Listing| {
-            Journals::from_iter(
-                wants
-                    .iter()
-                    .filter_map(|it| listing.journals.find(&it.journal)),
-            )
+            wants
+                .iter()
+                .filter_map(|it| listing.journals.find(&it.journal))
+                .collect::<Journals>()
         };
         let mut listed = self.listed.lock().await;
         if let Some(found) = listed
@@ -120,7 +122,7 @@ impl Listings {
         &self,
         ranges: RangeInclusive<u16>,
     ) -> Result<BTreeMap<u16, Listing>, StorageError> {
-        let mut listed = BTreeMap::from_iter(ranges.map(|range| (range, Listing::default())));
+        let mut listed: BTreeMap<_, _> = ranges.map(|range| (range, Listing::default())).collect();
         let own = self.range;
         let placement = self.placement;
         let mut next = Some(0);

@@ -321,8 +321,15 @@ impl ServiceBackup {
         let (name, manifest) = self.newest();
         let part = &manifest.parts[part];
         let mut is_whole = journals.len() as u64 == part.journals;
-        for page in Vec::from_iter(&journals).chunks(super::frozen::PAGE) {
-            let handles = Vec::from_iter(page.iter().map(|(name, _)| store.journal(name.as_str())));
+        for page in journals
+            .iter()
+            .collect::<Vec<_>>()
+            .chunks(super::frozen::PAGE)
+        {
+            let handles: Vec<_> = page
+                .iter()
+                .map(|(name, _)| store.journal(name.as_str()))
+                .collect();
             store
                 .load_all(&handles)
                 .await

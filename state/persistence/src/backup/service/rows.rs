@@ -280,7 +280,7 @@ impl Contents for Excerpt<'_> {
         spent: usize,
     ) -> Result<Vec<(u64, Value)>, ReadError> {
         let mut values = Vec::new();
-        for span in Vec::from_iter(self.page[journal].values()) {
+        for span in self.page[journal].values().collect::<Vec<_>>() {
             let value = self.values(span, spent).await?.pop();
             values.push((
                 span.first,

@@ -224,7 +224,7 @@ impl Shared {
             next_number: index.next_number,
             oldest: index.oldest,
             journals: index.len() as u64,
-            segments: Some(Vec::from_iter(segments)).filter(|all| !all.is_empty())?,
+            segments: Some(segments.collect::<Vec<_>>()).filter(|all| !all.is_empty())?,
             types: self.types().durable(),
             usage: index.usage(),
         })

@@ -269,7 +269,7 @@ impl Shared {
         let Some(Files { disk, trees, .. }) = self.index().paging.files.clone() else {
             return Ok(());
         };
-        let unretained = Vec::from_iter(trees.iter().map(Arc::downgrade));
+        let unretained: Vec<_> = trees.iter().map(Arc::downgrade).collect();
         drop(trees);
         for tree in unretained {
             let mut offset = 0;

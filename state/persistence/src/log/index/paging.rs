@@ -293,7 +293,10 @@ impl Index {
 
     /// Switches to files that include the [`changes`](Self::changes), and evicts what it can.
     pub(super) fn saved(&mut self, files: Files) {
-        let changed = Vec::from_iter(self.changed().map(|(number, _, filed)| (number, filed)));
+        let changed: Vec<_> = self
+            .changed()
+            .map(|(number, _, filed)| (number, filed))
+            .collect();
         for (number, filed) in changed.into_iter().rev() {
             let journal = self.journals.get_mut(number).expect("it was listed");
             self.pins.save(number, journal);

@@ -213,7 +213,7 @@ mod tests {
             journal.name.clone(),
             journal.last,
             journal.snapshots,
-            Vec::from_iter(runs),
+            runs.collect::<Vec<_>>(),
         )
     }
 

@@ -300,10 +300,13 @@ impl IndexWriter {
             let Some((checkpoint, trees)) = manifest::decode(&bytes) else {
                 continue;
             };
-            let needed = Vec::from_iter(trees.iter().map(|tree| FileInfo {
-                name: tree::file_of(tree.id),
-                length: tree.length(),
-            }));
+            let needed: Vec<_> = trees
+                .iter()
+                .map(|tree| FileInfo {
+                    name: tree::file_of(tree.id),
+                    length: tree.length(),
+                })
+                .collect();
             if needed.iter().all(|file| files.contains(file)) {
                 let checkpoint = Arc::new(checkpoint);
                 self.obsolete
@@ -353,8 +356,9 @@ impl Deferred {
         let filed = self
             .entries()
             .filter(|(mark, _)| mark.kind.is_of_a_journal() && mark.subject < end);
-        let mut changes =
-            Vec::from_iter(filed.map(|(mark, records)| (mark.subject, mark.changes(records))));
+        let mut changes: Vec<_> = filed
+            .map(|(mark, records)| (mark.subject, mark.changes(records)))
+            .collect();
         sort::by_key(&mut changes, |(number, _)| *number);
         changes
     }

@@ -30,11 +30,10 @@ fn open(disk: &SimulatedDisk, cache: u64) -> Store {
 }
 
 fn index_files(disk: &SimulatedDisk) -> Vec<(FileName, Vec<u8>)> {
-    Vec::from_iter(
-        disk.contents()
-            .into_iter()
-            .filter(|(name, _)| name.is_index()),
-    )
+    disk.contents()
+        .into_iter()
+        .filter(|(name, _)| name.is_index())
+        .collect()
 }
 
 /// Opens a store like a release that ignores index files.
@@ -205,7 +204,7 @@ impl Model {
         let existing = self.journals.iter().filter(|(_, it)| it.last > 0);
         assert_eq!(
             names,
-            Vec::from_iter(existing.map(|(name, _)| name.clone()))
+            existing.map(|(name, _)| name.clone()).collect::<Vec<_>>()
         );
     }
 }
@@ -226,7 +225,7 @@ fn compare_with_log(store: &Store, disk: &SimulatedDisk) {
     let places = |it: &Journal| {
         let runs = it.runs.iter().filter(|run| run.end > it.deleted + 1);
         let runs = runs.map(|run| (run.first.max(it.deleted + 1), run.end, run.segment));
-        (it.last, it.deleted, it.snapshots, Vec::from_iter(runs))
+        (it.last, it.deleted, it.snapshots, runs.collect::<Vec<_>>())
     };
     for (number, expected) in expected.journals_from(0) {
         let found = block_on(shared.with_journal(number, &|_| true, Journal::clone));
@@ -315,7 +314,7 @@ async fn readers_are_right_during_checkpoints_merges_and_compaction() {
             }
         })
     });
-    for task in Vec::from_iter(tasks) {
+    for task in tasks.collect::<Vec<_>>() {
         task.await.unwrap();
     }
     store.close().await.unwrap();
@@ -593,7 +592,7 @@ fn pin_keeps_its_moment_across_checkpoints() {
         for _ in 0..8 {
             (0..15).for_each(|_| block_on(model.change(&store, random, "")));
             let expected = model.journals.iter().filter(|(_, it)| it.last > 0);
-            let expected = Vec::from_iter(expected.map(|(name, it)| (name.clone(), it.last)));
+            let expected: Vec<_> = expected.map(|(name, it)| (name.clone(), it.last)).collect();
             let pinned = Pinned::new(&store.inner.shared);
             let mut found = Vec::new();
             let mut next = Some(0);
@@ -655,7 +654,7 @@ async fn new_follower_gets_each_event_once_while_journals_change() {
         .journals("")
         .into_iter()
         .map(|it| (it.clone(), store.journal(it).last_sequence()));
-    assert_eq!(seen, BTreeMap::from_iter(stored));
+    assert_eq!(seen, stored.collect::<BTreeMap<_, _>>());
     assert!(rounds > 1);
 }
 

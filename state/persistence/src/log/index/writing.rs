@@ -224,8 +224,9 @@ impl IndexWriter {
             self.abandon_merge();
             return Ok(());
         };
-        let replaced =
-            Vec::from_iter(trees.splice(first..first + inputs.len(), [Arc::new(tree.clone())]));
+        let replaced: Vec<_> = trees
+            .splice(first..first + inputs.len(), [Arc::new(tree.clone())])
+            .collect();
         let checkpoint = self.manifest.as_ref().map(|(_, it)| it.clone());
         self.publish(storage, checkpoint, &trees).await?;
         index.locked().paging.files = Some(Files::new(&self.disk, trees));

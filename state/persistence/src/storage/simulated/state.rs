@@ -58,7 +58,10 @@ impl SimulatedEnd {
         if self.marks.len() > 1 {
             let kept = self.random.up_to(self.marks.len() as u64 - 1) as usize;
             let kept = self.marks.swap_remove(kept);
-            self.marks = Vec::from_iter((!self.random.one_in(8)).then_some(kept));
+            self.marks = (!self.random.one_in(8))
+                .then_some(kept)
+                .into_iter()
+                .collect::<Vec<_>>();
         }
     }
 }

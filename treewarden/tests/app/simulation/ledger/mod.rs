@@ -329,14 +329,17 @@ fn check_requests_and_billings(
     sent: &[i64],
     all: &[Account],
 ) -> Result<(), Failure> {
-    let selected =
-        |test: fn(i64) -> bool| Vec::from_iter(sent.iter().copied().filter(|&it| test(it)));
-    let mut confirmed = Vec::from_iter(
-        account
-            .confirmed
-            .iter()
-            .map(|it| it.clone().into_result().unwrap()),
-    );
+    let selected = |test: fn(i64) -> bool| {
+        sent.iter()
+            .copied()
+            .filter(|&it| test(it))
+            .collect::<Vec<_>>()
+    };
+    let mut confirmed: Vec<_> = account
+        .confirmed
+        .iter()
+        .map(|it| it.clone().into_result().unwrap())
+        .collect();
     confirmed.sort();
     same(confirmed, selected(needs_confirmation))?;
     let mut ended = Vec::new();

@@ -176,12 +176,11 @@ pub(super) fn read(
             )
         }
     };
-    let numbers = Vec::from_iter(
-        numbers
-            .into_iter()
-            .map(signed)
-            .chain(spans.iter().flat_map(numbers_of)),
-    );
+    let numbers: Vec<_> = numbers
+        .into_iter()
+        .map(signed)
+        .chain(spans.iter().flat_map(numbers_of))
+        .collect();
     let arguments = vec![
         Text(store.clone()),
         Number(right.epoch),

@@ -126,11 +126,13 @@ async fn call(
          $2 = (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}'), $2, $3, $4, $5, $6, $7, $8)"
     );
     let each = || requests.iter();
-    let verbs = Vec::from_iter(each().map(|it| format!("{:?}", it.verb)));
-    let names = Vec::from_iter(each().map(|it| &*it.name));
-    let contents = Vec::from_iter(each().map(|it| &*it.value));
-    let revisions = Vec::from_iter(each().map(|it| it.revision.map(u64::cast_signed)));
-    let millis = Vec::from_iter(each().map(|it| it.ttl.as_micros().div_ceil(1000) as i64));
+    let verbs: Vec<_> = each().map(|it| format!("{:?}", it.verb)).collect();
+    let names: Vec<_> = each().map(|it| &*it.name).collect();
+    let contents: Vec<_> = each().map(|it| &*it.value).collect();
+    let revisions: Vec<_> = each().map(|it| it.revision.map(u64::cast_signed)).collect();
+    let millis: Vec<_> = each()
+        .map(|it| it.ttl.as_micros().div_ceil(1000) as i64)
+        .collect();
     let values = [
         (&schema.name() as _, Type::TEXT),
         (&guard.timeline as _, Type::INT8),

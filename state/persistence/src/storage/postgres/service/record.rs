@@ -165,9 +165,10 @@ impl<'a> Tables<'a> {
 
     /// Returns the number of commits of each store that has rows.
     pub(super) async fn commits(&self) -> Result<BTreeMap<String, i64>, Failure> {
-        Ok(BTreeMap::from_iter(
-            tables::commits(self.client, self.schema).await?,
-        ))
+        Ok(tables::commits(self.client, self.schema)
+            .await?
+            .into_iter()
+            .collect::<BTreeMap<_, _>>())
     }
 
     pub(super) async fn are_empty(&self) -> Result<bool, Failure> {
