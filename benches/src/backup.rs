@@ -8,7 +8,8 @@ use treewarden_runtime::{ActionOrder, Failure, System};
 pub(crate) async fn back_up(system: &System) -> Result<(), Failure> {
     let act = async |verb: &str, value: &str| {
         let mut actions = system.actions().all().into_iter();
-        let action = actions.find(|it| it.path.starts_with("backup/") && it.verb == verb);
+        let action =
+            actions.find(|action| action.path.starts_with("backup/") && action.verb == verb);
         let action = action.expect("an app has this action");
         action.act(ActionOrder::by("benchmark").value(value)).await
     };

@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// Fails if the service cannot be reached, or if the entity type or the key is invalid.
 pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
     let kinds = act::subjects(addr, "entities/", "inspect")?;
-    if !kinds.iter().any(|it| it == kind) {
+    if !kinds.iter().any(|known| known == kind) {
         return Err(ActError::Usage(if kinds.is_empty() {
             "the service is not an app, or runs an earlier release; use `treewarden entities`"
                 .into()
@@ -60,7 +60,7 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
         if !matches!(response.status.as_u16(), 401 | 403) {
             let report = response.json()["done"]
                 .as_str()
-                .and_then(|it| it.parse().ok());
+                .and_then(|text| text.parse().ok());
             return checked(report.unwrap_or_default(), &response);
         }
         refused = Some(response.describe());
@@ -170,7 +170,8 @@ impl Page<'_> {
 
     fn actions(&mut self, item: &Value) {
         for action in list(&item["actions"]) {
-            let words = ["path", "verb", "value"].map(|it| action[it].as_str().unwrap_or_default());
+            let words =
+                ["path", "verb", "value"].map(|field| action[field].as_str().unwrap_or_default());
             self.text += "    $ treewarden act";
             if self.addr != client::ADDR {
                 let _ = write!(self.text, " --at {}", quoted(&redacted(self.addr)));

@@ -180,7 +180,8 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
         );
         let findings = state["verdict"]["findings"].as_array();
         let findings = findings.into_iter().flatten().cloned();
-        let (remote, findings): (Vec<_>, Vec<_>) = findings.partition(|it| it["is_remote"] == true);
+        let (remote, findings): (Vec<_>, Vec<_>) =
+            findings.partition(|finding| finding["is_remote"] == true);
         for finding in findings.iter().take(3) {
             let path = path_of(finding);
             let what = shown(&finding["what"], 200);
@@ -287,7 +288,7 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     for remote in service::list(&state["service"]["whole"]["events"]) {
         let older = events
             .iter()
-            .position(|it| number(&it["at"]) < number(&remote["at"]));
+            .position(|event| number(&event["at"]) < number(&remote["at"]));
         events.insert(older.unwrap_or(events.len()), remote);
     }
     for event in events

@@ -87,7 +87,7 @@ fn act_against(replies: &'static [(u16, &'static str)]) -> (String, Option<i32>,
     let (text, code) = said(&common::command().args(arguments).output().unwrap());
     let starts = requests
         .try_iter()
-        .filter(|it| it.starts_with("POST /api/actions?"));
+        .filter(|request| request.starts_with("POST /api/actions?"));
     (text, code, starts.count())
 }
 

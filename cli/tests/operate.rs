@@ -65,7 +65,10 @@ async fn service_with(child: Child) -> (Tree, String) {
 }
 
 async fn run(arguments: &[&str], answer: &'static str) -> (String, Option<i32>) {
-    let arguments: Vec<_> = arguments.iter().map(|it| (*it).to_owned()).collect();
+    let arguments: Vec<_> = arguments
+        .iter()
+        .map(|argument| (*argument).to_owned())
+        .collect();
     let run = tokio::task::spawn_blocking(move || {
         let arguments: Vec<_> = arguments.iter().map(String::as_str).collect();
         said(&treewarden(&arguments, answer))
@@ -466,7 +469,9 @@ async fn renewal_staggers_certificates_that_expire_together() {
         };
         let knows_b = || {
             let mut setups = tree.system().read_setups().into_iter();
-            setups.any(|it| &*it.path == "member/b" && it.moment("certificate_ends").is_some())
+            setups.any(|setup| {
+                &*setup.path == "member/b" && setup.moment("certificate_ends").is_some()
+            })
         };
         let is_found = async || knows_b() && found().await == expected;
         until_async(&format!("the findings {expected:?}"), is_found).await;

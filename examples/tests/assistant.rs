@@ -60,7 +60,7 @@ async fn visit(client: &TestClient<Service>, tenant: &str, id: u64) -> Option<u6
     let registered = on(client, |s| {
         s.users
             .of(user)
-            .wait_until(|it| it.status != Status::Claiming)
+            .wait_until(|user| user.status != Status::Claiming)
     });
     if registered.await.status == Status::Rejected {
         return None;
@@ -68,8 +68,12 @@ async fn visit(client: &TestClient<Service>, tenant: &str, id: u64) -> Option<u6
     on(client, |s| s.users.of(user).open_chat(chat.clone()))
         .await
         .unwrap();
-    let until =
-        async |state: Chat| on(client, |s| s.chats.of(chat).wait_until(|it| *it == state)).await;
+    let until = async |state: Chat| {
+        on(client, |s| {
+            s.chats.of(chat).wait_until(|chat| *chat == state)
+        })
+        .await
+    };
     until(Chat::Idle).await;
     on(client, |s| {
         s.chats
@@ -92,7 +96,9 @@ async fn visit(client: &TestClient<Service>, tenant: &str, id: u64) -> Option<u6
     let page = on(client, |s| s.chats.of(chat).events_before(None, 1)).await;
     assert_eq!(page.events, [(6, Event::Answered("done: refund 7".into()))]);
     on(client, |s| {
-        s.tenants.of(tenant).wait_until(|it| it.running.is_empty())
+        s.tenants
+            .of(tenant)
+            .wait_until(|tenant| tenant.running.is_empty())
     })
     .await;
     Some(id)
@@ -105,7 +111,7 @@ async fn serve_bill_and_erase(client: &TestClient<Service>) {
 
     on(client, |s| s.office.bill().idempotency_key("bill")).await;
     let office = on(client, |s| {
-        s.office.wait_until(|it| !it.billings.is_empty())
+        s.office.wait_until(|office| !office.billings.is_empty())
     })
     .await;
     assert_eq!(office.revenue, 2 * 2003);
@@ -117,7 +123,7 @@ async fn serve_bill_and_erase(client: &TestClient<Service>) {
     let (user, chat) = &keys("a", winners[0]);
     on(client, |s| s.tenants.of("a").backfill("de")).await;
     on(client, |s| {
-        s.users.of(user).wait_until(|it| it.locale.is_some())
+        s.users.of(user).wait_until(|user| user.locale.is_some())
     })
     .await;
     let status = async || {
@@ -168,7 +174,7 @@ fn turn_stops_at_a_cancellation_and_at_the_quota() {
             chat.ask("word ".repeat(50)).await.unwrap().unwrap();
             sleep(SECOND).await;
             chat.cancel().await.unwrap();
-            chat.wait_until(|it| *it == Chat::Idle).await.unwrap();
+            chat.wait_until(|chat| *chat == Chat::Idle).await.unwrap();
             let last = chat
                 .events_before(None, 1)
                 .await

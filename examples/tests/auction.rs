@@ -91,7 +91,7 @@ fn appraisal_is_approved_although_its_owner_is_killed() {
         appraisal.start("lamp".into()).await.unwrap();
         tokio::time::sleep(Duration::from_secs(1)).await;
         app.kill(owner);
-        let answered = appraisal.wait_until(|it| *it != Appraisal::Asking);
+        let answered = appraisal.wait_until(|appraisal| *appraisal != Appraisal::Asking);
         assert_eq!(
             timeout(2 * MINUTE, answered).await.unwrap().unwrap(),
             Appraisal::Proposed(40)

@@ -62,7 +62,9 @@ impl ChildEntry {
         self.kind.figures(&mut node);
         node.totals.restarts = restarts;
         let below = match role {
-            ChildRole::Supervisor => self.supervisor().map(|it| TotalsByGroup::below(it)),
+            ChildRole::Supervisor => self
+                .supervisor()
+                .map(|supervisor| TotalsByGroup::below(supervisor)),
             ChildRole::Worker => None,
         };
         Removed {

@@ -55,6 +55,6 @@ async fn tasks_are_named_by_their_paths() {
     tree.start(&System::new("shop")).await.unwrap();
     let names = names.0.lock().unwrap();
     for path in ["/shop", "/shop/stock", "/shop/prices"] {
-        assert!(names.iter().any(|it| it == path), "{path} in {names:?}");
+        assert!(names.iter().any(|name| name == path), "{path} in {names:?}");
     }
 }

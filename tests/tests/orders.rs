@@ -289,7 +289,10 @@ fn sell_during(mut shop: Deployment, disturb: impl FnOnce(&mut Deployment, &dyn 
         assert!(is_possible, "order {order} is {status}");
     }
     for outcome in ["out_of_stock", "expired", "declined", "paid"] {
-        assert!(orders.values().any(|it| it == outcome), "none is {outcome}");
+        assert!(
+            orders.values().any(|order| order == outcome),
+            "none is {outcome}"
+        );
     }
     let paid = orders.iter().filter(|(_, status)| *status == "paid");
     let paid: Vec<u64> = paid.map(|(order, _)| *order).collect();

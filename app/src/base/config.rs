@@ -381,7 +381,7 @@ impl AppConfig {
         let bytes = self
             .settings
             .index_cache_kib
-            .map(|it| it.saturating_mul(1024));
+            .map(|kib| kib.saturating_mul(1024));
         treewarden_persistence::IndexCache::new(bytes.unwrap_or_else(default_index_cache))
     }
 
@@ -565,7 +565,7 @@ impl AppConfig {
         let configures_replica = settings.cluster_listen.is_some()
             || settings.cluster_advertise.is_some()
             || settings.cluster_secrets.is_some();
-        let is_postgres = |it: &String| it.trim().eq_ignore_ascii_case(ON_POSTGRES);
+        let is_postgres = |value: &String| value.trim().eq_ignore_ascii_case(ON_POSTGRES);
         let problem = match settings.replicas {
             _ if !settings.cluster.as_ref().is_none_or(is_postgres) => {
                 "cluster must be \"postgres\"; a cluster with voters is selected by node_file"

@@ -49,7 +49,8 @@ fn bytes(text: &str) -> Option<u64> {
     let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
     let unit = unit.trim_start().to_ascii_lowercase();
     let mut units = ["k", "m", "g", "t"].into_iter().zip(1..);
-    let (rest, power) = units.find_map(|(it, power)| Some((unit.strip_prefix(it)?, power)))?;
+    let (rest, power) =
+        units.find_map(|(suffix, power)| Some((unit.strip_prefix(suffix)?, power)))?;
     let base: f64 = match rest {
         "i" | "ib" => 1024.0,
         "" | "b" => 1000.0,

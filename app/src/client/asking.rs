@@ -60,7 +60,7 @@ impl CallOptions {
 fn find<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a EntityType, CallError> {
     let found = shared
         .try_get::<Supervision>()
-        .and_then(|it| it.types.get(entity_type));
+        .and_then(|supervision| supervision.types.get(entity_type));
     found.ok_or_else(|| {
         CallError::Rejected(format!(
             "the entity type {entity_type} is not running; add it with App::entities, and start \
@@ -88,7 +88,7 @@ pub(crate) fn call<'a>(
         let deadline = inherited
             .deadline()
             .filter(|_| !is_in_handler())
-            .map_or(own, |it| it.min(own));
+            .map_or(own, |deadline| deadline.min(own));
         let criticality = options.criticality.unwrap_or(inherited.criticality());
         let context = inherited
             .with_deadline(deadline)
@@ -281,5 +281,7 @@ pub(crate) async fn ask_or_fail(
     origin: &Origin,
 ) -> Result<(), Failure> {
     let response = ask_once(shared, entity, command, origin).await?;
-    response.map(drop).map_err(|it| Failure::msg(it.cause))
+    response
+        .map(drop)
+        .map_err(|error| Failure::msg(error.cause))
 }

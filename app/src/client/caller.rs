@@ -31,7 +31,7 @@ impl Caller {
 
     /// Returns the current activity, if it belongs to another entity than this one.
     pub(super) fn outside_of(entity_type: &str, key: &str) -> Option<Self> {
-        let other = |it: &Self| (!it.belongs_to(entity_type, key)).then(|| it.clone());
+        let other = |caller: &Self| (!caller.belongs_to(entity_type, key)).then(|| caller.clone());
         CALLING_ACTIVITY.try_with(other).ok().flatten()
     }
 

@@ -84,9 +84,11 @@ where
     match ended {
         Some(Ok(Ok(reply))) => return Ok(reply),
         Some(ended) => pending.push(ready(ended).left_future().left_future()),
-        None if has_key => {
-            pending.extend(first.as_pin_mut().map(|it| it.right_future().left_future()))
-        }
+        None if has_key => pending.extend(
+            first
+                .as_pin_mut()
+                .map(|attempt| attempt.right_future().left_future()),
+        ),
         // An attempt that is no longer polled could keep the route of its range locked.
         None => {
             first.set(None);
@@ -275,8 +277,12 @@ mod tests {
         let calls = Calls::new();
         let script = [(0, Some(AskError::Dead))];
         let ended = join_all((0..1000).map(|_| call(&calls, &script))).await;
-        let attempts: usize = ended.iter().map(|it| it.1).sum();
+        let attempts: usize = ended.iter().map(|outcome| outcome.1).sum();
         assert!((3000..5000).contains(&attempts), "{attempts}");
-        assert!(ended.iter().all(|it| it.0 == Some(AskError::Dead.into())));
+        assert!(
+            ended
+                .iter()
+                .all(|outcome| outcome.0 == Some(AskError::Dead.into()))
+        );
     }
 }

@@ -157,7 +157,7 @@ impl Activity<'_> {
     async fn run(&self) -> Result<(), Attempted> {
         let (left, _) = self.stored().await?;
         let unreported = self.link.run.unreported.locked().take();
-        if let Some(report) = unreported.map(|it| it.0) {
+        if let Some(report) = unreported.map(|report| report.0) {
             return self.finish(report, Duration::ZERO).await;
         }
         // The timer alone would not stop the function while its entity is paused or failing.
@@ -190,7 +190,7 @@ impl Activity<'_> {
     fn timed_out(&self) -> Report {
         let queue = self.link.queue.upgrade();
         let id = self.attempt.begin.id;
-        timed_out(queue.and_then(|it| it.with(|queue, _| queue.returned_error(id))))
+        timed_out(queue.and_then(|shared| shared.with(|queue, _| queue.returned_error(id))))
     }
 
     /// Has the entity handle a result at once. Returns `None` if the result must be reported instead.
@@ -238,7 +238,7 @@ impl Activity<'_> {
         let queue = self.link.queue.upgrade()?;
         queue.catch_up().await.ok()?;
         queue
-            .with(|it, _| !it.records.contains(attempt.begin.id))
+            .with(|pending, _| !pending.records.contains(attempt.begin.id))
             .then_some(())
     }
 
@@ -289,7 +289,7 @@ impl Activity<'_> {
         match read.await {
             Ok(Some(timer)) => Ok((
                 timer.delay.max(self.extension()),
-                timer.activity.and_then(|it| it.progress),
+                timer.activity.and_then(|activity| activity.progress),
             )),
             Ok(None) => Err(Attempted::Delivered),
             Err(error) => Err(failure(Cause::Waiting, format!("{error:#}"))),
@@ -435,8 +435,11 @@ impl Activity<'_> {
         let breaker = options.breaker.as_deref();
         let limit = options.attempt_timeout;
         let is_probe =
-            breaker.is_some_and(|it| matches!(it.state(), State::Open | State::HalfOpen));
-        let Ok(permit) = breaker.map(|it| it.try_acquire(now())).transpose() else {
+            breaker.is_some_and(|breaker| matches!(breaker.state(), State::Open | State::HalfOpen));
+        let Ok(permit) = breaker
+            .map(|breaker| breaker.try_acquire(now()))
+            .transpose()
+        else {
             return Attempted::NotStarted;
         };
         let caller = Caller {
@@ -474,7 +477,7 @@ impl Activity<'_> {
             );
         }
         if let Some(permit) = permit {
-            permit.finish(result.as_ref().is_err_and(|it| !it.is_permanent), now);
+            permit.finish(result.as_ref().is_err_and(|error| !error.is_permanent), now);
         }
         let error = match result {
             Ok(outcome) => {

@@ -135,7 +135,7 @@ impl Departure {
 
 impl Attempt {
     pub(super) fn share(&self) -> u32 {
-        self.sender.as_ref().map_or(0, |it| it.share())
+        self.sender.as_ref().map_or(0, |sender| sender.share())
     }
 
     pub(super) async fn send(&self, request: EntityRequest) -> Attempted {
@@ -183,7 +183,8 @@ impl Attempt {
                 Err(outcome) => return outcome,
             },
         };
-        if self.departure.has_started() || holds.read(|it| it.stored.paused.contains(&**name)) {
+        if self.departure.has_started() || holds.read(|holds| holds.stored.paused.contains(&**name))
+        {
             return Attempted::NotStarted;
         }
         let (span, context) = outbox_span(name, self.sender.as_deref(), self.begin.attempt);
@@ -204,7 +205,8 @@ impl Attempt {
             Attempted::Cancelled
                 if self.shared.profile.records_cancelled_calls && !self.departure.has_started() =>
             {
-                holds.change(|it| it.leave_outcome(name, self.begin.id, Attempted::Cancelled));
+                holds
+                    .change(|holds| holds.leave_outcome(name, self.begin.id, Attempted::Cancelled));
                 // Without the record, the next owner repeats the call at once.
                 drop(holds.save().await);
             }
@@ -216,7 +218,7 @@ impl Attempt {
 
 /// Returns the span of an outbox call, with the fields of a command's span, and its context.
 fn outbox_span(outbox: &str, sender: Option<&Sender>, attempt: u32) -> (Span, MessageContext) {
-    let trace = sender.and_then(|it| it.trace);
+    let trace = sender.and_then(|sender| sender.trace);
     let context = trace.map(Trace::context).unwrap_or_default();
     let (span, own) = announced(|| {
         tracing::info_span!(
@@ -225,7 +227,7 @@ fn outbox_span(outbox: &str, sender: Option<&Sender>, attempt: u32) -> (Span, Me
             "handle",
             actor = outbox,
             label = "deliver",
-            sender = sender.map(|it| &*it.from),
+            sender = sender.map(|sender| &*sender.from),
             attempt,
             request_id = context.request_id(),
             trace_parent = context.trace_parent(),

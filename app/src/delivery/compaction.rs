@@ -36,11 +36,13 @@ impl Compactor<'_> {
                 notes.extend(
                     copies
                         .iter()
-                        .filter_map(|it| queue.tried_event(Envelope::take(it)?.id, now)),
+                        .filter_map(|copy| queue.tried_event(Envelope::take(copy)?.id, now)),
                 )
             });
-            let events = copies.iter().map(|it| NewEvent::new(QUEUED, VERSION, it));
-            let events = events.chain(notes.iter().map(|it| NewEvent::new(TRIED, VERSION, it)));
+            let events = copies
+                .iter()
+                .map(|copy| NewEvent::new(QUEUED, VERSION, copy));
+            let events = events.chain(notes.iter().map(|note| NewEvent::new(TRIED, VERSION, note)));
             let events: Vec<_> = events.collect();
             journal.append(Expected::Any, &events).await?;
             self.queue.catch_up().await?;
@@ -108,7 +110,7 @@ impl Compactor<'_> {
             };
             let (_, id, attempts) = old[at];
             let mut copy = Vec::new();
-            match payload.and_then(|it| envelope(it).map_err(Failure::boxed)) {
+            match payload.and_then(|payload| envelope(payload).map_err(Failure::boxed)) {
                 Ok(mut record) => {
                     (record.id, record.attempts) = (id, attempts);
                     record.put(&mut copy);
@@ -123,10 +125,13 @@ impl Compactor<'_> {
         let journal = &self.queue.journal;
         journal
             .replay_past_damage(first.0..=last.0, &mut |piece| match piece {
-                Ok(events) => events.iter().all(|it| copy(it.sequence, Ok(it.payload))),
+                Ok(events) => events
+                    .iter()
+                    .all(|event| copy(event.sequence, Ok(event.payload))),
                 Err((sequence, error)) => {
                     let record = old.iter().find(|old| old.0 == sequence);
-                    let kept = record.and_then(|old| queue.with(|it, _| it.records.find(old.1))?.1);
+                    let kept = record
+                        .and_then(|old| queue.with(|pending, _| pending.records.find(old.1))?.1);
                     let kept = kept.as_deref().ok_or_else(|| read_failure(journal, error));
                     copy(sequence, kept)
                 }

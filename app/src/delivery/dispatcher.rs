@@ -162,7 +162,8 @@ impl Dispatcher<'_> {
                 return Box::pin(self.hand_over()).await;
             }
             let is_draining = is_external && drain.has_started();
-            let is_paused = is_external && holds.read(|it| it.stored.paused.contains(&*self.name));
+            let is_paused =
+                is_external && holds.read(|holds| holds.stored.paused.contains(&*self.name));
             let may_begin = !is_draining && !is_paused;
             if may_begin {
                 self.begin().await?;
@@ -224,10 +225,10 @@ impl Dispatcher<'_> {
 
     /// Queues the changed retries for writing, and drops the calls that an operator has interrupted.
     fn apply_changes(&mut self) {
-        let (events, interrupted) = self.queue.with(|it, _| {
+        let (events, interrupted) = self.queue.with(|pending, _| {
             (
-                it.take_unsaved(Now::read()),
-                std::mem::take(&mut it.interrupted),
+                pending.take_unsaved(Now::read()),
+                std::mem::take(&mut pending.interrupted),
             )
         });
         for event in events {
@@ -284,21 +285,21 @@ impl Dispatcher<'_> {
     async fn forget_handovers(&mut self) {
         let holds = &self.state.holds;
         let name = &*self.name;
-        if self.terms.is_long && holds.read(|it| it.stored.handovers.is_empty()) {
+        if self.terms.is_long && holds.read(|holds| holds.stored.handovers.is_empty()) {
             return;
         }
         let now = Instant::now();
         let limit = self.work.handover_limit(self.shared, name);
         self.queue.with(|queue, _| {
-            let mut is_needed = |it: &Handover| {
-                it.outbox != name
-                    || queue.records.contains(it.id)
+            let mut is_needed = |handover: &Handover| {
+                handover.outbox != name
+                    || queue.records.contains(handover.id)
                     || (self.terms.is_long
-                        && it.outcome.is_none()
-                        && now < *self.orphans.entry(it.id).or_insert(now + limit))
+                        && handover.outcome.is_none()
+                        && now < *self.orphans.entry(handover.id).or_insert(now + limit))
             };
-            if !holds.read(|it| it.stored.handovers.iter().all(&mut is_needed)) {
-                holds.change(|it| it.stored.handovers.retain(is_needed));
+            if !holds.read(|holds| holds.stored.handovers.iter().all(&mut is_needed)) {
+                holds.change(|holds| holds.stored.handovers.retain(is_needed));
             }
         });
         // The next write includes this change.
@@ -311,7 +312,7 @@ impl Dispatcher<'_> {
         let holds = &self.state.holds;
         loop {
             // A resume takes the queue's lock too, so it cannot miss a record that is being parked.
-            let is_paused = |entity: &str| holds.read(|it| it.is_paused(entity));
+            let is_paused = |entity: &str| holds.read(|holds| holds.is_paused(entity));
             let random = self.dice.roll();
             match queue.with(|queue, _| queue.next(Now::read(), random, is_paused)) {
                 Next::Attempt(selected) => self.start(selected).await?,
@@ -358,12 +359,14 @@ impl Dispatcher<'_> {
             None if self.terms.is_external => {
                 let (attempt, abort) = abortable(self.work.attempt(attempt, self.state));
                 self.aborts.insert(id, abort);
-                self.attempts
-                    .spawn(attempt.map(move |it| (id, it.unwrap_or(Attempted::NotStarted))));
+                self.attempts.spawn(
+                    attempt.map(move |outcome| (id, outcome.unwrap_or(Attempted::NotStarted))),
+                );
             }
             None => {
                 let attempt = self.work.attempt(attempt, self.state);
-                self.attempts.spawn(attempt.map(move |it| (id, it)));
+                self.attempts
+                    .spawn(attempt.map(move |outcome| (id, outcome)));
             }
         }
         Ok(())
@@ -384,7 +387,7 @@ impl Dispatcher<'_> {
         if round.ahead.is_empty() {
             let attempt = prepare(Attempt { progress, ..first });
             self.rounds
-                .spawn(attempt.map(move |it| Step::only(round, id, it)));
+                .spawn(attempt.map(move |outcome| Step::only(round, id, outcome)));
             return Ok(());
         }
         let mut after = id;
@@ -443,7 +446,7 @@ impl Dispatcher<'_> {
         if let Attempted::Failed(Cause::Blocked(_), ..) = attempted
             && let Some(queued) = payload_ahead(self.queue, id).await?
         {
-            let message = envelope(&queued).and_then(|it| Message::of_envelope(&it));
+            let message = envelope(&queued).and_then(|envelope| Message::of_envelope(&envelope));
             sender = sender_id(&message.map_err(Failure::boxed)?.from);
         }
         let now = Instant::now().into_std();
@@ -479,7 +482,7 @@ impl Dispatcher<'_> {
         let sender = self.queue.with(|queue, _| queue.sender(id));
         tracing::warn!(
             target: "treewarden::app",
-            outbox = &*self.name, sender = sender.as_ref().map(|it| &*it.from),
+            outbox = &*self.name, sender = sender.as_ref().map(|sender| &*sender.from),
             key = format_args!("{:032x}", record.key), attempts, error,
             "a message was not delivered, and is now a dead letter"
         );

@@ -22,10 +22,10 @@ const EXTENSION_MIN: Duration = Duration::from_secs(60);
 pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> Duration {
     let queue = &*function.queue;
     let now_ms = now_ms();
-    let (paused_ms, is_paused) = holds.read(|it| {
+    let (paused_ms, is_paused) = holds.read(|holds| {
         (
-            it.stored.paused_ms(queue, started_ms, now_ms),
-            it.stored.paused.contains(queue),
+            holds.stored.paused_ms(queue, started_ms, now_ms),
+            holds.stored.paused.contains(queue),
         )
     });
     let used = Duration::from_millis(now_ms.saturating_sub(started_ms + paused_ms));
@@ -76,8 +76,8 @@ pub(super) async fn may_fire(
     });
     let left = function
         .zip(started_ms)
-        .map(|(it, at)| extension(&attempt.holds, it, at));
-    let report = match left.filter(|it| !it.is_zero()) {
+        .map(|(function, at)| extension(&attempt.holds, function, at));
+    let report = match left.filter(|left| !left.is_zero()) {
         Some(left) => Report::Extend(left),
         None if error.is_some() || timer.is_cleanup() => timed_out(error),
         None => return Ok(true),
@@ -106,17 +106,23 @@ async fn stopped(
                 .await,
         );
     }
-    let mut moved = holds.read(|it| {
-        let handovers = it.stored.handovers.iter().filter(|it| *it.outbox == *name);
-        handovers.map(|it| it.id).collect::<Vec<_>>()
+    let mut moved = holds.read(|holds| {
+        let handovers = holds
+            .stored
+            .handovers
+            .iter()
+            .filter(|handover| *handover.outbox == *name);
+        handovers.map(|handover| handover.id).collect::<Vec<_>>()
     });
     // The ID of a record that has ended is unknown, so this waits for all such records.
     if !moved.is_empty() && queue.catch_up().await.is_ok() {
-        queue.with(|it, _| {
-            moved.retain(|&id| !it.records.contains(id) || it.id_of_key(timer.key) == Some(id))
+        queue.with(|pending, _| {
+            moved.retain(|&id| {
+                !pending.records.contains(id) || pending.id_of_key(timer.key) == Some(id)
+            })
         });
     }
     holds
-        .until(|it| !moved.iter().any(|&id| it.awaits_call(&name, id)))
+        .until(|holds| !moved.iter().any(|&id| holds.awaits_call(&name, id)))
         .await;
 }

@@ -36,8 +36,10 @@ pub(super) async fn outcome(
         // The lease of an activity does not depend on the wall clock.
         let lease = || {
             let run = activity.filter(|_| known.outcome.is_none());
-            let since = run.map(|it| it.renewed.locked().unwrap_or(holds.opened));
-            since.map_or(Duration::ZERO, |it| known.wait.saturating_sub(it.elapsed()))
+            let since = run.map(|run| run.renewed.locked().unwrap_or(holds.opened));
+            since.map_or(Duration::ZERO, |since| {
+                known.wait.saturating_sub(since.elapsed())
+            })
         };
         let wait = wait.max(lease());
         let changed = holds.until(|state| state.handover(outbox, id) != Some(&known));
@@ -90,7 +92,7 @@ pub(super) async fn finish(
         let ended = std::iter::once(first).chain(others).flatten();
         let report: Report = (
             outbox.clone(),
-            ended.filter(|it| own.contains(&it.0)).collect(),
+            ended.filter(|attempt| own.contains(&attempt.0)).collect(),
         );
         if !report.1.is_empty()
             && let Err(error) = shared.notify_range(range, REPORT, &report).await
@@ -113,8 +115,11 @@ pub(super) fn serve(wiring: &mut Wiring) {
                 return Ok(());
             }
             let queue = state.added_queue(shared.get(), &outbox.as_str().into());
-            for (id, _) in ended.iter().filter(|it| it.1 == Attempted::Cancelled) {
-                if state.holds.read(|it| it.awaits_call(&outbox, *id)) {
+            for (id, _) in ended
+                .iter()
+                .filter(|attempt| attempt.1 == Attempted::Cancelled)
+            {
+                if state.holds.read(|holds| holds.awaits_call(&outbox, *id)) {
                     queue.with(|queue, _| queue.note_interruption(*id));
                 }
             }

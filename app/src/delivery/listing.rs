@@ -35,7 +35,7 @@ fn describe(
         attempts: record.attempts,
         ..Listed::default()
     };
-    listed.set_trace(sender.and_then(|it| it.trace));
+    listed.set_trace(sender.and_then(|sender| sender.trace));
     let command = work_of(kind).describe(record, &mut listed)?;
     let payload = command.as_deref().unwrap_or(record.payload);
     listed.content = has_content.then(|| content(payload, CONTENT_BYTES));
@@ -65,8 +65,9 @@ impl RangeState {
         let mut listed = Vec::new();
         for row in rows.iter().take(LISTED_MAX) {
             if let Some(record) = self.disk_timers.record(row).await? {
-                let described = envelope(&record)
-                    .and_then(|it| describe(kind, &kind.queue(""), &it, None, has_content));
+                let described = envelope(&record).and_then(|envelope| {
+                    describe(kind, &kind.queue(""), &envelope, None, has_content)
+                });
                 listed.push(Listed {
                     id: format!("{}:{}", self.range, row.place.id),
                     ..described.map_err(Failure::boxed)?
@@ -87,7 +88,7 @@ impl RangeState {
     ) -> Result<Listing, Failure> {
         self.messages.catch_up().await?;
         let ids = self.messages.with(|queue, _| {
-            let is_wanted = |id: &u64| queue.entity(*id).is_some_and(|it| **it == *entity);
+            let is_wanted = |id: &u64| queue.entity(*id).is_some_and(|owner| **owner == *entity);
             queue.records.ids().filter(is_wanted).collect()
         });
         self.list(&self.messages, ids, has_content).await
@@ -108,20 +109,23 @@ impl RangeState {
             let ids = outbox.with(|queue, _| {
                 let is_wanted = |&id: &u64| match queue.sender(id) {
                     Some(sender) => sender.from == name,
-                    None => queue.records.order(id).is_some_and(|it| **it == *entity),
+                    None => queue
+                        .records
+                        .order(id)
+                        .is_some_and(|owner| **owner == *entity),
                 };
                 queue.records.ids().filter(is_wanted).collect()
             });
             listing.add(self.list(&outbox, ids, has_content).await?);
-            outboxes.push(outbox.with(|it, _| (it.kind, it.name.clone())));
+            outboxes.push(outbox.with(|queue, _| (queue.kind, queue.name.clone())));
         }
         let stuck: Vec<u64> = self
             .messages
-            .with(|queue, _| queue.stuck().take(STUCK_MAX).map(|it| it.0).collect());
+            .with(|queue, _| queue.stuck().take(STUCK_MAX).map(|stuck| stuck.0).collect());
         for &id in &stuck {
             let described = self.describe(&self.messages, id, has_content).await?;
             let listed: Vec<_> = described
-                .filter(|it| it.from.as_deref() == Some(entity))
+                .filter(|listed| listed.from.as_deref() == Some(entity))
                 .into_iter()
                 .collect();
             listing.add(Listing {
@@ -154,7 +158,7 @@ impl RangeState {
                 let events = match replay.next().await {
                     // A compaction has overtaken the replay.
                     Err(ReadError::Gone { .. })
-                        if messages.with(|it, read| it.records.first_needed(read) > from) =>
+                        if messages.with(|queue, read| queue.records.first_needed(read) > from) =>
                     {
                         continue 'start;
                     }
@@ -259,10 +263,10 @@ impl RangeState {
     /// Returns the progress that an activity has last saved.
     async fn progress(&self, queued: &[u8]) -> Result<Option<Saved>, Failure> {
         let started = envelope(queued)
-            .and_then(|it| Started::of_envelope(&it))
+            .and_then(|envelope| Started::of_envelope(&envelope))
             .map_err(Failure::boxed)?;
         let timer = stored_timer(&self.timers, &started.entity, &started.timer).await?;
-        Ok(timer.and_then(|it| it.activity?.progress))
+        Ok(timer.and_then(|timer| timer.activity?.progress))
     }
 
     /// Returns `None` if the record has ended.
@@ -275,7 +279,8 @@ impl RangeState {
         let Some(queued) = payload(queue, id).await? else {
             return Ok(None);
         };
-        let (kind, name, sender) = queue.with(|it, _| (it.kind, it.name.clone(), it.sender(id)));
+        let (kind, name, sender) =
+            queue.with(|queue, _| (queue.kind, queue.name.clone(), queue.sender(id)));
         let listed = envelope(&queued)
             .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
         let mut listed = listed.map_err(Failure::boxed)?;
@@ -283,9 +288,12 @@ impl RangeState {
             && let Some(saved) = self.progress(&queued).await?
         {
             let bulk = BulkProgress::decode(BulkProgress::NAME, 1, &saved.value);
-            (listed.progress_at, listed.counts) = (saved.at_ms, bulk.ok().map(|it| it.to_string()));
+            (listed.progress_at, listed.counts) =
+                (saved.at_ms, bulk.ok().map(|bulk| bulk.to_string()));
         }
-        let is_paused = self.holds.read(|it| it.stored.paused.contains(&*name));
+        let is_paused = self
+            .holds
+            .read(|holds| holds.stored.paused.contains(&*name));
         Ok(queue.with(|queue, _| {
             let stage = match queue.stage(id) {
                 stage if is_paused && stage != Stage::Running => Stage::Paused,

@@ -31,9 +31,11 @@ struct Totals {
 pub(super) fn register(shared: &Shared, messaging: &Arc<Messaging>, functions: Arc<Functions>) {
     let system = &shared.system;
     let app = shared.name.clone();
-    add_metrics(system, messaging, move |it| metrics(it, &functions, &app));
+    add_metrics(system, messaging, move |shared| {
+        metrics(shared, &functions, &app)
+    });
     let app = shared.name.clone();
-    add_check(system, messaging, move |it| problems(it, &app));
+    add_check(system, messaging, move |shared| problems(shared, &app));
 }
 
 /// Returns the names of the queues, including outboxes that this release does not have.
@@ -41,7 +43,7 @@ pub(crate) fn queue_names(messaging: &Messaging) -> SortedSet<String> {
     let fixed = [QueueKind::Messages, QueueKind::Timers].map(|kind| kind.queue(""));
     let known = fixed.iter().chain(messaging.declared.queues.keys());
     known
-        .map(|it| it.to_string())
+        .map(|name| name.to_string())
         .chain(totals(messaging).into_keys())
         .collect()
 }
@@ -59,9 +61,9 @@ fn held(messaging: &Messaging) -> Held {
     for state in messaging.served() {
         state.holds.read(|holds| {
             held.paused.extend(holds.stored.paused.iter().cloned());
-            let quarantined = holds.suspects().filter(|it| it.is_quarantined());
+            let quarantined = holds.suspects().filter(|suspect| suspect.is_quarantined());
             held.quarantined
-                .extend(quarantined.map(|it| it.subject.to_string()));
+                .extend(quarantined.map(|suspect| suspect.subject.to_string()));
             held.waiting.extend(
                 holds
                     .waiting()
@@ -73,7 +75,10 @@ fn held(messaging: &Messaging) -> Held {
 }
 
 fn timers_on_disk(messaging: &Messaging) -> usize {
-    messaging.served().map(|it| it.disk_timers.count()).sum()
+    messaging
+        .served()
+        .map(|state| state.disk_timers.count())
+        .sum()
 }
 
 fn totals(messaging: &Messaging) -> SortedMap<String, Totals> {
@@ -103,7 +108,7 @@ fn totals(messaging: &Messaging) -> SortedMap<String, Totals> {
             timers.stuck += unreadable.len();
             let oldest = [timers.oldest_ms, state.disk_timers.oldest_ms()];
             timers.oldest_ms = oldest.into_iter().flatten().min();
-            let first = unreadable.into_iter().next().map(|it| it.1);
+            let first = unreadable.into_iter().next().map(|timer| timer.1);
             timers.example = timers.example.take().or(first);
         }
     }
@@ -131,7 +136,9 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
     let app = ("app", app.to_owned().into());
     let now_ms = now_ms();
     for (queue, totals) in totals(messaging) {
-        let age_ms = totals.oldest_ms.map_or(0, |it| now_ms.saturating_sub(it));
+        let age_ms = totals
+            .oldest_ms
+            .map_or(0, |oldest_ms| now_ms.saturating_sub(oldest_ms));
         let [pending, stuck, dead] = [totals.pending, totals.stuck, totals.dead].map(|n| n as f64);
         let values = [pending, age_ms as f64 / 1000.0, stuck, dead];
         for (family, value) in families.iter_mut().zip(values) {
@@ -208,9 +215,11 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
     }
     let overlapping = messaging
         .served()
-        .flat_map(|state| state.overlaps(|it| it.clone()));
-    let overlapping: Vec<_> = overlapping.filter(|it| it.1 >= OVERLAPS_REPORTED).collect();
-    if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|it| it.1)
+        .flat_map(|state| state.overlaps(|overlaps| overlaps.clone()));
+    let overlapping: Vec<_> = overlapping
+        .filter(|overlap| overlap.1 >= OVERLAPS_REPORTED)
+        .collect();
+    if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|overlap| overlap.1)
         && let Some(activity) = ActivityTimer::parse(timer)
     {
         let name = activity.name;

@@ -44,9 +44,9 @@ impl Declared {
         let state = shared.get::<Messaging>().range(self.range, store);
         state.timers.catch_up().await?;
         let stored = stored_timer(&state.timers, &self.entity, timer).await?;
-        if stored
-            .is_some_and(|it| it.cron.as_deref() == Some(&self.cron) && it.command == self.command)
-        {
+        if stored.is_some_and(|timer| {
+            timer.cron.as_deref() == Some(&self.cron) && timer.command == self.command
+        }) {
             return Ok(());
         }
         let origin = Origin::Declared {

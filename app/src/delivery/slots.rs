@@ -118,7 +118,7 @@ impl Holder {
         loop {
             sleep(RENEW_EVERY).await;
             match self.ask(SlotOperation::Renew).await {
-                Ok(Some(until)) => lease.send_modify(|it| *it = until),
+                Ok(Some(until)) => lease.send_modify(|end| *end = until),
                 Ok(None) => return,
                 Err(_) => {}
             }
@@ -128,7 +128,11 @@ impl Holder {
 
 impl State {
     fn slots_of(&self, queue: &str) -> usize {
-        self.stored.slots.values().filter(|it| *it == queue).count()
+        self.stored
+            .slots
+            .values()
+            .filter(|slot| *slot == queue)
+            .count()
     }
 
     /// Frees the slots whose leases have ended. Inherited ones count as renewed at `opened`.
@@ -148,7 +152,7 @@ async fn operate(
     operation: SlotOperation,
 ) -> Result<bool, Failure> {
     if let SlotOperation::Take(limit) = operation {
-        let _ = timeout(WAIT, holds.until(|it| it.slots_of(&queue) < limit)).await;
+        let _ = timeout(WAIT, holds.until(|holds| holds.slots_of(&queue) < limit)).await;
     }
     let is_held = holds.change(|state| {
         let now = Instant::now();

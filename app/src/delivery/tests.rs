@@ -310,7 +310,7 @@ fn receivers_of_a_range_share_the_messages_that_it_sends_ahead() {
         .iter()
         .cycle()
         .take(400)
-        .for_each(|it| link.send(it));
+        .for_each(|receiver| link.send(receiver));
     let sizes = [Duration::ZERO; 5].map(|each| link.deliver_rounds(each));
     assert_eq!(sizes.into_iter().max(), Some(4 + AHEAD_MAX));
     link.finish();
@@ -361,7 +361,7 @@ fn receipts_grow_with_stuck_receivers_and_not_with_history() {
         for _ in 0..3 {
             for receiver in &receivers {
                 link.send(receiver);
-                link.drain(|it| !receivers[..stuck].iter().any(|stuck| stuck == it));
+                link.drain(|receiver| !receivers[..stuck].iter().any(|stuck| stuck == receiver));
             }
         }
         assert!(link.received.except.len() <= most);
@@ -418,8 +418,12 @@ fn compaction_never_revives_or_loses_a_timer() {
                     stored.catch_up();
                     let queue = &stored.queue;
                     let found = queue.timers().timers_of(&entity);
-                    let found =
-                        found.map(|it| (it.to_owned(), queue.timers().timer(&entity, it).unwrap()));
+                    let found = found.map(|name| {
+                        (
+                            name.to_owned(),
+                            queue.timers().timer(&entity, name).unwrap(),
+                        )
+                    });
                     assert_eq!(found.collect::<BTreeMap<_, _>>(), pending);
                     assert_eq!(queue.records.len(), pending.len());
                 }
@@ -470,11 +474,11 @@ fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
                 }
                 1 => rows
                     .extract_if(.., |_, _| random.one_in(2))
-                    .map(|it| (RETURNED, it.1))
+                    .map(|row| (RETURNED, row.1))
                     .collect(),
-                2 => copies.into_values().map(|it| (QUEUED, it)).collect(),
+                2 => copies.into_values().map(|copy| (QUEUED, copy)).collect(),
                 _ => {
-                    rows.retain(|&id, it| stored.queue.tracker().is_live(&name_of(it), id));
+                    rows.retain(|&id, row| stored.queue.tracker().is_live(&name_of(row), id));
                     stored.queue.tracker().swept(stored.read);
                     Vec::new()
                 }
@@ -488,8 +492,8 @@ fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
             let queue = &stored.queue;
             let live = rows
                 .iter()
-                .filter(|(id, it)| queue.timers().tracker.is_live(&name_of(it), **id));
-            let mut found: Vec<_> = live.map(|it| *it.0).chain(queue.records.ids()).collect();
+                .filter(|(id, row)| queue.timers().tracker.is_live(&name_of(row), **id));
+            let mut found: Vec<_> = live.map(|row| *row.0).chain(queue.records.ids()).collect();
             found.sort_unstable();
             assert_eq!(
                 found,
@@ -565,7 +569,10 @@ fn keys_are_found_until_they_expire() {
             }
             let key = random.below(10);
             let newest = records.range((key, 0)..(key + 1, 0)).next_back();
-            assert_eq!(keys.find("t/1", &key.to_string()), newest.map(|it| it.1));
+            assert_eq!(
+                keys.find("t/1", &key.to_string()),
+                newest.map(|record| record.1)
+            );
             assert_eq!(keys.find("t/", &format!("1{key}")), None);
             assert_eq!(total.load(Ordering::Relaxed), records.len());
         }
@@ -601,7 +608,7 @@ fn saga_with_many_senders_and_stuck_receivers_leaves_capacity() {
     let backlog = Backlog::new(1000);
     let now = Instant::now();
     for saga in 0..5000 {
-        let [relay, stuck] = ["relay", "stuck"].map(|it| Arc::from(format!("{it}/{saga}")));
+        let [relay, stuck] = ["relay", "stuck"].map(|prefix| Arc::from(format!("{prefix}/{saga}")));
         let second = Sending {
             sender: &relay,
             receiver: &stuck,
@@ -646,7 +653,9 @@ fn only_a_flow_that_forks_among_its_descendants_is_a_loop() {
 fn retries_that_are_always_due_leave_slots_for_first_attempts() {
     let mut link = Link::new();
     let receivers = neighbors(65);
-    receivers[1..].iter().for_each(|it| link.send(it));
+    receivers[1..]
+        .iter()
+        .for_each(|receiver| link.send(receiver));
     link.drain(|_| false);
     link.sender.now.instant += Duration::from_secs(60);
     link.begin();
@@ -660,7 +669,7 @@ fn retries_that_are_always_due_leave_slots_for_first_attempts() {
 fn young_retry_is_not_starved_by_older_ones() {
     let mut link = Link::new();
     let receivers = neighbors(65);
-    receivers.iter().for_each(|it| link.send(it));
+    receivers.iter().for_each(|receiver| link.send(receiver));
     link.drain(|_| false);
     let first_attempts = link.requests.len();
     for _ in 0..3 {
@@ -673,7 +682,7 @@ fn young_retry_is_not_starved_by_older_ones() {
     assert!(
         link.requests[first_attempts..]
             .iter()
-            .any(|it| it.1 == receivers[64])
+            .any(|request| request.1 == receivers[64])
     );
 }
 
@@ -698,8 +707,8 @@ async fn trial_that_starts_before_the_worker_of_its_range_is_not_a_crash() {
 
     let state = messaging.range(Range(0), &store);
     state.holds.load().await.unwrap();
-    assert_eq!(state.holds.read(|it| it.stored.suspects.len()), 1);
-    assert_eq!(state.holds.read(|it| it.suspects().count()), 0);
+    assert_eq!(state.holds.read(|holds| holds.stored.suspects.len()), 1);
+    assert_eq!(state.holds.read(|holds| holds.suspects().count()), 0);
 }
 
 #[tokio::test]

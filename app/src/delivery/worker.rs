@@ -106,7 +106,7 @@ impl Worker {
             state
                 .calls
                 .maintain(shared.call_timeout)
-                .map(|it| it.map(drop))
+                .map(|result| result.map(drop))
                 .boxed()
         };
         let outboxes: Vec<_> = outboxes.iter().map(dispatch).collect();

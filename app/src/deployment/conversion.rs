@@ -90,7 +90,7 @@ impl Conversions {
     fn report(&self, error: &ConvertError) -> Arc<String> {
         let error = Arc::new(error.to_string());
         let mut errors = self.errors.locked();
-        errors.retain(|it| it.strong_count() > 0);
+        errors.retain(|error| error.strong_count() > 0);
         errors.push(Arc::downgrade(&error));
         error
     }

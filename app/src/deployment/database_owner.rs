@@ -26,7 +26,9 @@ pub(super) struct Membership {
 
 impl Membership {
     pub(super) fn of(node: &NodeConfig) -> Self {
-        let voters = node.consensus_settings().map(|it| it.voters().to_vec());
+        let voters = node
+            .consensus_settings()
+            .map(|settings| settings.voters().to_vec());
         Self {
             node: node.name().into(),
             voters: voters.unwrap_or_default(),

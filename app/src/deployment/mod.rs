@@ -95,7 +95,7 @@ impl Deployment {
 
     pub(crate) fn member(&self) -> Member {
         #[cfg(feature = "cluster")]
-        return Member(self.cluster().map(|it| it.peers.node.clone()));
+        return Member(self.cluster().map(|cluster| cluster.peers.node.clone()));
         #[cfg(not(feature = "cluster"))]
         Member()
     }

@@ -74,7 +74,7 @@ impl Single {
         }
         let database_monitor = database
             .as_ref()
-            .map(|it| DatabaseMonitor::register(system, &config.name, it, false));
+            .map(|database| DatabaseMonitor::register(system, &config.name, database, false));
         let store = Arc::new(SingleStore {
             dir,
             database,
@@ -120,7 +120,7 @@ impl Single {
                 match store
                     .database
                     .as_ref()
-                    .and_then(|it| it.service.status().refusal)
+                    .and_then(|database| database.service.status().refusal)
                 {
                     Some(refusal) => {
                         Err(StorageError::new(StorageErrorKind::Failed, refusal).into())
@@ -159,7 +159,7 @@ impl Single {
             .children(works)
             .children(
                 self.database_monitor
-                    .map(|it| it.child(database_monitor::CHECK_EVERY)),
+                    .map(|monitor| monitor.child(database_monitor::CHECK_EVERY)),
             )
     }
 }

@@ -83,8 +83,8 @@ impl Wiring {
         match &mut deployment {
             // The background work of its store stops before the drain, too.
             Deployment::Single(single) => {
-                let drain = children.extract_if(.., |it| it.0 == StartOrder::Drain);
-                single.entity_types.extend(drain.map(|it| it.1));
+                let drain = children.extract_if(.., |child| child.0 == StartOrder::Drain);
+                single.entity_types.extend(drain.map(|child| child.1));
             }
             #[cfg(feature = "cluster")]
             Deployment::Cluster(_) => {}
@@ -92,7 +92,7 @@ impl Wiring {
         shared.publish(self.states, calls);
         let backups = deployment.backups(&shared.system, &self.config);
         let tree = deployment.into_supervisor(&shared.name);
-        let children = children.into_iter().map(|it| it.1);
+        let children = children.into_iter().map(|child| child.1);
         tree.child(backups.child()).children(children).into()
     }
 }

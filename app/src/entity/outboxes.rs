@@ -72,7 +72,7 @@ impl Outboxes {
     /// Returns each queue with the rules of one range's share of it.
     pub(crate) fn queues(&self) -> impl Iterator<Item = (Arc<str>, Rules)> {
         let outboxes = self.by_name.iter();
-        outboxes.map(|(name, it)| (name.clone(), rules_for_a_range(&it.options)))
+        outboxes.map(|(name, outbox)| (name.clone(), rules_for_a_range(&outbox.options)))
     }
 
     pub(crate) fn add<T: Stored + Send + 'static>(
@@ -104,7 +104,10 @@ impl Outboxes {
                 if let Err(error) = check::<T>(&queued) {
                     return Outcome::Failed(error);
                 }
-                attempt(&queued, number, options, &|it| handler.clone().attempt(it)).await
+                attempt(&queued, number, options, &|delivery| {
+                    handler.clone().attempt(delivery)
+                })
+                .await
             })
         });
         self.names.insert(TypeId::of::<T>(), full_name.clone());

@@ -30,10 +30,13 @@ impl Transients {
     }
 
     pub(crate) fn get<T: Default + Send + Sync + 'static>(&mut self) -> &mut T {
-        if !self.values.iter().any(|it| it.is::<T>()) {
+        if !self.values.iter().any(|value| value.is::<T>()) {
             self.values.push(Box::<T>::default());
         }
-        let found = self.values.iter_mut().find_map(|it| it.downcast_mut());
+        let found = self
+            .values
+            .iter_mut()
+            .find_map(|value| value.downcast_mut());
         found.expect("a missing value was added")
     }
 }
@@ -73,7 +76,10 @@ impl<T: Ord> Presence<T> {
         if self.expiries.len() >= MEMBERS_MAX && !self.expiries.contains_key(&member) {
             return false;
         }
-        self.earliest = Some(self.earliest.map_or(expiry, |it| it.min(expiry)));
+        self.earliest = Some(
+            self.earliest
+                .map_or(expiry, |earliest| earliest.min(expiry)),
+        );
         self.expiries.insert(member, expiry);
         true
     }
@@ -89,7 +95,7 @@ impl<T: Ord> Presence<T> {
     /// Returns the members that are present, in order.
     pub fn members(&self) -> impl Iterator<Item = &T> {
         let now = Instant::now();
-        let present = self.expiries.iter().filter(move |it| *it.1 > now);
-        present.map(|it| it.0)
+        let present = self.expiries.iter().filter(move |entry| *entry.1 > now);
+        present.map(|entry| entry.0)
     }
 }

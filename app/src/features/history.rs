@@ -66,15 +66,15 @@ fn decode<T: Stored>(page: Encoded) -> Result<HistoryPage<T>, ReadModelError> {
         AdminError::Unavailable(cause) => ReadModelError::Unavailable(cause),
         error => ReadModelError::Unavailable(error.to_string()),
     })?;
-    let events = events
-        .iter()
-        .map(|it| match T::decode(&it.name, it.version, &it.payload) {
-            Ok(event) => Ok((it.sequence, event)),
+    let events = events.iter().map(|record| {
+        match T::decode(&record.name, record.version, &record.payload) {
+            Ok(event) => Ok((record.sequence, event)),
             Err(error) => Err(ReadModelError::BadRow(format!(
                 "failed to decode event {}: {error}",
-                it.sequence
+                record.sequence
             ))),
-        });
+        }
+    });
     let events = events.collect::<Result<_, _>>()?;
     Ok(HistoryPage { events, next })
 }
@@ -109,13 +109,13 @@ fn backward<'a>(
         let head = shared
             .query_range::<Page>(Range::of(&key.into()), READ, &request)
             .await;
-        let head = head.and_then(|it| {
-            it.end.map_or(Ok(it.position), |end| {
+        let head = head.and_then(|head| {
+            head.end.map_or(Ok(head.position), |end| {
                 Err(SubscriptionError::from(end).into())
             })
         });
         let last = head
-            .map_err(|it| unavailable("read a history", &it))?
+            .map_err(|error| unavailable("read a history", &error))?
             .sequence;
         let end = before.unwrap_or(u64::MAX).min(last + 1);
         let start = end.saturating_sub(limit as u64).max(1);
@@ -127,7 +127,7 @@ fn backward<'a>(
             let page =
                 inspect::events(shared, entity_type, key.into(), from, (end - from) as usize)
                     .await?;
-            for event in page.events.into_iter().filter(|it| it.sequence < end) {
+            for event in page.events.into_iter().filter(|event| event.sequence < end) {
                 has_older |= event.sequence == start && start > 1;
                 bytes += event.payload.len();
                 while bytes > PAGE_BYTES
@@ -139,7 +139,10 @@ fn backward<'a>(
             }
             next = page.next;
         }
-        let next = events.front().filter(|_| has_older).map(|it| it.sequence);
+        let next = events
+            .front()
+            .filter(|_| has_older)
+            .map(|event| event.sequence);
         Ok((events.into(), next))
     })
 }

@@ -49,7 +49,7 @@ impl Guard {
         let holds = &self.range.holds;
         !is_watching()
             && holds.is_loaded()
-            && holds.read(|it| it.stored.paused.is_empty() && !it.has_suspects())
+            && holds.read(|holds| holds.stored.paused.is_empty() && !holds.has_suspects())
     }
 
     async fn recover(&mut self, actor: &mut Actor<'_>) -> Result<Result<(), Held>, Failure> {
@@ -93,7 +93,7 @@ impl Guard {
             // The deletion may still fail, so the next recovery is a trial.
             self.range
                 .holds
-                .change(|it| it.release(&Subject::recovery(&self.entity)));
+                .change(|holds| holds.release(&Subject::recovery(&self.entity)));
             Box::pin(self.range.holds.save()).await?;
         }
         let holds = &self.range.holds;
@@ -104,7 +104,9 @@ impl Guard {
                 actor.handle(request).await
             };
         }
-        if is_delivery && holds.read(|it| it.is_paused(&self.entity)) && !only_sets_timers(&request)
+        if is_delivery
+            && holds.read(|holds| holds.is_paused(&self.entity))
+            && !only_sets_timers(&request)
         {
             return refuse(request, Refusal::paused());
         }
@@ -112,7 +114,7 @@ impl Guard {
         let command = request.command.clone();
         let subject = move || Subject::command(&entity, &command);
         let mut trial = None;
-        if holds.read(|it| it.suspects_entity(&self.entity)) {
+        if holds.read(|holds| holds.suspects_entity(&self.entity)) {
             // It could be declined without running, and that must not clear it as a suspect.
             if request.is_pipelined() {
                 return refuse(request, Refusal::declined());

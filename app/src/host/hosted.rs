@@ -132,7 +132,7 @@ impl<E: DurableEntity> Hosted<E> {
         let steps = &mut self.incarnation;
         let command = &request.command;
         let caller = split_activity(&request.headers);
-        let headers = caller.as_ref().map_or(&request.headers, |it| &it.1);
+        let headers = caller.as_ref().map_or(&request.headers, |caller| &caller.1);
         let mut origin = read_origin(E::NAME, headers)?;
         if let Some(origin) = &origin {
             let admitting = steps.admit(
@@ -204,7 +204,7 @@ impl<E: DurableEntity> Hosted<E> {
             // It precedes the handler's effects, so that `cancel_activity` no longer finds it.
             cx.draft.effects.insert(0, Effect::Timer(timer, None));
         }
-        let answer = asker.map(|it| it.answer(&reply, cx.draft.rolls_back).into());
+        let answer = asker.map(|asker| asker.answer(&reply, cx.draft.rolls_back).into());
         cx.draft.effects.extend(answer);
         if (writes && origin.is_some()) || !cx.draft.effects.is_empty() {
             let handled = Handled {

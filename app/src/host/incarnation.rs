@@ -104,7 +104,9 @@ impl Incarnation {
             let shared = entity.shared();
             let address = entity.address();
             let admitting = recorder.admit(shared.get(), &address, origin, command, recode);
-            let admission = admitting.await.map_err(|it| abort(recorder, it))?;
+            let admission = admitting
+                .await
+                .map_err(|refusal| abort(recorder, refusal))?;
             if let Admission::Recorded(_) = admission {
                 shared.write_gate.check(entity.key())?;
             }
@@ -122,7 +124,7 @@ impl Incarnation {
         let recorder = self.recorder(entity, store);
         Box::pin(async move {
             let checked = recorder.check_caller(&entity.address(), activity).await;
-            checked.map_err(|it| abort(recorder, it))
+            checked.map_err(|refusal| abort(recorder, refusal))
         })
     }
 
@@ -166,14 +168,14 @@ impl Incarnation {
         }
         asker
             .as_ref()
-            .filter(|it| matches!(it.part, Part::Bulk(_)))?;
+            .filter(|asker| matches!(asker.part, Part::Bulk(_)))?;
         let known = self.exists;
         let journal = store().journal(entity.address());
         Some(Box::pin(async move {
             let last = journal
                 .load()
                 .await
-                .map_err(|it| Refusal::overload(it.to_string()))?;
+                .map_err(|error| Refusal::overload(error.to_string()))?;
             let mut is_selected = known.unwrap_or(last > 0);
             let within = asker.as_mut().and_then(|asker| asker.within.take());
             if let Some(range) = within.filter(|_| is_selected) {
@@ -195,10 +197,11 @@ impl Incarnation {
     pub(super) fn check_failure(&mut self, request: &Incoming) -> Result<(), Refusal> {
         let joined = request.has_joined.then_some(&*request.headers);
         let failure = self.failure.as_ref();
-        if let Some(refusal) = failure.and_then(|it| it.refusal(&request.command, joined)) {
+        if let Some(refusal) = failure.and_then(|failure| failure.refusal(&request.command, joined))
+        {
             return Err(refusal);
         }
-        self.failure.take_if(|it| !it.is_unreadable());
+        self.failure.take_if(|failure| !failure.is_unreadable());
         Ok(())
     }
 
@@ -268,7 +271,7 @@ impl Incarnation {
             let continuing = recorder.continue_bulk(messaging, &address, &mut effects);
             continuing.await.map_err(|error| abort(recorder, error))?;
             let recording = recorder.record(messaging, &address, origin, handled, effects);
-            recording.await.map_err(|it| abort(recorder, it))
+            recording.await.map_err(|refusal| abort(recorder, refusal))
         })
     }
 

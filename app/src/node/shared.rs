@@ -84,7 +84,7 @@ impl Shared {
     }
 
     pub(super) fn range_calls(&self) -> Result<&RangeCalls, Failure> {
-        let published = self.published.get().map(|it| &it.1);
+        let published = self.published.get().map(|published| &published.1);
         published.ok_or_else(|| Failure::msg("the app has not been started"))
     }
 }

@@ -100,7 +100,7 @@ impl<'a> ActivityTimer<'a> {
             .into_iter()
             .chain([ActivityStage::Running]);
         Some(Self {
-            stage: stages.find(|it| it.name() == stage)?,
+            stage: stages.find(|known| known.name() == stage)?,
             function: parts.next()?,
             key: u128::from_str_radix(parts.next()?, 16).ok()?,
             name: parts.next()?,

@@ -104,19 +104,21 @@ fn with_plain_weekdays(expression: &str) -> Option<String> {
         "SATURDAY",
     ];
     let (others, days) = expression.trim_end().rsplit_once(char::is_whitespace)?;
-    let days = DAYS.iter().fold(days.to_ascii_uppercase(), |days, it| {
-        days.replace(it, &it[..3])
+    let days = DAYS.iter().fold(days.to_ascii_uppercase(), |days, name| {
+        days.replace(name, &name[..3])
     });
     let number = |day: &str| {
         DAYS.iter()
-            .position(|it| it[..3] == *day)
-            .or(day.parse().ok().filter(|it| *it <= 7))
+            .position(|name| name[..3] == *day)
+            .or(day.parse().ok().filter(|number| *number <= 7))
     };
     let unwrapped = |part: &str| {
         let (range, step) = part.split_once('/').unwrap_or((part, "1"));
         let (first, last) = range.split_once('-')?;
-        let (first, last) = number(first).zip(number(last)).filter(|it| it.0 > it.1)?;
-        let days = (first..=last + 7).step_by(step.parse().ok().filter(|it| *it > 0)?);
+        let (first, last) = number(first)
+            .zip(number(last))
+            .filter(|span| span.0 > span.1)?;
+        let days = (first..=last + 7).step_by(step.parse().ok().filter(|step| *step > 0)?);
         Some(
             days.map(|day| &DAYS[day % 7][..3])
                 .collect::<Vec<_>>()

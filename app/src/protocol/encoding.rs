@@ -104,7 +104,7 @@ pub(super) fn split_request(wrapped: &[u8]) -> Option<(&[u8], &[u8])> {
 
 /// Returns the name of an encoded command: that of its method, or of its variant.
 pub(crate) fn command_name(command: &[u8]) -> &str {
-    let command = split_request(command).map_or(command, |it| it.1);
+    let command = split_request(command).map_or(command, |parts| parts.1);
     match command.strip_prefix(&[0xa1]).unwrap_or(command) {
         [] => "delete",
         named => short_text(named).map_or("command", |(name, _)| name),

@@ -53,8 +53,8 @@ pub(crate) struct Listed {
 
 impl Listed {
     pub(crate) fn set_trace(&mut self, trace: Option<Trace>) {
-        let parent = trace.and_then(|it| it.parent());
-        self.trace = parent.map(|it| format!("{:032x}", it.trace_id));
+        let parent = trace.and_then(|trace| trace.parent());
+        self.trace = parent.map(|parent| format!("{:032x}", parent.trace_id));
     }
 }
 
@@ -69,7 +69,7 @@ impl Listing {
     pub(crate) fn add(&mut self, other: Self) {
         self.total += other.total;
         self.listed.extend(other.listed);
-        sort::by_key(&mut self.listed, |it| (it.stage, it.at));
+        sort::by_key(&mut self.listed, |listed| (listed.stage, listed.at));
         self.listed.truncate(LISTED_MAX);
     }
 }

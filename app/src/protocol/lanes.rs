@@ -78,7 +78,7 @@ impl Lane {
                     .as_millis() as u64
         });
         steady
-            .filter(|it| it.abs_diff(now.unix_ms) > DRIFT_MAX_MS)
+            .filter(|steady_ms| steady_ms.abs_diff(now.unix_ms) > DRIFT_MAX_MS)
             .unwrap_or(now.unix_ms)
     }
 
@@ -183,7 +183,9 @@ impl Lanes {
             first_ms: due_ms,
             valid_from_ms: match &timer.schedule {
                 Some(schedule) => schedule.valid_from_ms(),
-                None => timer.delay_ms.map_or(0, |it| due_ms.saturating_sub(it)),
+                None => timer
+                    .delay_ms
+                    .map_or(0, |delay_ms| due_ms.saturating_sub(delay_ms)),
             },
             anchor: Some(Now {
                 unix_ms: due_ms.saturating_sub(left_ms),
@@ -206,7 +208,7 @@ impl Lanes {
         let number = match self.lanes.iter().find(|(_, lane)| fits(lane)) {
             _ if !fits(&own) => return None,
             Some((&number, _)) => number,
-            None => (0..lanes_max as u8).find(|it| !self.lanes.contains_key(it))?,
+            None => (0..lanes_max as u8).find(|lane| !self.lanes.contains_key(lane))?,
         };
         let lane = self.lanes.entry(number).or_insert(own);
         lane.count += 1;
@@ -238,14 +240,14 @@ impl Lanes {
         let unreadable = self
             .unreadable
             .values()
-            .filter(|it| it.place.lane == number);
-        let unreadable_ms = unreadable.map(|it| it.place.due_ms).min();
+            .filter(|timer| timer.place.lane == number);
+        let unreadable_ms = unreadable.map(|timer| timer.place.due_ms).min();
         let first_ms = next_ms.into_iter().chain(unreadable_ms).min();
         let Some((lane, first_ms)) = self.lanes.get_mut(&number).zip(first_ms) else {
             self.lanes.remove(&number);
             return;
         };
-        let idle = next_ms.map_or(pause, |it| lane.wait(it, now).min(pause));
+        let idle = next_ms.map_or(pause, |due_ms| lane.wait(due_ms, now).min(pause));
         lane.idle_until = unreadable_ms.map(|_| now.instant + idle);
         (lane.first_ms, lane.count) = (first_ms, lane.count.max(1));
     }

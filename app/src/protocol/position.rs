@@ -69,7 +69,9 @@ impl fmt::Display for Position {
             return Ok(());
         };
         write!(f, "-{:x}-{:x}", origin.history, origin.end)?;
-        origin.journal.map_or(Ok(()), |it| write!(f, "-{it:x}"))
+        origin
+            .journal
+            .map_or(Ok(()), |journal| write!(f, "-{journal:x}"))
     }
 }
 
@@ -80,7 +82,7 @@ impl FromStr for Position {
         let parse = || {
             let mut parts = text.splitn(4, '-');
             let sequence = parts.next()?.parse().ok()?;
-            let numbers = parts.map(|it| u64::from_str_radix(it, 16).ok());
+            let numbers = parts.map(|part| u64::from_str_radix(part, 16).ok());
             let origin = match numbers.collect::<Option<Vec<_>>>()?[..] {
                 [] => None,
                 [_] => return None,

@@ -30,7 +30,9 @@ impl QueueKind {
 
     /// Splits the name of a queue that a program has added into its kind and its own name.
     pub(crate) fn parse(queue: &str) -> Option<(Self, &str)> {
-        let mut prefixes = Self::NAMES.into_iter().filter(|it| it.1.ends_with('/'));
+        let mut prefixes = Self::NAMES
+            .into_iter()
+            .filter(|entry| entry.1.ends_with('/'));
         prefixes.find_map(|(kind, prefix)| Some((kind, queue.strip_prefix(prefix)?)))
     }
 
@@ -49,8 +51,8 @@ const DEAD_LETTERS: &str = "dead-letters/";
 
 /// Returns the journal with the dead letters of a queue. Only that of an outbox is ever written.
 pub(crate) fn dead_letters(queue: &str) -> String {
-    let outbox = QueueKind::parse(queue).filter(|it| it.0 == QueueKind::Outbox);
-    format!("{DEAD_LETTERS}{}", outbox.map_or("", |it| it.1))
+    let outbox = QueueKind::parse(queue).filter(|parsed| parsed.0 == QueueKind::Outbox);
+    format!("{DEAD_LETTERS}{}", outbox.map_or("", |parsed| parsed.1))
 }
 
 /// Returns the queue whose dead letters a journal has, if any.

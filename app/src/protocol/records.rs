@@ -64,7 +64,7 @@ impl TimerSet {
     pub(crate) fn command(&self) -> Bytes {
         self.schedule
             .as_ref()
-            .map_or(&self.command, |it| &it.command)
+            .map_or(&self.command, |schedule| &schedule.command)
             .clone()
     }
 }

@@ -124,7 +124,7 @@ impl RangeErrorKind {
     pub(crate) fn matches(self, error: &Failure) -> bool {
         error
             .downcast_ref()
-            .is_some_and(|it: &RangeError| it.kind == self)
+            .is_some_and(|error: &RangeError| error.kind == self)
     }
 }
 

@@ -87,7 +87,9 @@ pub(crate) fn identity(headers: &[u8]) -> &[u8] {
         let before_deadline = before_value.and_then(|rest| rest.strip_suffix(DEADLINE));
         return before_deadline.unwrap_or(fields);
     };
-    let end = fields.windows(PROGRESS.len()).position(|it| it == PROGRESS);
+    let end = fields
+        .windows(PROGRESS.len())
+        .position(|window| window == PROGRESS);
     &fields[..end.unwrap_or(fields.len())]
 }
 

@@ -86,5 +86,5 @@ impl Note {
 /// The ordering key of an outbox's record is its sender, also in earlier releases.
 pub(crate) fn sender_name(sender: Option<&Sender>, order: &str) -> Option<String> {
     let ordered = || (!order.is_empty()).then(|| name_of(order));
-    sender.map(|it| it.from.clone()).or_else(ordered)
+    sender.map(|sender| sender.from.clone()).or_else(ordered)
 }

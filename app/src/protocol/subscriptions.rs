@@ -124,6 +124,8 @@ impl Page {
 
     /// Returns the records after a sequence number.
     pub(crate) fn after(&self, sequence: u64) -> &[Record] {
-        &self.records[self.records.partition_point(|it| it.sequence <= sequence)..]
+        &self.records[self
+            .records
+            .partition_point(|record| record.sequence <= sequence)..]
     }
 }

@@ -114,12 +114,12 @@ impl Suspect {
     pub(crate) fn after(subject: &Subject, before: Option<&Self>, now_ms: u64) -> Self {
         Self {
             subject: subject.clone(),
-            crashes: before.map_or(0, |it| it.crashes) + 1,
-            has_aborted: before.is_some_and(|it| it.has_aborted),
+            crashes: before.map_or(0, |before| before.crashes) + 1,
+            has_aborted: before.is_some_and(|before| before.has_aborted),
             is_released: false,
             at_ms: now_ms,
-            excused: before.map_or(0, |it| it.excused),
-            advanced: before.map_or(0, |it| it.advanced),
+            excused: before.map_or(0, |before| before.excused),
+            advanced: before.map_or(0, |before| before.advanced),
         }
     }
 
@@ -165,7 +165,10 @@ impl Suspect {
 
     /// Adds the record of an abort, unless `suspects` has it or a later one.
     pub(crate) fn merge_into(self, suspects: &mut Vec<Self>) {
-        match suspects.iter_mut().find(|it| it.subject == self.subject) {
+        match suspects
+            .iter_mut()
+            .find(|suspect| suspect.subject == self.subject)
+        {
             Some(known) if known.strikes() >= self.strikes() => {}
             Some(known) => *known = self,
             None => suspects.push(self),

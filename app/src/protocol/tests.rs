@@ -232,7 +232,7 @@ fn refusals_keep_their_codes() {
         Refusal::declined(),
         Refusal::blocked(DISTANCE_MAX, text()),
     ];
-    let codes = refusals.map(|it| json!(it)["code"].as_u64().unwrap());
+    let codes = refusals.map(|refusal| json!(refusal)["code"].as_u64().unwrap());
     assert_eq!(
         codes,
         [0, 1, 2, 3, 4, 5, 6, 7, 100, 101, 102, 103, 104, 116]
@@ -279,7 +279,7 @@ fn kind_of_a_range_error_does_not_depend_on_its_text() {
 #[test]
 fn queues_timers_and_notes_keep_their_names() {
     use QueueKind::{Activity, Messages, Outbox, Timers};
-    let names = [Messages, Timers, Outbox, Activity].map(|it| it.queue(""));
+    let names = [Messages, Timers, Outbox, Activity].map(|kind| kind.queue(""));
     assert_eq!(names.join(" "), "messages timers outbox/ activity/");
     assert_eq!(dead_letters("outbox/mail"), "dead-letters/mail");
     assert_eq!(declared_timer("a"), format!("{:256}", "$schedule/a/"));

@@ -92,7 +92,7 @@ impl Cron {
     pub(crate) fn next_run(&self, after_ms: u64, command: Bytes) -> Result<Timer, Refusal> {
         let at_ms = self.next_ms(after_ms);
         Ok(Timer {
-            at_ms: Some(at_ms.map_err(|it| Refusal::rejected(it.to_string()))?),
+            at_ms: Some(at_ms.map_err(|error| Refusal::rejected(error.to_string()))?),
             cron: Some(Box::new(self.clone())),
             command,
             ..Timer::default()

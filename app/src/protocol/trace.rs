@@ -22,16 +22,16 @@ pub(crate) struct Trace(Option<NonZeroU64>, Option<Parent>, u8);
 impl Trace {
     /// Returns the trace for the effects of the handler that is being polled.
     pub(crate) fn of_handler(origin: Option<&Origin>) -> Option<Self> {
-        let depth = origin.and_then(Origin::trace).map_or(0, |it| it.2);
+        let depth = origin.and_then(Origin::trace).map_or(0, |trace| trace.2);
         if depth >= DEPTH_MAX {
             return None;
         }
         let context = MessageContext::inherited()?;
-        let parent = context.trace_parent().and_then(|it| it.parse().ok());
-        let parent = parent.map(|it: TraceContext| {
-            let high = (it.trace_id >> 64) as u64;
-            let low = it.trace_id as u64;
-            (high, low, it.span_id, it.is_sampled)
+        let parent = context.trace_parent().and_then(|text| text.parse().ok());
+        let parent = parent.map(|parent: TraceContext| {
+            let high = (parent.trace_id >> 64) as u64;
+            let low = parent.trace_id as u64;
+            (high, low, parent.span_id, parent.is_sampled)
         });
         let request = context.request_id();
         (request.is_some() || parent.is_some()).then_some(Self(request, parent, depth + 1))

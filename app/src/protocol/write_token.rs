@@ -55,7 +55,11 @@ impl FromStr for WriteToken {
 
     fn from_str(text: &str) -> Result<Self, ReadModelError> {
         let mut ranges = SortedSet::new();
-        for token in text.split(',').map(str::trim).filter(|it| !it.is_empty()) {
+        for token in text
+            .split(',')
+            .map(str::trim)
+            .filter(|part| !part.is_empty())
+        {
             let mut parts = token.split('-');
             if parts.next() != Some(FORMAT) {
                 return Err(ReadModelError::InvalidToken);

@@ -76,7 +76,7 @@ impl Scheduler {
         while self.terms.is_external
             && let Some(id) = self.records.first_ready()
         {
-            let share = self.sender(id).map_or(0, |it| it.share());
+            let share = self.sender(id).map_or(0, |sender| sender.share());
             self.shares.add(share, id);
             self.records.schedule(id, now + DELAY_MAX);
         }
@@ -117,7 +117,7 @@ impl Scheduler {
             None => is_inherited && self.finished < SUSPECTS_MAX,
         };
         let inherited = self.retries.get(&id).filter(|_| !self.is_tried(id));
-        let stuck = inherited.and_then(|it| it.stored.stuck.clone());
+        let stuck = inherited.and_then(|retry| retry.stored.stuck.clone());
         self.stuck += usize::from(stuck.is_some());
         let tried = self.tried.entry(id).or_insert(Tried {
             since: now,

@@ -129,7 +129,7 @@ impl Backlog {
             flow,
             relays,
         } = sending;
-        let get = |it| counts.accounts.get(&it);
+        let get = |account| counts.accounts.get(&account);
         let least = self.capacity / SIGNIFICANT;
         let is_own_flow = relays == Some(flow);
         // Each row has an account, its multiple of the remaining capacity, the count above which it
@@ -158,7 +158,7 @@ impl Backlog {
         let full = accounts
             .into_iter()
             .filter_map(|(balance, multiple, least, is_own)| {
-                let balance = balance.filter(|it| it.count / multiple >= left)?;
+                let balance = balance.filter(|balance| balance.count / multiple >= left)?;
                 let distance = balance.distance(now) + 1;
                 let blocks = balance.count > least && !is_own && distance <= DISTANCE_MAX;
                 (relays.is_none() || blocks).then_some(distance)
@@ -280,9 +280,9 @@ impl Backlog {
         let large = counts
             .loops
             .iter()
-            .filter(|(_, it)| it.count > self.capacity / SIGNIFICANT);
+            .filter(|(_, balance)| balance.count > self.capacity / SIGNIFICANT);
         large
-            .map(|(id, it)| (*id, it.count, it.entity.clone()))
+            .map(|(id, balance)| (*id, balance.count, balance.entity.clone()))
             .collect()
     }
 }

@@ -223,7 +223,12 @@ impl Scheduler {
 
     /// Notes that an activity runs again. If it was stuck only by waiting, it no longer is.
     pub(crate) fn stop_waiting(&mut self, id: u64) {
-        if let Some(tried) = self.pending.tried.get_mut(&id).filter(|it| it.is_waiting) {
+        if let Some(tried) = self
+            .pending
+            .tried
+            .get_mut(&id)
+            .filter(|tried| tried.is_waiting)
+        {
             self.pending.stuck -= usize::from(tried.stuck.take().is_some());
         }
     }
@@ -231,7 +236,7 @@ impl Scheduler {
     /// Ends the backoff of all records that have failed, and returns their number.
     pub(crate) fn retry_now(&mut self, now: Instant) -> usize {
         let tried = self.tried.iter();
-        let waiting = tried.filter(|(_, it)| !it.is_in_flight && !it.is_parked);
+        let waiting = tried.filter(|(_, tried)| !tried.is_in_flight && !tried.is_parked);
         let waiting: Vec<u64> = waiting.map(|(&id, _)| id).collect();
         for &id in &waiting {
             self.end_wait(id, now);
@@ -241,8 +246,8 @@ impl Scheduler {
 
     /// Ends the backoff of one record. Returns whether it is now ready or running.
     pub(crate) fn retry_one(&mut self, id: u64, now: Instant) -> bool {
-        let tried = self.tried.get(&id).filter(|it| !it.is_parked);
-        let is_in_flight = tried.map(|it| it.is_in_flight);
+        let tried = self.tried.get(&id).filter(|tried| !tried.is_parked);
+        let is_in_flight = tried.map(|tried| tried.is_in_flight);
         if is_in_flight == Some(false) {
             self.end_wait(id, now);
         }

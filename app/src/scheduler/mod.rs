@@ -133,7 +133,7 @@ impl Scheduler {
 
     pub(crate) fn tag(&self, id: u64) -> Tag {
         let account = self.policy.account(&self.pending, id);
-        account.map(|it| it.1).unwrap_or_default()
+        account.map(|account| account.1).unwrap_or_default()
     }
 
     /// Returns the ID of the activity with this key.

@@ -124,7 +124,7 @@ impl Pending {
         }
         let receiver = self.receiver(id).cloned();
         self.records.done(id);
-        if let Some(receiver) = receiver.filter(|it| !self.records.has_order(it)) {
+        if let Some(receiver) = receiver.filter(|receiver| !self.records.has_order(receiver)) {
             self.pipelines.forget(&receiver);
         }
     }
@@ -179,7 +179,7 @@ impl Senders {
             for tag in tags {
                 self.0
                     .entry(tag)
-                    .and_modify(|it| *it = Some(sender.clone()));
+                    .and_modify(|slot| *slot = Some(sender.clone()));
             }
         }
     }

@@ -24,8 +24,8 @@ impl Pending {
     pub(crate) fn unstuck(&self) -> impl Iterator<Item = u64> {
         self.tried
             .iter()
-            .filter(|it| it.1.stuck.is_none())
-            .map(|it| *it.0)
+            .filter(|entry| entry.1.stuck.is_none())
+            .map(|entry| *entry.0)
     }
 
     pub(crate) fn stuck_count(&self) -> usize {
@@ -45,7 +45,7 @@ impl Scheduler {
     }
 
     pub(crate) fn is_running(&self, id: u64) -> bool {
-        self.tried.get(&id).is_some_and(|it| it.is_in_flight)
+        self.tried.get(&id).is_some_and(|tried| tried.is_in_flight)
             && self.policy.is_running(&self.pending, id)
     }
 

@@ -28,7 +28,10 @@ pub(super) struct Retrying {
 impl Pending {
     /// Returns the number of failed attempts that count toward the limit.
     pub(crate) fn failures(&self, id: u64) -> u32 {
-        let excused = self.retries.get(&id).map_or(0, |it| it.stored.excused);
+        let excused = self
+            .retries
+            .get(&id)
+            .map_or(0, |retry| retry.stored.excused);
         self.records.attempts(id).saturating_sub(excused)
     }
 
@@ -91,7 +94,7 @@ impl Pending {
         let has_changed = self
             .retries
             .get(&id)
-            .map_or(cleared.excused > 0, |it| it.stored != cleared);
+            .map_or(cleared.excused > 0, |retry| retry.stored != cleared);
         if has_changed {
             self.change_retry(id).stored = cleared;
         }
@@ -158,7 +161,7 @@ impl Pending {
         let due = self
             .retries
             .get(&id)
-            .and_then(|it| it.due)
+            .and_then(|retry| retry.due)
             .filter(|due| *due > now);
         let Some((due, tried)) = due.zip(self.tried.get_mut(&id)) else {
             return false;

@@ -59,7 +59,7 @@ impl Pipelines {
         rounds: usize,
         now: Instant,
     ) -> Round {
-        let wanted = self.windows.get(&receiver).map_or(0, |it| it.ahead);
+        let wanted = self.windows.get(&receiver).map_or(0, |window| window.ahead);
         let share = (AHEAD_MAX / rounds).min(AHEAD_MAX - self.reserved);
         let ahead: VecDeque<_> = waiting.take(wanted.min(share)).collect();
         self.reserved += ahead.len();
@@ -107,7 +107,7 @@ impl Pipelines {
     pub(super) fn is_suspect(&self, receiver: &str, id: u64) -> bool {
         self.windows
             .get(receiver)
-            .is_some_and(|it| id <= it.suspect_to)
+            .is_some_and(|window| id <= window.suspect_to)
     }
 
     /// Forgets a receiver that has no more messages.

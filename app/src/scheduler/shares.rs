@@ -34,7 +34,7 @@ impl Shares {
     pub(crate) fn add(&mut self, share: u32, id: u64) {
         if let Entry::Vacant(item) = self.items.entry(id) {
             item.insert(share);
-            self.change(share, |it, _| it.waiting.insert(id));
+            self.change(share, |share, _| share.waiting.insert(id));
         }
     }
 
@@ -46,9 +46,9 @@ impl Shares {
     /// Notes that an item runs, if it was waiting.
     pub(crate) fn start(&mut self, id: u64) {
         if let Some(&share) = self.items.get(&id) {
-            self.change(share, |it, turn| {
-                it.running += usize::from(it.waiting.remove(&id));
-                it.turn = turn;
+            self.change(share, |share, turn| {
+                share.running += usize::from(share.waiting.remove(&id));
+                share.turn = turn;
             });
         }
     }
@@ -56,9 +56,9 @@ impl Shares {
     /// Removes an item, and returns whether it was running.
     pub(crate) fn remove(&mut self, id: u64) -> bool {
         self.items.remove(&id).is_some_and(|share| {
-            self.change(share, |it, _| {
-                let was_running = !it.waiting.remove(&id);
-                it.running -= usize::from(was_running);
+            self.change(share, |share, _| {
+                let was_running = !share.waiting.remove(&id);
+                share.running -= usize::from(was_running);
                 was_running
             })
         })

@@ -140,7 +140,7 @@ impl Admission {
         }
         for (waiter, epoch) in admitted
             .into_iter()
-            .chain(shed.into_iter().map(|it| (it, None)))
+            .chain(shed.into_iter().map(|request| (request, None)))
         {
             // The caller may have gone.
             let _ = waiter.send(epoch);

@@ -165,7 +165,10 @@ impl Pending<'_> {
 
 impl Drop for Pending<'_> {
     fn drop(&mut self) {
-        if self.since.is_some_and(|it| it.elapsed() >= ABANDONED_AFTER) {
+        if self
+            .since
+            .is_some_and(|since| since.elapsed() >= ABANDONED_AFTER)
+        {
             self.calls.counts[Outcome::Abandoned as usize].fetch_add(1, Ordering::Relaxed);
             let mut last = self.calls.abandoned.locked();
             *last = [last[1].take(), Some((Instant::now(), self.key.into()))];

@@ -121,7 +121,10 @@ impl Handlers {
             }
         }
         sort::by(&mut found, |a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
-        found.into_iter().map(|it| (it.1, it.2)).collect()
+        found
+            .into_iter()
+            .map(|handler| (handler.1, handler.2))
+            .collect()
     }
 
     /// Returns the commands that have run for at least `limit`, with their durations.
@@ -158,9 +161,9 @@ impl Handlers {
         });
         cancelled
             .iter()
-            .flat_map(|it| &it.1)
+            .flat_map(|handler| &handler.1)
             .for_each(Waker::wake_by_ref);
-        cancelled.pop().map(|it| it.0)
+        cancelled.pop().map(|handler| handler.0)
     }
 }
 

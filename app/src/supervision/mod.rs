@@ -93,7 +93,9 @@ impl Supervision {
     }
 
     fn has_handlers(&self) -> bool {
-        self.types.values().any(|it| !it.handlers.is_empty())
+        self.types
+            .values()
+            .any(|entity_type| !entity_type.handlers.is_empty())
     }
 
     pub(crate) fn note_activity(&self) {

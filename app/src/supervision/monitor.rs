@@ -70,8 +70,14 @@ async fn run(shared: Arc<Shared>) {
 
 fn divide_memory(shared: &Shared) {
     let supervision = shared.get::<Supervision>();
-    let types = supervision.types.values().map(|it| &it.requests);
-    let used: Vec<u64> = types.clone().map(|it| it.memory_bytes()).collect();
+    let types = supervision
+        .types
+        .values()
+        .map(|entity_type| &entity_type.requests);
+    let used: Vec<u64> = types
+        .clone()
+        .map(|entity_type| entity_type.memory_bytes())
+        .collect();
     let mut budget = supervision.memory_budget;
     let total = used.iter().sum::<u64>();
     // The estimate is too high for small states with long histories. The entities cannot use more
@@ -165,7 +171,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
     for (name, it) in shared
         .try_get::<Supervision>()
         .iter()
-        .flat_map(|it| &it.types)
+        .flat_map(|supervision| &supervision.types)
     {
         let mut add = |reason: String, detail: String| {
             problems.push(

@@ -36,7 +36,7 @@ pub(crate) struct RecentCalls {
 impl RecentCalls {
     /// Returns the sequence number of a call's record, or `None` if the call has not written.
     fn find(&self, id: CallId) -> Result<Option<u64>, Refusal> {
-        let covers = |it: &CallId| it.caller == id.caller && it.number >= id.number;
+        let covers = |call: &CallId| call.caller == id.caller && call.number >= id.number;
         match self.sequences.get(&id) {
             None if self.expired.iter().any(covers) => Err(undecidable()),
             found => Ok(found.copied()),
@@ -44,7 +44,10 @@ impl RecentCalls {
     }
 
     fn note_expired(&mut self, mut id: CallId) {
-        let known = self.expired.iter().position(|it| it.caller == id.caller);
+        let known = self
+            .expired
+            .iter()
+            .position(|call| call.caller == id.caller);
         if let Some(known) = known.and_then(|at| self.expired.remove(at)) {
             id.number = id.number.max(known.number);
         }
@@ -55,8 +58,8 @@ impl RecentCalls {
     /// Forgets the records up to `last`, and returns the event that replaces them.
     fn expire(&mut self, last: u64) -> Vec<u8> {
         let mut ended: Vec<_> = self.sequences.extract_if(|_, at| *at <= last).collect();
-        ended.sort_unstable_by_key(|it| it.1);
-        ended.into_iter().for_each(|it| self.note_expired(it.0));
+        ended.sort_unstable_by_key(|call| call.1);
+        ended.into_iter().for_each(|call| self.note_expired(call.0));
         self.sequences.shrink_to(2 * self.sequences.len());
         self.expired
             .iter()
@@ -115,8 +118,8 @@ impl Followed<RecentCalls> {
             *is_loaded = true;
         }
         let (marked, found) = self.view(writer, |calls, marks| {
-            let marked = marks.filter(|it| it.0 == id).last();
-            (marked.map(|it| it.1.clone()), calls.find(id))
+            let marked = marks.filter(|mark| mark.0 == id).last();
+            (marked.map(|mark| mark.1.clone()), calls.find(id))
         });
         if marked.is_some() {
             return Ok(marked);

@@ -186,11 +186,11 @@ impl Channels {
     fn open(&self, store: &Store, entity: &str) -> watch::Sender<Buffer> {
         let mut buffers = self.buffers.locked();
         if let Some(buffer) = buffers.get(entity) {
-            buffer.send_if_modified(|it| {
-                if !it.opening.same_channel(&store.durable()) {
-                    *it = Buffer::new(store);
+            buffer.send_if_modified(|buffer| {
+                if !buffer.opening.same_channel(&store.durable()) {
+                    *buffer = Buffer::new(store);
                 }
-                it.used_at = Instant::now();
+                buffer.used_at = Instant::now();
                 false
             });
             return buffer.clone();
@@ -207,15 +207,15 @@ impl Channels {
                 if buffers[&entity].borrow().used_at.elapsed() >= RETENTION {
                     return drop(buffers.remove(&entity));
                 }
-                buffers[&entity].send_if_modified(|it| {
-                    while it
+                buffers[&entity].send_if_modified(|buffer| {
+                    while buffer
                         .items
                         .front()
                         .is_some_and(|kept| kept.at.elapsed() >= RETENTION)
                     {
-                        it.pop();
+                        buffer.pop();
                     }
-                    it.items.shrink_to_fit();
+                    buffer.items.shrink_to_fit();
                     false
                 });
             }

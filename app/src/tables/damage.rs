@@ -34,7 +34,7 @@ pub(crate) fn report_dead(
     if let OutboxError::Unreadable(cause) = &error
         && let Some(cause) = cause
             .downcast_ref::<ReadError>()
-            .filter(|it| it.is_damage())
+            .filter(|error| error.is_damage())
     {
         state.report(journal.name(), &read_failure(&journal, cause.clone()));
         return Ok(());
@@ -70,7 +70,7 @@ async fn unreadable(journal: &Journal) -> Result<Vec<u64>, ReadError> {
             let all = journal.first_sequence()..=last;
             journal
                 .replay_past_damage(all, &mut |piece| {
-                    found.extend(piece.err().map(|it| it.0));
+                    found.extend(piece.err().map(|failure| failure.0));
                     true
                 })
                 .await?;
@@ -89,7 +89,8 @@ pub(crate) async fn repair(
     let journal = state.store.journal(state.range.journal(name));
     let outbox = outbox_of_dead_letters(name);
     let mut queues = state.queues().into_iter();
-    let queue = queues.find(|it| it.with(|it, _| *it.name == *outbox.as_deref().unwrap_or(name)));
+    let queue = queues
+        .find(|queue| queue.with(|pending, _| *pending.name == *outbox.as_deref().unwrap_or(name)));
     let is_data = name == IDEMPOTENCY || outbox.is_some() || name.starts_with("timer/due/");
     if is_data && !may_lose {
         return Ok(0);
@@ -102,7 +103,8 @@ pub(crate) async fn repair(
     match (name, queue) {
         // New messages would get the IDs of old ones, which their receivers ignore.
         (_, Some(queue))
-            if journal.is_lost() && queue.with(|it, _| it.kind == QueueKind::Messages) =>
+            if journal.is_lost()
+                && queue.with(|pending, _| pending.kind == QueueKind::Messages) =>
         {
             return Err(Failure::msg(
                 "all rows of the messages are missing; restore a backup",

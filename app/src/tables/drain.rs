@@ -40,7 +40,12 @@ impl Drain {
 
     /// Waits for a phase. It is cancel safe.
     pub(crate) async fn until(&self, is_met: fn(Phase) -> bool) {
-        drop(self.phase.subscribe().wait_for(|it| is_met(*it)).await);
+        drop(
+            self.phase
+                .subscribe()
+                .wait_for(|phase| is_met(*phase))
+                .await,
+        );
     }
 
     /// Notes outside calls whose outcomes are not durable yet.

@@ -199,7 +199,7 @@ impl<T: Table> Followed<T> {
                 applied = match piece {
                     Ok(events) => events
                         .iter()
-                        .try_for_each(|it| self.apply(&mut state, &it, now)),
+                        .try_for_each(|event| self.apply(&mut state, &event, now)),
                     Err((sequence, _)) if sequence <= given_up || state.table.pass(sequence) => {
                         state.read = sequence;
                         Ok(())

@@ -72,7 +72,7 @@ impl OpenHolds {
         let open = ranges.entry(range).or_default();
         open.retain(|holds| holds.strong_count() > 0);
         let mut live = open.iter().filter_map(Weak::upgrade);
-        if let Some(holds) = live.find(|it| is_same_opening(it.journal.store(), store)) {
+        if let Some(holds) = live.find(|holds| is_same_opening(holds.journal.store(), store)) {
             return holds;
         }
         let holds = Holds::new(range, store, quarantine.clone());
@@ -111,7 +111,7 @@ impl Holds {
             && let Some(it) = journal
                 .snapshot(u64::MAX)
                 .await
-                .map_err(|it| read_failure(journal, it.error))?
+                .map_err(|failure| read_failure(journal, failure.error))?
         {
             stored = StoredHolds::decode(&it.name, it.version, &it.payload)
                 .map_err(|error| Failure::msg(format!("failed to read {journal:?}: {error}")))?;
@@ -184,11 +184,16 @@ const RESTART_WAIT: Duration = Duration::from_secs(60);
 /// The handovers of outside calls.
 impl State {
     pub(crate) fn handover(&self, outbox: &str, id: u64) -> Option<&Handover> {
-        self.stored.handovers.iter().find(|it| it.is_of(outbox, id))
+        self.stored
+            .handovers
+            .iter()
+            .find(|handover| handover.is_of(outbox, id))
     }
 
     pub(crate) fn remove_handover(&mut self, outbox: &str, id: u64) {
-        self.stored.handovers.retain(|it| !it.is_of(outbox, id));
+        self.stored
+            .handovers
+            .retain(|handover| !handover.is_of(outbox, id));
     }
 
     fn set_handover(&mut self, outbox: &str, id: u64, wait: Duration, outcome: Option<Attempted>) {
@@ -214,7 +219,7 @@ impl State {
     /// Returns whether a call counts as running on an earlier owner.
     pub(crate) fn awaits_call(&self, outbox: &str, id: u64) -> bool {
         self.handover(outbox, id)
-            .is_some_and(|it| it.outcome.is_none())
+            .is_some_and(|handover| handover.outcome.is_none())
     }
 
     pub(crate) fn leave_outcome(&mut self, outbox: &str, id: u64, outcome: Attempted) {

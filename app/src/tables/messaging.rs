@@ -106,7 +106,9 @@ impl Messaging {
     /// Returns the number of a store's timers that must still move to disk. It is at least 1 until
     /// they have been read.
     pub(super) fn unmigrated_timers(&self, store: &Store) -> u64 {
-        let states = self.served().filter(|it| is_same_opening(&it.store, store));
+        let states = self
+            .served()
+            .filter(|state| is_same_opening(&state.store, store));
         let counts = states.map(|state| {
             let journal = &state.timers.journal;
             let events = (journal.last_sequence() + 1).saturating_sub(journal.first_sequence());

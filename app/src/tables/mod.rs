@@ -48,8 +48,10 @@ pub(crate) fn install(wiring: &mut Wiring, messaging: &Arc<Messaging>) {
     wiring.provide(messaging.clone());
     wiring.provide(Arc::<Watchers>::default());
     let weak = Arc::downgrade(messaging);
-    let unmigrated =
-        move |store: &Store| weak.upgrade().map_or(0, |it| it.unmigrated_timers(store));
+    let unmigrated = move |store: &Store| {
+        weak.upgrade()
+            .map_or(0, |messaging| messaging.unmigrated_timers(store))
+    };
     wiring
         .shared
         .formats

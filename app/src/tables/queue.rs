@@ -46,7 +46,9 @@ pub(crate) async fn append(
     payloads: &[Vec<u8>],
 ) -> Result<(), AppendError> {
     let events = payloads.iter();
-    let events: Vec<_> = events.map(|it| NewEvent::new(name, VERSION, it)).collect();
+    let events: Vec<_> = events
+        .map(|event| NewEvent::new(name, VERSION, event))
+        .collect();
     journal.append(Expected::Any, &events).await.map(drop)
 }
 
@@ -84,7 +86,8 @@ pub(crate) async fn payload_ahead(queue: &Queue, id: u64) -> Result<Option<Arc<[
         events => events,
     };
     let events = events.map_err(|error| read_failure(&queue.journal, error))?;
-    let Some((events, first)) = events.and_then(|it| Some((it, it.iter().next()?))) else {
+    let Some((events, first)) = events.and_then(|events| Some((events, events.iter().next()?)))
+    else {
         return Err(queue.unreadable(place, &"it is missing".into()));
     };
     queue.with(|queue, _| {
@@ -129,7 +132,7 @@ pub(crate) fn decode_timer(queued: &[u8]) -> Result<Timer, Failure> {
         period: set.period_ms.map(Duration::from_millis),
         command: set.command(),
         at_ms: set.is_absolute.then_some(record.queued_ms),
-        cron: set.schedule.map(|it| Box::new(it.cron)),
+        cron: set.schedule.map(|schedule| Box::new(schedule.cron)),
         trace: set.trace,
         activity: set.activity,
         cause: set.cause,

@@ -106,7 +106,7 @@ impl RangeState {
     pub(crate) fn added_queue(&self, messaging: &Messaging, name: &Arc<str>) -> Arc<Queue> {
         let mut added = self.added.locked();
         let queue = added.entry(name.clone()).or_insert_with(|| {
-            let kind = QueueKind::parse(name).map_or(QueueKind::Outbox, |it| it.0);
+            let kind = QueueKind::parse(name).map_or(QueueKind::Outbox, |parsed| parsed.0);
             open_queue(messaging, self.range, &self.store, kind, name.clone())
         });
         queue.clone()
@@ -153,7 +153,7 @@ impl RangeState {
         let mut overlaps = self.overlaps.locked();
         overlaps.retain(|(entity, name), _| {
             self.timers
-                .with(|it, _| it.timers().timer(entity, name).is_some())
+                .with(|queue, _| queue.timers().timer(entity, name).is_some())
         });
         use_counts(&mut overlaps)
     }

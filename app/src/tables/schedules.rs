@@ -56,7 +56,9 @@ impl Schedules {
 
     /// Returns the declaration of a timer of the entity `type/key`.
     pub(crate) fn declared(&self, entity: &str, timer: &str) -> Option<&Declared> {
-        self.declared.get(timer).filter(|it| it.entity == entity)
+        self.declared
+            .get(timer)
+            .filter(|schedule| schedule.entity == entity)
     }
 
     pub(crate) fn metrics(&self, app: &str) -> [MetricFamily; 3] {

@@ -105,7 +105,7 @@ impl Watchers {
 
     pub(crate) fn session(&self, id: u64, store: &Store) -> Result<Arc<Session>, Failure> {
         let session = self.sessions.locked().get(&id).cloned();
-        let session = session.filter(|it| it.durable.same_channel(&store.durable()));
+        let session = session.filter(|session| session.durable.same_channel(&store.durable()));
         let session = session.ok_or_else(|| Failure::msg("the owner has changed"))?;
         session.state.locked().is_used = true;
         Ok(session)
@@ -128,7 +128,7 @@ impl Watchers {
         };
         self.by_journal
             .remove_if_mut(&watch.source.journal, |_, watches| {
-                watches.retain(|it| !(Arc::ptr_eq(&it.0, session) && it.1 == id));
+                watches.retain(|watch| !(Arc::ptr_eq(&watch.0, session) && watch.1 == id));
                 watches.is_empty()
             });
     }

@@ -61,7 +61,7 @@ impl<T: Send + 'static> TestCluster<T> {
                 .nodes
                 .iter()
                 .flat_map(|slot| &slot.running)
-                .any(|it| it.has_calls());
+                .any(|node| node.has_calls());
             calling_since = has_calls.then(|| calling_since.unwrap_or_else(Instant::now));
             if calling_since.is_some_and(|since| since.elapsed() < CALLS_MAX) {
                 continue;
@@ -80,7 +80,7 @@ impl<T: Send + 'static> TestCluster<T> {
                     for part in [KEY_STEP, skip] {
                         running
                             .clone()
-                            .for_each(|it| it.prepare_skip(part.min(skip)));
+                            .for_each(|node| node.prepare_skip(part.min(skip)));
                         sleep(SETTLE).await;
                         skip -= SETTLE;
                     }
@@ -94,7 +94,11 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Waits until no range moves, because no node knows the timers and keys of a moving range.
     async fn ranges_rest(&self) {
         let running = || self.nodes.iter().flat_map(|slot| &slot.running);
-        let served = || running().map(|it| it.served_ranges()).collect::<Vec<_>>();
+        let served = || {
+            running()
+                .map(|node| node.served_ranges())
+                .collect::<Vec<_>>()
+        };
         loop {
             let before = served();
             sleep(REST).await;

@@ -392,8 +392,8 @@ impl<T: Send + 'static> TestCluster<T> {
             let own = report
                 .ranges
                 .iter()
-                .filter(|it| it.owner.as_ref() == Some(&report.node));
-            let own = own.map(|it| it.range);
+                .filter(|range| range.owner.as_ref() == Some(&report.node));
+            let own = own.map(|range| range.range);
             if parts
                 .stores
                 .as_ref()
@@ -409,7 +409,7 @@ impl<T: Send + 'static> TestCluster<T> {
         let node = self.nodes.len();
         let machine = World::current().map(|world| Machine::new(&world, &name(node)));
         self.nodes.push(Slot {
-            machine: machine.inspect(|it| it.disk.set_size(self.disk_size)),
+            machine: machine.inspect(|machine| machine.disk.set_size(self.disk_size)),
             faults: Vec::new(),
             running: None,
             build: self.build.clone(),
@@ -474,7 +474,10 @@ impl<T: Send + 'static> TestCluster<T> {
                 let is_cut = self.isolated.contains(&node) != self.isolated.contains(&other);
                 if let (Some(from), Some(to)) = (&slot.machine, &peer.machine) {
                     let is_cut = is_cut
-                        || slot.faults.iter().any(|it| it.blocks_sending_to(other))
+                        || slot
+                            .faults
+                            .iter()
+                            .any(|fault| fault.blocks_sending_to(other))
                         || peer.faults.iter().any(NodeFault::blocks_receiving);
                     from.world
                         .network
@@ -540,7 +543,7 @@ impl<T: Send + 'static> TestCluster<T> {
 async fn remove(system: System, node: String) -> Result<(), Failure> {
     let act = |verb| {
         let mut actions = system.actions().all().into_iter();
-        let action = actions.find(|it| &*it.path == "nodes" && it.verb == verb);
+        let action = actions.find(|action| &*action.path == "nodes" && action.verb == verb);
         let action = action.ok_or_else(|| Failure::msg("a single process cannot be removed"));
         action.map(|action| action.act(ActionOrder::by("test").value(&node)))
     };

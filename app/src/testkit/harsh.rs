@@ -88,7 +88,7 @@ impl<T: Send + 'static> TestCluster<T> {
             }
             3 if nodes.len() > VOTERS => {
                 let fault = pick(&[NodeFault::Kill, NodeFault::PowerLoss]);
-                for node in self.running().into_iter().filter(|&it| it >= VOTERS) {
+                for node in self.running().into_iter().filter(|&node| node >= VOTERS) {
                     self.inject(node, fault);
                 }
             }
@@ -99,7 +99,9 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Repairs one node or ends the partition. Returns `false` if there is no fault.
     async fn repair_one(&mut self, nodes: &[usize]) -> bool {
         let mut faulty = nodes.to_vec();
-        faulty.retain(|&it| self.nodes[it].running.is_none() || !self.nodes[it].faults.is_empty());
+        faulty.retain(|&node| {
+            self.nodes[node].running.is_none() || !self.nodes[node].faults.is_empty()
+        });
         let choices = faulty.len() + usize::from(!self.isolated.is_empty());
         if choices == 0 {
             return false;
@@ -117,16 +119,19 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Returns the nodes that must serve, or `None` if the faults exceed what an app tolerates.
     fn majority(&self, nodes: &[usize]) -> Option<Vec<usize>> {
         let faults = |node: usize| self.nodes[node].faults.iter();
-        let sends = |from, to| !faults(from).any(|it| it.blocks_sending_to(to));
+        let sends = |from, to| !faults(from).any(|fault| fault.blocks_sending_to(to));
         let is_linked = |a, b| sends(a, b) && sends(b, a);
         [false, true].into_iter().find_map(|is_isolated| {
             let mut side = self.running();
             side.retain(|node| self.isolated.contains(node) == is_isolated);
-            side.retain(|&node| !faults(node).any(|it| it.disables() || is_slow(it)));
-            let reaches = |a, b| side.iter().any(|&it| is_linked(a, it) && is_linked(it, b));
+            side.retain(|&node| !faults(node).any(|fault| fault.disables() || is_slow(fault)));
+            let reaches = |a, b| {
+                side.iter()
+                    .any(|&relay| is_linked(a, relay) && is_linked(relay, b))
+            };
             let voters = side.iter().filter(|&&node| node < VOTERS).count();
             let has_majority = if self.replicas_url.is_some() {
-                let runs = |&node: &usize| !faults(node).any(|it| *it == NodeFault::Pause);
+                let runs = |&node: &usize| !faults(node).any(|fault| *fault == NodeFault::Pause);
                 2 * side.len() > self.running().into_iter().filter(runs).count()
             } else {
                 2 * voters > VOTERS.min(nodes.len())
@@ -152,7 +157,9 @@ impl<T: Send + 'static> TestCluster<T> {
             let served = timeout(ATTEMPT * factor, serves(self.node(node))).await;
             let problems = self.system(node).health().read();
             let why = match served {
-                Ok(Ok(())) if !problems.iter().any(|it| it.blocks_readiness) => return Ok(()),
+                Ok(Ok(())) if !problems.iter().any(|problem| problem.blocks_readiness) => {
+                    return Ok(());
+                }
                 Ok(Ok(())) => "is not ready".to_owned(),
                 Ok(Err(error)) => format!("fails: {error:#}"),
                 Err(_) => "does not reply".to_owned(),

@@ -123,7 +123,11 @@ impl<T: Send + 'static> Running<T> {
             let built = build(&mut app)?;
             let node = app.node().cloned();
             let sharding = app.sharding().cloned();
-            let stores = app.wiring.deployment.cluster().map(|it| it.stores.clone());
+            let stores = app
+                .wiring
+                .deployment
+                .cluster()
+                .map(|cluster| cluster.stores.clone());
             let shared = app.wiring.shared.clone();
             let tree = Supervisor::one_for_one("test").child(app.child());
             let tree = tree.start(&system).await?;

@@ -23,8 +23,14 @@ impl From<Answer> for Effect {
 }
 
 fn progress_of<P: Record + Default>(timer: &Timer) -> Result<P, Refusal> {
-    let saved = timer.activity.as_ref().and_then(|it| it.progress.as_ref());
-    let progress = saved.map_or_else(|| Ok(P::default()), |it| cbor::decode(&it.value));
+    let saved = timer
+        .activity
+        .as_ref()
+        .and_then(|activity| activity.progress.as_ref());
+    let progress = saved.map_or_else(
+        || Ok(P::default()),
+        |progress| cbor::decode(&progress.value),
+    );
     progress.map_err(|error| {
         Refusal::unknown_command(format!("failed to decode the {}: {error}", P::NAME))
     })
@@ -154,10 +160,9 @@ impl Recorder {
         batch: Batch,
     ) -> Result<Admission, Refusal> {
         let mut progress: BulkProgress = progress_of(&timer)?;
-        let is_paused = self
-            .state
-            .holds
-            .read(|it| it.is_paused(entity) || it.stored.paused.contains(&*activity.queue()));
+        let is_paused = self.state.holds.read(|holds| {
+            holds.is_paused(entity) || holds.stored.paused.contains(&*activity.queue())
+        });
         if is_paused || batch.keys.is_empty() || batch.sent != progress.sent {
             return Ok(Admission::Repeated(progress.encode().into()));
         }

@@ -13,7 +13,10 @@ use crate::tables::{Messaging, payload};
 /// Turns the activities of a command into [cleanups](ActivityTimer::is_cleanup) if it deletes its
 /// entity, except for those that it cancels.
 pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
-    if !effects.iter().any(|it| matches!(it, Effect::CancelTimers)) {
+    if !effects
+        .iter()
+        .any(|effect| matches!(effect, Effect::CancelTimers))
+    {
         return effects;
     }
     for at in 0..effects.len() {
@@ -24,9 +27,9 @@ pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
         ] = &mut effects[at..]
             && let Some(activity) = ActivityTimer::parse(timer)
             && activity.function != REQUEST
-            && !later
-                .iter()
-                .any(|it| matches!(it, Effect::CancelActivities(name) if name == activity.name))
+            && !later.iter().any(
+                |effect| matches!(effect, Effect::CancelActivities(name) if name == activity.name),
+            )
         {
             let name = &internal(activity.name);
             *timer = ActivityTimer { name, ..activity }.to_string();
@@ -41,7 +44,8 @@ pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
 }
 
 pub(super) fn outlives_deletion(timer: &str) -> bool {
-    declared_name(timer).is_some() || ActivityTimer::parse(timer).is_some_and(|it| it.is_cleanup())
+    declared_name(timer).is_some()
+        || ActivityTimer::parse(timer).is_some_and(|timer| timer.is_cleanup())
 }
 
 /// Returns the timer of the entity's own bulk operation, if a command of that deletes the entity.

@@ -100,7 +100,7 @@ pub(super) fn admit_effects(
     let now = tokio::time::Instant::now().into_std();
     let mut messages = effects
         .iter()
-        .filter(|it| matches!(it, Effect::Send { .. }));
+        .filter(|effect| matches!(effect, Effect::Send { .. }));
     if messages.nth(1).is_some()
         && let Some(id) = relays.and_then(|flow| lineage.fork(flow))
         && !backlog.admits_fork(id, entity, now)

@@ -273,7 +273,7 @@ impl Recorder {
                 let id = message.id;
                 let progress = message.progress;
                 let is_sent =
-                    |it: &&Effect| matches!(it, Effect::Send { .. } | Effect::Deliver(..));
+                    |effect: &&Effect| matches!(effect, Effect::Send { .. } | Effect::Deliver(..));
                 let sent = effects.iter().filter(is_sent).count();
                 let mark = Receiving { from, id, sent };
                 let record = Received { from, progress }.encode();
@@ -322,13 +322,13 @@ impl Recorder {
                 }
                 Effect::Tenant(hash) => tenant = Some(hash),
                 Effect::Timer(name, mut timer) => {
-                    if let Some(schedule) = timer.as_mut().filter(|it| it.cron.is_some()) {
+                    if let Some(schedule) = timer.as_mut().filter(|timer| timer.cron.is_some()) {
                         Box::pin(self.keep_due_run(entity, &name, schedule, &timers)).await?;
                     } else if let Some(timer) = timer.as_mut().filter(|set| set.activity.is_none())
                     {
                         timer.cause = causes.next(b"timer", &name);
                     }
-                    drop(timers.insert(name, timer.map(|it| Timer { trace, ..it })))
+                    drop(timers.insert(name, timer.map(|timer| Timer { trace, ..timer })))
                 }
                 Effect::TakeAnswer(answer) => {
                     Box::pin(self.take_answer(*answer, &mut timers)).await?

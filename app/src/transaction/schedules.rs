@@ -44,7 +44,9 @@ impl Recorder {
         let mut writes = Writes::default();
         let of_app = declared_name(timer);
         let declared = messaging.declared.schedules.declared(entity, timer);
-        if declared.is_some_and(|it| it.cron != tick.cron || it.command != command) {
+        if declared
+            .is_some_and(|declared| declared.cron != tick.cron || declared.command != command)
+        {
             return self.admit_declared(messaging, entity, timer).await;
         }
         if of_app.is_some() && declared.is_none() {
@@ -58,9 +60,10 @@ impl Recorder {
         }
         if now_ms >= tick.due_ms {
             let name = of_app.unwrap_or(timer);
-            let is_earlier_run = |it: &&str| {
-                ActivityTimer::parse(it)
-                    .is_some_and(|it| it.name == name && it.stage != ActivityStage::Cancelled)
+            let is_earlier_run = |earlier: &&str| {
+                ActivityTimer::parse(earlier).is_some_and(|activity| {
+                    activity.name == name && activity.stage != ActivityStage::Cancelled
+                })
             };
             let earlier = self.timer_names(entity, |names| {
                 names.into_iter().find(is_earlier_run).map(String::from)
@@ -69,7 +72,7 @@ impl Recorder {
                 return Ok(Admission::New);
             };
             self.state
-                .overlaps(|it| *it.entry((entity.into(), earlier)).or_default() += 1);
+                .overlaps(|overlaps| *overlaps.entry((entity.into(), earlier)).or_default() += 1);
             writes.count(&messaging.declared.schedules.overlaps);
         }
         let next = tick
@@ -91,7 +94,7 @@ impl Recorder {
             Some(changed) => changed.clone(),
             None => self.any_timer(entity, name).await?,
         };
-        if let Some(before) = before.filter(|it| it.cron == schedule.cron)
+        if let Some(before) = before.filter(|before| before.cron == schedule.cron)
             && before.at_ms <= schedule.at_ms
         {
             schedule.at_ms = before.at_ms;
@@ -115,13 +118,13 @@ impl Recorder {
         }
         let rows = state.disk_timers.rows_of(&steady, entity).await;
         let is_wanted =
-            |row: &Row| *row.name.1 == *name && state.timers.with(|it, _| row.is_live(it));
+            |row: &Row| *row.name.1 == *name && state.timers.with(|queue, _| row.is_live(queue));
         let Some(row) = rows.map_err(unavailable)?.into_iter().find(is_wanted) else {
             return Ok(None);
         };
         let record = state.disk_timers.record(&row).await.map_err(unavailable)?;
         record
-            .map(|it| decode_timer(&it).map_err(unavailable))
+            .map(|record| decode_timer(&record).map_err(unavailable))
             .transpose()
     }
 

@@ -47,13 +47,13 @@ impl Recorder {
         let steady = disk_timers.steady().await.map_err(unavailable)?;
         if disk_timers.count() == 0 {
             self.rows = None;
-        } else if self.rows.as_ref().is_none_or(|it| it.0 != *steady) {
+        } else if self.rows.as_ref().is_none_or(|rows| rows.0 != *steady) {
             let rows = Box::pin(disk_timers.rows_of(&steady, entity)).await;
             self.rows = Some(Box::new((*steady, rows.map_err(unavailable)?)));
         }
         Ok(self.state.timers.view(self.writer, |queue, marks| {
             let mut pending: BTreeSet<&str> = queue.timers().timers_of(entity).collect();
-            let rows = self.rows.iter().flat_map(|it| &it.1);
+            let rows = self.rows.iter().flat_map(|rows| &rows.1);
             pending.extend(
                 rows.filter(|row| row.is_live(queue))
                     .map(|row| &*row.name.1),
@@ -95,11 +95,14 @@ impl Recorder {
         changes: &mut TimerChanges,
     ) -> Result<(), Refusal> {
         let is_wanted = |timer: &&str| {
-            ActivityTimer::parse(timer)
-                .is_some_and(|it| it.name == wanted && it.stage != ActivityStage::Cancelled)
+            ActivityTimer::parse(timer).is_some_and(|activity| {
+                activity.name == wanted && activity.stage != ActivityStage::Cancelled
+            })
         };
         let timers = self.timer_names(entity, |pending| {
-            let all = pending.into_iter().chain(changes.keys().map(|it| &**it));
+            let all = pending
+                .into_iter()
+                .chain(changes.keys().map(|name| &**name));
             all.filter(is_wanted)
                 .map(String::from)
                 .collect::<BTreeSet<_>>()
@@ -167,9 +170,14 @@ impl Recorder {
             }
             Report::Progress(saved) => {
                 if let Some(Awaited { progress, .. }) = &mut timer.activity
-                    && progress.as_ref().is_none_or(|it| it.step <= saved.step)
+                    && progress
+                        .as_ref()
+                        .is_none_or(|progress| progress.step <= saved.step)
                 {
-                    if progress.as_ref().is_none_or(|it| it.value != saved.value) {
+                    if progress
+                        .as_ref()
+                        .is_none_or(|progress| progress.value != saved.value)
+                    {
                         self.note_progress(messaging, parsed);
                     }
                     *progress = Some(saved);
@@ -188,22 +196,25 @@ impl Recorder {
         let name = activity.queue();
         let now = tokio::time::Instant::now().into_std();
         let queue = self.state.added_queue(messaging, &name);
-        if queue.with(|it, _| {
-            it.id_of_key(activity.key)
-                .is_some_and(|id| it.note_progress(id, now))
+        if queue.with(|pending, _| {
+            pending
+                .id_of_key(activity.key)
+                .is_some_and(|id| pending.note_progress(id, now))
         }) {
             queue.wake();
         }
         self.state
             .holds
-            .read(|it| it.note_progress(&Subject::delivery(&name, activity.key)));
+            .read(|holds| holds.note_progress(&Subject::delivery(&name, activity.key)));
     }
 
     /// Refuses the call of an activity that the entity no longer has.
     pub(crate) async fn check_caller(&mut self, entity: &str, key: u128) -> Result<(), Refusal> {
         let is_caller = |timer: &str| {
-            ActivityTimer::parse(timer).is_some_and(|it| {
-                it.key == key && it.stage == ActivityStage::Running && !it.is_cleanup()
+            ActivityTimer::parse(timer).is_some_and(|activity| {
+                activity.key == key
+                    && activity.stage == ActivityStage::Running
+                    && !activity.is_cleanup()
             })
         };
         if self
@@ -225,9 +236,9 @@ impl Recorder {
         writes: &mut Writes,
     ) -> Result<(), Refusal> {
         for (name, _) in changes.iter().filter(|(_, timer)| timer.is_none()) {
-            if let Some(activity) = ActivityTimer::parse(name)
-                .filter(|it| it.stage == ActivityStage::Running && it.function != REQUEST)
-            {
+            if let Some(activity) = ActivityTimer::parse(name).filter(|activity| {
+                activity.stage == ActivityStage::Running && activity.function != REQUEST
+            }) {
                 let queue = self.state.added_queue(messaging, &activity.queue());
                 let ended = Ended {
                     tag: activity.key as u64,

@@ -42,7 +42,7 @@ impl Job {
         cx.bulk(
             "billing",
             Selection::<Account>::all(),
-            |it| it.bill(),
+            |account| account.bill(),
             JobClient::finish,
         );
     }
@@ -97,7 +97,9 @@ async fn round(keys: u64, rate: u32, dir: &Path) -> Result<(), Failure> {
             sleep(2 * SECOND).await;
             running.push(latency(&other, 4 * SECOND).await?);
         }
-        Ok::<_, Failure>([paused, running].map(|it| stats::median(it).expect("it has five turns")))
+        Ok::<_, Failure>(
+            [paused, running].map(|turns| stats::median(turns).expect("it has five turns")),
+        )
     };
     tokio::select! {
         medians = by_turns => {
@@ -106,7 +108,7 @@ async fn round(keys: u64, rate: u32, dir: &Path) -> Result<(), Failure> {
             println!("{paused:>10.2}{running:>13.2}{memory:>12.0}");
             exit(UNFINISHED);
         }
-        job = job.wait_until(|it| it.0.is_some()) => match job?.0 {
+        job = job.wait_until(|job| job.0.is_some()) => match job?.0 {
             Some(Outcome::Done(counts)) if (counts.handled, counts.declined) == (keys, 0) => Ok(()),
             wrong => Err(Failure::msg(format!("the outcome is {wrong:?}"))),
         },
@@ -119,11 +121,11 @@ async fn main() -> Result<(), Failure> {
     let usage = |_| Failure::msg("usage: bulk [KEYS [PER_SECOND]]");
     let keys = args
         .first()
-        .map_or(Ok(1_000_000), |it| it.parse())
+        .map_or(Ok(1_000_000), |argument| argument.parse())
         .map_err(usage)?;
     let rate = args
         .get(1)
-        .map_or(Ok(2000), |it| it.parse())
+        .map_or(Ok(2000), |argument| argument.parse())
         .map_err(usage)?;
     if let Some(dir) = args.get(2) {
         return round(keys, rate, dir.as_ref()).await;

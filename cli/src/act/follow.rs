@@ -33,7 +33,8 @@ pub(crate) fn send(
     let mut response = post(addr, "/api/actions?async=true", &order, START_TIMEOUT)?;
     while response.status == 202 {
         let running = response.json();
-        let [run, progress] = ["run", "progress"].map(|it| running[it].as_str().unwrap_or(""));
+        let [run, progress] =
+            ["run", "progress"].map(|field| running[field].as_str().unwrap_or(""));
         lines.show(progress);
         let target = format!("/api/actions/wait?run={}", encoded(run));
         response = retried(&mut lines, || post(addr, &target, "", POLL_TIMEOUT))?;

@@ -70,7 +70,10 @@ impl Report {
             left_out += body["left_out"].as_u64().unwrap_or(0);
             for body in body["findings"].as_array().into_iter().flatten() {
                 let key = |body: &Value| (body["name"].clone(), body["path"].clone());
-                match findings.iter_mut().find(|it| key(&it.body) == key(body)) {
+                match findings
+                    .iter_mut()
+                    .find(|finding| key(&finding.body) == key(body))
+                {
                     Some(known) => known.nodes.push(addr.clone()),
                     None => findings.push(Finding {
                         body: body.clone(),
@@ -92,8 +95,8 @@ impl Report {
             let name = finding.text("name");
             let path = finding.text("path");
             unused.retain(|accepted| !accepted.is_about(&name, &path));
-            let about = accepted.iter().filter(|it| it.is_about(&name, &path));
-            finding.accepted = about.max_by_key(|it| it.until).cloned();
+            let about = accepted.iter().filter(|entry| entry.is_about(&name, &path));
+            finding.accepted = about.max_by_key(|entry| entry.until).cloned();
             let until = finding.accepted.as_ref().map(|accepted| accepted.until);
             finding.is_new = until.is_none_or(|until| until < today);
         }
@@ -179,7 +182,7 @@ impl Report {
 
     /// Returns the report as JSON.
     pub fn to_json(&self) -> Value {
-        let accepted = |it: &Accepted| json!({ "finding": it.finding, "path": it.path, "reason": it.reason, "until": it.until.to_string() });
+        let accepted = |entry: &Accepted| json!({ "finding": entry.finding, "path": entry.path, "reason": entry.reason, "until": entry.until.to_string() });
         let finding = |finding: &Finding| {
             let mut body = finding.body.clone();
             body["nodes"] = json!(finding.nodes);

@@ -80,7 +80,7 @@ impl Process {
             for output in outputs {
                 let _ = timeout(OUTPUT_TIMEOUT, output).await;
             }
-            let status = status.map_or_else(|error| error.to_string(), |it| it.to_string());
+            let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
             let _ = events.send(Event::Exited(node, status)).await;
         });
         Ok(Self(group))

@@ -185,7 +185,10 @@ pub(super) fn check_of_rows(checked: &Checked) -> Answer {
             "no damage found: verified {} in rows\n",
             text::size(checked.bytes)
         ),
-        damages => damages.iter().map(|it| it.what.clone() + "\n").collect(),
+        damages => damages
+            .iter()
+            .map(|damage| damage.what.clone() + "\n")
+            .collect(),
     };
     Answer {
         text,

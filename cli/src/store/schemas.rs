@@ -46,7 +46,10 @@ pub(super) fn migrate(
     let places = if all {
         let schemas = database.unmigrated_schemas_blocking();
         let schemas = schemas.map_err(failed(place))?;
-        schemas.iter().map(|it| place.with_schema(it)).collect()
+        schemas
+            .iter()
+            .map(|schema| place.with_schema(schema))
+            .collect()
     } else {
         vec![place.clone()]
     };

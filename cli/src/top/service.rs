@@ -93,18 +93,23 @@ fn entities(text: &mut String, service: &Value) {
 }
 
 fn work(text: &mut String, service: &Value) {
-    let queues = list(&service["queues"]).iter().map(|it| {
-        let problems = counts(it, &[("failing", "failing"), ("dead_letters", "dead")]);
+    let queues = list(&service["queues"]).iter().map(|queue| {
+        let problems = counts(queue, &[("failing", "failing"), ("dead_letters", "dead")]);
         (
-            name(&it["name"]),
+            name(&queue["name"]),
             joined(problems, "working"),
-            &it["pending"],
-            &it["lag"],
+            &queue["pending"],
+            &queue["lag"],
         )
     });
-    let read_models = list(&service["read_models"]).iter().map(|it| {
-        let title = format!("read-model/{}", name(&it["name"]));
-        (title, name(&it["state"]), &it["backlog"], &it["lag"])
+    let read_models = list(&service["read_models"]).iter().map(|model| {
+        let title = format!("read-model/{}", name(&model["name"]));
+        (
+            title,
+            name(&model["state"]),
+            &model["backlog"],
+            &model["lag"],
+        )
     });
     for (index, (title, state, backlog, lag)) in queues.chain(read_models).enumerate() {
         if index == 0 {
@@ -153,10 +158,10 @@ fn cluster(text: &mut String, service: &Value) {
     }
     for it in list(&service["shardings"]) {
         let mut states = counts(it, &[("unowned", "without an owner"), ("stuck", "stuck")]);
-        states.extend(list(&it["moves"]).iter().map(|it| {
-            let from = name(&it["from"]);
-            let to = name(&it["to"]);
-            format!("{} moving from {from} to {to}", number(&it["ranges"]))
+        states.extend(list(&it["moves"]).iter().map(|transfer| {
+            let from = name(&transfer["from"]);
+            let to = name(&transfer["to"]);
+            format!("{} moving from {from} to {to}", number(&transfer["ranges"]))
         }));
         let all = list(&it["owners"]).len();
         let states = joined(states, "none moving");

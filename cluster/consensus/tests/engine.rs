@@ -303,7 +303,7 @@ async fn a_new_leader_accepts_a_change_before_its_first_commit() {
     let first = BTreeMap::from([(VoterId(1), "v1".into())]);
     let change = async {
         let mut status = engine.status_changes();
-        drop(status.wait_for(|it| it.role == Role::Leader).await);
+        drop(status.wait_for(|status| status.role == Role::Leader).await);
         let change = VoterChange {
             add: BTreeMap::from([(VoterId(2), "v2".into())]),
             remove: BTreeSet::new(),

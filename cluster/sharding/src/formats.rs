@@ -44,7 +44,7 @@ impl Sharding {
                 layout
                     .read()
                     .await?
-                    .map(|it| it.value.starts_with(UPGRADED)),
+                    .map(|entry| entry.value.starts_with(UPGRADED)),
             )
         };
         match read().await? {

@@ -215,7 +215,7 @@ impl Sharding {
                 let new = known.place(range);
                 holders.extend(old.owner.iter().chain(&old.from).cloned());
                 let is_replaced = old.owner.is_some() && new.token != old.token && new.was_lost();
-                if is_replaced || holders.iter().any(|it| state.is_lost(it)) {
+                if is_replaced || holders.iter().any(|holder| state.is_lost(holder)) {
                     return;
                 }
             }
@@ -229,7 +229,7 @@ impl Sharding {
         let state = &self.shared.state;
         let unreachable = state.peers.unreachable(&state.node);
         let owners = state.table().nodes();
-        let others = owners.iter().filter(|it| it.name != state.name);
+        let others = owners.iter().filter(|owner| owner.name != state.name);
         let names = others.map(|other| {
             unreachable
                 .contains(&other.name)

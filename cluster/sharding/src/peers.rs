@@ -76,7 +76,7 @@ pub(crate) async fn probe(shared: &Shared) {
         });
         let (failed, mut members): (Vec<_>, Vec<_>) = members
             .into_iter()
-            .partition(|it| before.contains_key(&it.id));
+            .partition(|member| before.contains_key(&member.id));
         members.truncate(PROBES_MAX);
         // Taking turns would keep every link open. A node that closes links also relays around a
         // broken one, so it only needs to learn whether it has lost all owners.

@@ -327,7 +327,9 @@ async fn unsupported_and_unanswered_requests_are_errors() {
 
 fn has_bytes(path: &Path, text: &str) -> bool {
     match std::fs::read_dir(path) {
-        Ok(entries) => entries.flatten().any(|it| has_bytes(&it.path(), text)),
+        Ok(entries) => entries
+            .flatten()
+            .any(|entry| has_bytes(&entry.path(), text)),
         Err(_) => String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).contains(text),
     }
 }

@@ -78,7 +78,7 @@ impl Volumes {
         let known = volume.and_then(|volume| self.shared.assignment(volume));
         known
             .into_iter()
-            .flat_map(|it| it.replicas.into_values())
+            .flat_map(|assignment| assignment.replicas.into_values())
             .collect()
     }
 

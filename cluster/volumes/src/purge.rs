@@ -159,7 +159,9 @@ async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String>
     let Some(hosted) = shared.hosted(volume) else {
         let me = shared.node.id().name.to_string();
         let assigned = shared.assignment(volume);
-        return if assigned.is_some_and(|known| known.replicas.values().any(|it| *it == me)) {
+        return if assigned
+            .is_some_and(|known| known.replicas.values().any(|replica| *replica == me))
+        {
             Err(format!("the replica of volume {volume} is not open"))
         } else {
             Ok(())

@@ -20,7 +20,7 @@ pub(crate) async fn inspect(shared: Arc<Shared>, removal: Removal) -> Remaining 
             count += usize::from(must_move((volume, &assignment), &nodes, &removal)?);
         }
     }
-    let delay = if nodes.iter().any(|it| it.node == removal.old) {
+    let delay = if nodes.iter().any(|node| node.node == removal.old) {
         String::new()
     } else {
         format!(
@@ -41,22 +41,25 @@ fn must_move(
     let staying = || {
         nodes
             .iter()
-            .filter(|it| it.node != *old || removal.is_new_disk())
+            .filter(|node| node.node != *old || removal.is_new_disk())
     };
     let mut replicas = assignment.replicas.iter().chain(&assignment.leaving);
-    if !replicas.any(|(id, node)| node == old && !staying().any(|it| it.id == *id)) {
+    if !replicas.any(|(id, node)| node == old && !staying().any(|node| node.id == *id)) {
         return Ok(false);
     }
-    if !nodes.iter().any(|it| it.leads.contains(&volume)) {
+    if !nodes.iter().any(|node| node.leads.contains(&volume)) {
         return Err(format!(
             "volume {volume} has no leader with a majority; start its other nodes, or restore a \
              backup if they are lost"
         ));
     }
     let is_planned = !assignment.replicas.values().any(|node| node == old) || removal.is_new_disk();
-    let is_free = |it: &Candidate| {
-        it.standing == Standing::Active
-            && !assignment.replicas.values().any(|node| *node == it.node)
+    let is_free = |candidate: &Candidate| {
+        candidate.standing == Standing::Active
+            && !assignment
+                .replicas
+                .values()
+                .any(|node| *node == candidate.node)
     };
     if is_planned || staying().any(is_free) {
         Ok(true)

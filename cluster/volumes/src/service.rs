@@ -467,7 +467,9 @@ async fn remove(
     // After a partition, the local table can be so old that the replica is in use again.
     let key = table::key(&shared.config.name, volume);
     let latest = shared.config.consensus.get(&key).await?;
-    let latest = latest.map(|it| Assignment::decode(&it.value)).transpose()?;
+    let latest = latest
+        .map(|entry| Assignment::decode(&entry.value))
+        .transpose()?;
     if table::fate(latest.as_ref(), group, local.id) != Fate::Removed {
         return Ok(());
     }

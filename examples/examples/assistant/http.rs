@@ -44,7 +44,9 @@ pub(crate) fn routes(service: Service) -> Router {
 async fn register(s: S, key: Path<UserKey>, Json(names): Json<(String, String)>) -> Result<()> {
     let user = s.users.of(key.0);
     user.register(names.0, names.1).await?;
-    let user = user.wait_until(|it| it.status != Status::Claiming).await?;
+    let user = user
+        .wait_until(|user| user.status != Status::Claiming)
+        .await?;
     match user.status {
         Status::Active => Ok(()),
         _ => Err(Refused::Taken.into()),
@@ -54,7 +56,7 @@ async fn register(s: S, key: Path<UserKey>, Json(names): Json<(String, String)>)
 async fn open(s: S, Path(user): Path<UserKey>, Path(key): Key) -> Result<()> {
     let chat = s.chats.of(&key);
     s.users.of(user).open_chat(key).await??;
-    chat.wait_until(|it| *it != Chat::Missing).await?;
+    chat.wait_until(|chat| *chat != Chat::Missing).await?;
     Ok(())
 }
 

@@ -33,8 +33,8 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     })?;
     app.activity("model", complete)?;
     app.activity_with("tool", ActivityOptions::new().retry_forever(), use_tool)?;
-    app.outbox::<Webhook>("webhooks", async |it| {
-        tracing::info!(text = it.message.0, "calling a webhook");
+    app.outbox::<Webhook>("webhooks", async |delivery| {
+        tracing::info!(text = delivery.message.0, "calling a webhook");
         Ok(())
     })?;
     for name in ["billing", "backfill", "erasure"] {
@@ -48,7 +48,9 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     Ok(Service {
         chats: app.entities()?,
         tenants: app.entities()?,
-        by_login: app.index(&active, "login", |it| (it.tenant.clone(), it.login.clone()))?,
+        by_login: app.index(&active, "login", |user| {
+            (user.tenant.clone(), user.login.clone())
+        })?,
         users,
         office,
     })
@@ -67,7 +69,12 @@ pub(crate) struct Office {
 impl Office {
     pub(crate) fn bill(&self, cx: &mut Context<Self>) {
         let tenants = Selection::<Tenant>::all();
-        cx.bulk("billing", tenants, |it| it.bill(), OfficeClient::billed);
+        cx.bulk(
+            "billing",
+            tenants,
+            |tenant| tenant.bill(),
+            OfficeClient::billed,
+        );
     }
 
     pub(crate) fn billed(&mut self, outcome: Outcome<BulkCounts>) {

@@ -111,7 +111,10 @@ impl User {
     }
 
     pub(crate) fn erased(&mut self, cx: &mut Context<Self>, outcome: Outcome<BulkCounts>) {
-        if !outcome.into_result().is_ok_and(|it| it.discarded == 0) {
+        if !outcome
+            .into_result()
+            .is_ok_and(|summary| summary.discarded == 0)
+        {
             self.status = Status::Active;
             return self.notify(cx, "not erased, because an operator has intervened");
         }

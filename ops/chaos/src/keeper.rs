@@ -257,13 +257,23 @@ impl Shared {
     /// Returns the active faults in their text form.
     pub(crate) fn active(&self) -> Vec<String> {
         let state = self.state.locked();
-        state.faults.values().map(|it| it.what.clone()).collect()
+        state
+            .faults
+            .values()
+            .map(|fault| fault.what.clone())
+            .collect()
     }
 
     /// Returns each kind with its number of active faults and its number of effects.
     pub(crate) fn figures(&self) -> Vec<(&'static str, u64, u64)> {
         let state = self.state.locked();
-        let active = |kind| state.faults.values().filter(|it| it.kind == kind).count() as u64;
+        let active = |kind| {
+            state
+                .faults
+                .values()
+                .filter(|fault| fault.kind == kind)
+                .count() as u64
+        };
         let felt = self.felt.iter().map(|(kind, felt)| {
             let felt = felt.load(std::sync::atomic::Ordering::Relaxed);
             (*kind, active(*kind), felt)

@@ -86,7 +86,12 @@ pub(crate) fn choose(
     share_max: f64,
 ) -> Result<Vec<Arc<str>>, NoTargets> {
     let all = candidates.len();
-    let count = |state| candidates.iter().filter(|it| it.state == state).count();
+    let count = |state| {
+        candidates
+            .iter()
+            .filter(|candidate| candidate.state == state)
+            .count()
+    };
     let healthy = count(CandidateState::Healthy);
     let broken = count(CandidateState::Broken);
     if all == 0 {
@@ -110,8 +115,11 @@ pub(crate) fn choose(
             });
         }
     }
-    let is_healthy = |it: &Candidate| it.state == CandidateState::Healthy;
-    let paths = candidates.into_iter().filter(is_healthy).map(|it| it.path);
+    let is_healthy = |candidate: &Candidate| candidate.state == CandidateState::Healthy;
+    let paths = candidates
+        .into_iter()
+        .filter(is_healthy)
+        .map(|candidate| candidate.path);
     let mut paths: Vec<_> = paths.collect();
     paths.sort_unstable();
     Random::new(wanted.seed).shuffle(&mut paths);

@@ -92,7 +92,9 @@ mod tests {
             let file = files.iter().find(|file| Path::new(file.0) == path);
             file.map_or_else(String::new, |file| file.1.into())
         };
-        let all = limits(read).into_iter().map(|it| (it.bytes, it.used));
+        let all = limits(read)
+            .into_iter()
+            .map(|limit| (limit.bytes, limit.used));
         all.min().unwrap()
     }
 

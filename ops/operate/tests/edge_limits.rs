@@ -94,9 +94,12 @@ impl Server {
     fn closed(&self, reason: &str) -> f64 {
         let families = self.system.metrics().read().into_iter();
         let mut samples = families
-            .filter(|it| it.name == "http_connections_closed_total")
-            .flat_map(|it| it.samples);
-        samples.find(|it| it.labels[1].1 == reason).unwrap().value
+            .filter(|family| family.name == "http_connections_closed_total")
+            .flat_map(|family| family.samples);
+        samples
+            .find(|sample| sample.labels[1].1 == reason)
+            .unwrap()
+            .value
     }
 }
 

@@ -146,8 +146,14 @@ async fn health_problems_reach_probes_metrics_and_dashboard_and_clear() {
         let state: serde_json::Value = serde_json::from_str(&state).expect("it is JSON");
         let listed = state["verdict"]["findings"].as_array().expect("a list");
         // A loaded machine adds a finding about the runtime.
-        let listed: Vec<_> = listed.iter().filter(|it| it["path"] != "runtime").collect();
-        let what: Vec<_> = listed.iter().filter_map(|it| it["what"].as_str()).collect();
+        let listed: Vec<_> = listed
+            .iter()
+            .filter(|finding| finding["path"] != "runtime")
+            .collect();
+        let what: Vec<_> = listed
+            .iter()
+            .filter_map(|finding| finding["what"].as_str())
+            .collect();
         assert_eq!(what, findings);
         for (problem, finding) in found.iter().rev().zip(listed) {
             assert!(ready.body.contains(&problem.reason), "{}", ready.body);
@@ -277,6 +283,6 @@ async fn problem_has_its_age_and_its_command_at_the_first_request() {
         .await
         .findings
         .into_iter()
-        .find_map(|it| it.command);
+        .find_map(|finding| finding.command);
     assert_eq!(command.unwrap(), "treewarden act app/shop/timers list");
 }

@@ -18,7 +18,7 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
         Data::Struct(data) if generics.params.is_empty() => data
             .fields
             .into_iter()
-            .filter_map(|it| Some((it.ident?, it.ty)))
+            .filter_map(|field| Some((field.ident?, field.ty)))
             .unzip(),
         _ => Default::default(),
     };
@@ -30,7 +30,10 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
     let krate = facade(None);
     let app = quote!(#krate::app);
     let parts = quote!(#krate::app::key_parts);
-    let names: Vec<_> = fields.iter().map(|it| it.unraw().to_string()).collect();
+    let names: Vec<_> = fields
+        .iter()
+        .map(|field| field.unraw().to_string())
+        .collect();
     let prefixes = (1..fields.len()).map(|count| {
         let fields = &fields[..count];
         let types = &types[..count];

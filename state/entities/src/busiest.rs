@@ -118,7 +118,7 @@ mod tests {
             counts
                 .iter()
                 .find(|(key, _)| *key == wanted)
-                .map_or(0, |it| it.1)
+                .map_or(0, |entry| entry.1)
         };
         assert!(count(1) * 20 < messages && count(2) * 10 > messages * 8);
     }

@@ -250,7 +250,9 @@ impl<E: Entity> Kind<E> {
         }
         let entities = Entities::new(name.clone(), &config, remote);
         let shutdown = config.shutdown;
-        let watchdog = callbacks.protection.and_then(|it| it.watchdog);
+        let watchdog = callbacks
+            .protection
+            .and_then(|protection| protection.watchdog);
         let config = Arc::new(config);
         let is_registered = Arc::new(AtomicBool::new(false));
         let known = entities.clone();

@@ -354,7 +354,9 @@ async fn metrics_sum_the_schedulers_of_an_entity_type() {
         reminders.set(&key, "n", HOUR, note("n")).await.unwrap();
     }
     let families = app.system.metrics().read();
-    let family = families.iter().find(|it| it.name == "entities_reminders");
+    let family = families
+        .iter()
+        .find(|family| family.name == "entities_reminders");
     assert_eq!(family.unwrap().samples.len(), 1);
     assert_eq!(metric(&app.system, "entities_reminders"), 3.0);
     drop(running);

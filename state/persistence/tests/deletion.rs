@@ -33,7 +33,9 @@ fn notes(journal: &Journal) -> Vec<String> {
     let mut replay = journal.replay(..);
     let mut notes = Vec::new();
     while let Some(events) = replay.next_blocking().unwrap() {
-        let texts = events.iter().map(|it| String::from_utf8_lossy(it.payload));
+        let texts = events
+            .iter()
+            .map(|event| String::from_utf8_lossy(event.payload));
         notes.extend(texts.map(String::from));
     }
     notes
@@ -73,7 +75,9 @@ async fn read(follower: &mut Follower) -> Vec<String> {
     loop {
         let batch = follower.page().await.unwrap();
         let events = batch.iter();
-        seen.extend(events.map(|(name, it)| format!("{name} {} {}", it.sequence, it.name)));
+        seen.extend(
+            events.map(|(name, event)| format!("{name} {} {}", event.sequence, event.name)),
+        );
         if batch.is_last() {
             return seen;
         }
@@ -407,7 +411,7 @@ async fn many_small_journals_are_not_compacted_again_and_again() {
         .collect();
     assert!(numbers.len() > 4, "{numbers:?}");
     assert!(
-        numbers.iter().all(|it| *it <= 3 * numbers.len()),
+        numbers.iter().all(|number| *number <= 3 * numbers.len()),
         "{numbers:?}"
     );
 }

@@ -25,7 +25,9 @@ async fn read(follower: &mut Follower) -> Vec<String> {
     loop {
         let batch = follower.page().await.unwrap();
         let states = batch.iter();
-        seen.extend(states.map(|(name, it)| format!("{name}#{}={}", it.sequence, it.payload[0])));
+        seen.extend(
+            states.map(|(name, state)| format!("{name}#{}={}", state.sequence, state.payload[0])),
+        );
         if batch.is_last() {
             return seen;
         }

@@ -63,7 +63,10 @@ async fn fenced_store_does_not_report_its_last_events_as_damaged() {
             follower.next().await.map(drop).unwrap_err().to_string(),
             backup.unwrap_err().to_string(),
         ];
-        assert!(errors.iter().all(|it| it.contains("fenced")), "{errors:#?}");
+        assert!(
+            errors.iter().all(|error| error.contains("fenced")),
+            "{errors:#?}"
+        );
     }
 }
 

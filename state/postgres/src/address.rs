@@ -120,10 +120,11 @@ impl Address {
             }
         };
         let (directory, default_passfile) = if cfg!(windows) {
-            let directory = environment("APPDATA").map(|it| PathBuf::from(it).join("postgresql"));
+            let directory =
+                environment("APPDATA").map(|directory| PathBuf::from(directory).join("postgresql"));
             (
                 directory.clone(),
-                directory.map(|it| it.join("pgpass.conf")),
+                directory.map(|directory| directory.join("pgpass.conf")),
             )
         } else {
             (

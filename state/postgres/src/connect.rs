@@ -268,9 +268,11 @@ async fn open(config: &Config, tls: &MakeRustlsConnect) -> Result<Client, Error>
 
 /// Returns whether the same server could accept the connection with the opposite TLS choice.
 fn may_depend_on_tls(error: &Error) -> bool {
-    let is_rejected = error.code().is_some_and(|it| it.code().starts_with("28"));
+    let is_rejected = error
+        .code()
+        .is_some_and(|state| state.code().starts_with("28"));
     // PgBouncer reports "SSL required" as a protocol violation.
-    let is_violation = error.code().is_some_and(|it| it.code() == "08P01");
+    let is_violation = error.code().is_some_and(|state| state.code() == "08P01");
     is_rejected || is_violation || tls_error(error).is_some()
 }
 

@@ -92,11 +92,13 @@ pub fn is_transient(error: &Error) -> bool {
 /// the statement is then unknown, whatever the code is.
 #[must_use]
 pub fn ends_session(error: &Error) -> bool {
-    let severity = error.as_db_error().and_then(|it| it.parsed_severity());
+    let severity = error
+        .as_db_error()
+        .and_then(|error| error.parsed_severity());
     // Some proxies send only the field that a server would translate.
     let is_fatal = error
         .as_db_error()
-        .is_some_and(|it| it.severity() == "FATAL");
+        .is_some_and(|error| error.severity() == "FATAL");
     is_fatal || matches!(severity, Some(Severity::Fatal | Severity::Panic))
 }
 

@@ -217,7 +217,11 @@ fn known(name: &str) -> Option<&'static str> {
 
 /// Splits off the options. A password can contain a `?`, and an option can contain an `@`.
 fn split_query(url: &str) -> (&str, &str) {
-    let is_option = |text: &str| text.split_once('=').and_then(|it| known(it.0)).is_some();
+    let is_option = |text: &str| {
+        text.split_once('=')
+            .and_then(|pair| known(pair.0))
+            .is_some()
+    };
     let (before_at, _) = url.split_once('@').unwrap_or_default();
     let has_options = |(_, query): (&str, &str)| query.split('&').any(is_option);
     let start = if before_at.split_once('?').is_some_and(has_options) {

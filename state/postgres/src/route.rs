@@ -10,7 +10,7 @@ impl Address {
     /// Returns the local address of connections to the server, or `None` for a Unix socket or if
     /// there is no route. No packet is sent to the server.
     pub async fn local_ip(&self) -> Option<IpAddr> {
-        for server in self.servers.iter().filter(|it| !it.is_socket()) {
+        for server in self.servers.iter().filter(|server| !server.is_socket()) {
             let host = server
                 .ip
                 .map_or_else(|| server.host.clone(), |ip| ip.to_string());

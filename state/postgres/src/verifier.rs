@@ -77,7 +77,8 @@ impl Verifier {
         if let Err(error) = chain {
             let certificate = parse(der)?;
             let tbs = &certificate.tbs_certificate;
-            let is_pinned = tbs.subject == tbs.issuer && self.trusted.iter().any(|it| it == der);
+            let is_pinned =
+                tbs.subject == tbs.issuer && self.trusted.iter().any(|trusted| trusted == der);
             let is_version_1 = tbs.version == Version::V1 && tbs.extensions.is_none();
             let is_trusted = is_pinned || is_version_1 && self.has_issuer_of(&certificate);
             if !is_trusted {
@@ -95,7 +96,9 @@ impl Verifier {
         }
         // rustls has not checked the common name against name constraints.
         let mut issuers = self.trusted.iter().chain(intermediates);
-        let is_free = issuers.all(|it| parse(it).is_ok_and(|it| !has_name_constraints(&it)));
+        let is_free = issuers.all(|issuer| {
+            parse(issuer).is_ok_and(|certificate| !has_name_constraints(&certificate))
+        });
         if is_free && has_legacy_name(&parse(der)?, &name.to_str()) {
             Ok(())
         } else {
@@ -129,8 +132,11 @@ impl Verifier {
             return false;
         };
         let mut algorithms = self.algorithms.all.to_vec();
-        algorithms.retain(|it| it.signature_alg_id().as_ref() == algorithm.value());
-        let mut issuers = self.trusted.iter().filter_map(|it| parse(it).ok());
+        algorithms.retain(|candidate| candidate.signature_alg_id().as_ref() == algorithm.value());
+        let mut issuers = self
+            .trusted
+            .iter()
+            .filter_map(|trusted| parse(trusted).ok());
         issuers.any(|issuer| {
             issuer.tbs_certificate.subject == tbs.issuer
                 && !has_name_constraints(&issuer)
@@ -237,7 +243,7 @@ fn is_signed_by(
     public_key(signer).is_some_and(|key| {
         RawPublicKeyEntity::try_from(&key).is_ok_and(|key| {
             let mut algorithms = algorithms.iter();
-            algorithms.any(|it| key.verify_signature(*it, message, signature).is_ok())
+            algorithms.any(|algorithm| key.verify_signature(*algorithm, message, signature).is_ok())
         })
     })
 }
@@ -267,7 +273,8 @@ fn has_legacy_name(certificate: &Certificate, host: &str) -> bool {
     }
     let mut attributes = tbs.subject.0.iter().flat_map(|part| part.0.iter());
     let common_name = attributes.find(|attribute| attribute.oid == COMMON_NAME);
-    let common_name = common_name.and_then(|it| str::from_utf8(it.value.value()).ok());
+    let common_name =
+        common_name.and_then(|attribute| str::from_utf8(attribute.value.value()).ok());
     let matches = |name: &str| match (name.strip_prefix("*."), host.split_once('.')) {
         (Some(domain), Some((_, parent))) if !is_ip => domain.eq_ignore_ascii_case(parent),
         _ => name.eq_ignore_ascii_case(host),

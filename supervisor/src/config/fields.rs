@@ -201,8 +201,10 @@ pub(super) fn kind_of(child: &Child) -> &'static str {
 
 /// Reads the settings of one path, and rejects unknown fields.
 pub(super) fn read(section: &mut Section) -> Result<Vec<(&'static str, Setting, Place)>, Error> {
-    let of_supervisor = OF_SUPERVISOR.iter().map(|it| (it.name, &it.bounds));
-    let of_child = OF_CHILD.iter().map(|it| (it.name, &it.bounds));
+    let of_supervisor = OF_SUPERVISOR
+        .iter()
+        .map(|field| (field.name, &field.bounds));
+    let of_child = OF_CHILD.iter().map(|field| (field.name, &field.bounds));
     let mut settings = Vec::new();
     for (name, bounds) in of_supervisor.chain(of_child) {
         let setting = match bounds.clone() {

@@ -143,7 +143,8 @@ fn only_end_to_end_tests_can_be_skipped() {
         for statement in source.split("treewarden_test_support::").skip(1) {
             let path = statement.split([';', '(']).next().unwrap();
             let mut names = path.split(|c: char| !c.is_alphanumeric() && c != '_');
-            let needs = names.find(|it| ["skip", "program", "postgres", "browser"].contains(it));
+            let needs =
+                names.find(|name| ["skip", "program", "postgres", "browser"].contains(name));
             assert_eq!(needs, None, "move this test of {member} to tests/tests");
         }
     }

@@ -19,7 +19,9 @@ fn layers() -> Vec<String> {
     let rows = section.split("\n#").next().unwrap().lines();
     let cells = rows.filter_map(|row| row.strip_prefix("| ")?.split('|').next());
     let names = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
-    names.map(|it| it.trim_end_matches('/').into()).collect()
+    names
+        .map(|name| name.trim_end_matches('/').into())
+        .collect()
 }
 
 fn sources() -> Sources {
@@ -163,7 +165,7 @@ fn imports(sources: &Sources) -> BTreeMap<&Path, BTreeSet<&Path>> {
         let named = named.unwrap().0;
         let item = path.get(named.len());
         let mut found = item
-            .and_then(|it| definitions.get(&**it).cloned())
+            .and_then(|item| definitions.get(&**item).cloned())
             .unwrap_or_default();
         found.retain(|module| module.starts_with(named));
         // What the root re-exports counts as the root, which is above every layer.
@@ -175,18 +177,24 @@ fn imports(sources: &Sources) -> BTreeMap<&Path, BTreeSet<&Path>> {
     };
     let of = |module| paths_in(sources, module).into_iter().flat_map(resolve);
     let files = sources.keys().filter(|module| !module.is_empty());
-    files.map(|it| (it, of(it).collect())).collect()
+    files.map(|file| (file, of(file).collect())).collect()
 }
 
 fn upward_imports(sources: &Sources) -> Vec<String> {
     let layers = layers();
-    let rank = |module: &Path| layers.iter().position(|it| Some(it) == module.first());
+    let rank = |module: &Path| {
+        layers
+            .iter()
+            .position(|layer| Some(layer) == module.first())
+    };
     let mut found = Vec::new();
     for (file, used) in imports(sources) {
         let own = rank(file).unwrap_or_else(|| panic!("{file:?} is in no layer"));
         // The prelude is a list of the root's public items.
-        let is_upward = |it: &&Path| file[0] != "prelude" && rank(it).is_none_or(|it| it > own);
-        let described = |it: &Path| format!("{} uses crate::{}", file.join("::"), it.join("::"));
+        let is_upward =
+            |import: &&Path| file[0] != "prelude" && rank(import).is_none_or(|layer| layer > own);
+        let described =
+            |import: &Path| format!("{} uses crate::{}", file.join("::"), import.join("::"));
         found.extend(used.into_iter().filter(is_upward).map(described));
     }
     found
@@ -199,30 +207,41 @@ fn large_cycles(sources: &Sources) -> BTreeSet<Vec<String>> {
         let mut next = vec![start];
         while let Some(file) = next.pop() {
             let used = imports.get(file).into_iter().flatten();
-            next.extend(used.filter(|it| seen.insert(**it)));
+            next.extend(used.filter(|import| seen.insert(**import)));
         }
         (start, seen)
     };
     let reachable: BTreeMap<_, _> = imports.keys().copied().map(reachable).collect();
     let cycles = reachable.iter().map(|(file, others)| {
-        let returns = |other: &&&Path| reachable.get(**other).is_some_and(|it| it.contains(file));
+        let returns = |other: &&&Path| {
+            reachable
+                .get(**other)
+                .is_some_and(|reached| reached.contains(file))
+        };
         others
             .iter()
             .filter(returns)
-            .map(|it| it.join("::"))
+            .map(|other| other.join("::"))
             .collect::<Vec<_>>()
     });
-    cycles.filter(|it| it.len() > CYCLE_FILES_MAX).collect()
+    cycles
+        .filter(|cycle| cycle.len() > CYCLE_FILES_MAX)
+        .collect()
 }
 
 /// Returns the files outside these layers that have one of these tokens.
 fn files_with(words: &[&str], outside: &[&str]) -> Vec<String> {
     let mut sources = sources();
     sources.retain(|module, tokens| {
-        module.first().is_some_and(|it| !outside.contains(&&**it))
-            && tokens.iter().any(|it| words.contains(&&**it))
+        module
+            .first()
+            .is_some_and(|layer| !outside.contains(&&**layer))
+            && tokens.iter().any(|token| words.contains(&&**token))
     });
-    sources.into_keys().map(|it| it.join("::")).collect()
+    sources
+        .into_keys()
+        .map(|module| module.join("::"))
+        .collect()
 }
 
 #[test]
@@ -240,10 +259,10 @@ fn no_import_cycle_has_more_than_ten_files() {
 #[test]
 fn higher_layers_do_not_know_the_cluster() {
     let crates =
-        ["cluster", "consensus", "sharding", "volumes"].map(|it| format!("treewarden_{it}"));
+        ["cluster", "consensus", "sharding", "volumes"].map(|name| format!("treewarden_{name}"));
     let words: Vec<_> = crates
         .iter()
-        .map(|it| &**it)
+        .map(|name| &**name)
         .chain(["\"cluster\"", "Deployment"])
         .collect();
     let found = files_with(

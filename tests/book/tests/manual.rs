@@ -300,7 +300,9 @@ fn the_reference_lists_each_cargo_feature_with_those_that_it_includes() {
         let includes = row.expect(name).rsplit('|').nth(1).unwrap();
         let listed: Vec<_> = includes.split('`').skip(1).step_by(2).collect();
         let enabled = enables.split('"').skip(1).step_by(2);
-        let enabled: Vec<_> = enabled.filter(|it| !it.contains([':', '/'])).collect();
+        let enabled: Vec<_> = enabled
+            .filter(|feature| !feature.contains([':', '/']))
+            .collect();
         assert_eq!(listed, enabled, "{name}");
     }
 }

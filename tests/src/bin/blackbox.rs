@@ -111,7 +111,11 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
         plan.faults
             .retain(|fault| fault.applies_to(deployment) && !fault.changes_version());
     }
-    if let Some(fault) = plan.faults.iter().find(|it| !it.applies_to(deployment)) {
+    if let Some(fault) = plan
+        .faults
+        .iter()
+        .find(|fault| !fault.applies_to(deployment))
+    {
         return Err(format!("the fault {} does not apply to {deployment}", fault.name).into());
     }
     if plan.previous.is_none() && plan.faults.iter().any(Fault::changes_version) {
@@ -157,10 +161,10 @@ fn run(plan: &Plan) -> io::Result<bool> {
     };
     driver.note(&format!(
         "{} acknowledged writes, {} reads, {} rejected calls, {} with unknown outcome",
-        count(|it| matches!(it, Outcome::Appended(_) | Outcome::Swapped)),
-        count(|it| matches!(it, Outcome::List(_) | Outcome::Value(_))),
-        count(|it| matches!(it, Outcome::Rejected(_))),
-        count(|it| matches!(it, Outcome::Unknown(_))),
+        count(|outcome| matches!(outcome, Outcome::Appended(_) | Outcome::Swapped)),
+        count(|outcome| matches!(outcome, Outcome::List(_) | Outcome::Value(_))),
+        count(|outcome| matches!(outcome, Outcome::Rejected(_))),
+        count(|outcome| matches!(outcome, Outcome::Unknown(_))),
     ));
     if failures.is_empty() {
         println!("passed: the history is linearizable");

@@ -45,7 +45,11 @@ pub(super) fn inflict(
     find(&dir.join(below), prefix, &mut files)?;
     if target == Target::Voter {
         // A node keeps the log directories of its earlier voters.
-        let modified = |file: &&PathBuf| file.metadata().and_then(|it| it.modified()).ok();
+        let modified = |file: &&PathBuf| {
+            file.metadata()
+                .and_then(|metadata| metadata.modified())
+                .ok()
+        };
         let newest = files.iter().max_by_key(modified).cloned();
         files.retain(|file| file.parent() == newest.as_deref().and_then(Path::parent));
     }

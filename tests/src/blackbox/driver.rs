@@ -187,12 +187,13 @@ impl Driver {
     /// Returns the acknowledged appends that an app has made with idempotency keys.
     pub fn keyed_appends(&self) -> Vec<KeyedAppend> {
         let operations = self.repeatable.iter().map(|id| &self.history[*id]);
-        let appends = operations.filter_map(|it| match (it.call, &it.outcome) {
-            (Call::Append(value), Outcome::Appended(_)) => {
-                Some((it.key, value, it.outcome.clone()))
-            }
-            _ => None,
-        });
+        let appends =
+            operations.filter_map(|operation| match (operation.call, &operation.outcome) {
+                (Call::Append(value), Outcome::Appended(_)) => {
+                    Some((operation.key, value, operation.outcome.clone()))
+                }
+                _ => None,
+            });
         appends.collect()
     }
 
@@ -469,7 +470,9 @@ impl Driver {
             driver.members[node].inquiry.1.is_some() || !driver.is_running(node)
         })?;
         let reply = self.members[node].inquiry.1.take();
-        Ok(reply.map(|it| serde_json::from_str(&it)).transpose()?)
+        Ok(reply
+            .map(|reply| serde_json::from_str(&reply))
+            .transpose()?)
     }
 
     /// Accesses each key through one of the nodes until the call succeeds. Returns the last call

@@ -123,12 +123,20 @@ mod tests {
             };
             change(&mut effects);
             let problem = difference(effects, &delivered.iter().copied().collect());
-            problem.map_or(String::new(), |it| it.split(':').next().unwrap().into())
+            problem.map_or(String::new(), |problem| {
+                problem.split(':').next().unwrap().into()
+            })
         };
         assert_eq!(blamed(|_| {}, &[1, 2, 3]), "");
-        assert_eq!(blamed(|it| it.received.reverse(), &[1, 2]), "messages");
-        assert_eq!(blamed(|it| it.fired.push(1), &[1, 2]), "timers");
-        assert_eq!(blamed(|it| it.viewed.truncate(1), &[1, 2]), "view");
+        assert_eq!(
+            blamed(|effects| effects.received.reverse(), &[1, 2]),
+            "messages"
+        );
+        assert_eq!(blamed(|effects| effects.fired.push(1), &[1, 2]), "timers");
+        assert_eq!(
+            blamed(|effects| effects.viewed.truncate(1), &[1, 2]),
+            "view"
+        );
         assert_eq!(blamed(|_| {}, &[1]), "outbox");
     }
 }

@@ -64,7 +64,7 @@ impl Driver {
             let health: Option<Vec<String>> = driver.inquire(node, &Request::Health)?;
             let found = health
                 .as_ref()
-                .map(|all| all.iter().any(|it| it.contains(word)));
+                .map(|all| all.iter().any(|line| line.contains(word)));
             let verb = if is_reported { "lacks" } else { "still has" };
             let problem = || format!("the health of node {node} {verb} {word:?}: {health:?}");
             Ok((found != Some(is_reported)).then(problem))

@@ -96,7 +96,7 @@ pub(super) fn read_all(driver: &mut Driver) -> io::Result<Vec<(Key, Outcome)>> {
     driver.access(&driver.nodes(), &keys, Access::Read)?;
     let newest_read = |key| {
         let mut history = driver.history().iter();
-        let read = history.rfind(|it| it.key == key && it.is_read());
+        let read = history.rfind(|operation| operation.key == key && operation.is_read());
         (key, read.expect("the key was just read").outcome.clone())
     };
     Ok(keys.into_iter().map(newest_read).collect())

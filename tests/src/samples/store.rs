@@ -222,7 +222,9 @@ async fn start_sender(
     outbox: &Outbox<Amount>,
     deliver: impl Fn(Delivery<Amount>) -> Result<(), NotDelivered> + Send + Sync + 'static,
 ) -> Result<Tree, Failure> {
-    let sender = outbox.sender("sender", move |it| std::future::ready(deliver(it)));
+    let sender = outbox.sender("sender", move |delivery| {
+        std::future::ready(deliver(delivery))
+    });
     let tree = Supervisor::one_for_one("sending").child(sender);
     Ok(tree.start(&System::new("sample")).await?)
 }
@@ -347,7 +349,10 @@ async fn verify_journals(store: &Store) -> Result<(), Failure> {
         assert_eq!((it.sequence, &*it.name, it.version, &*it.payload), expected);
     }
     let followers = store.followers();
-    let followers: Vec<_> = followers.iter().map(|it| &*it.follower).collect();
+    let followers: Vec<_> = followers
+        .iter()
+        .map(|follower| &*follower.follower)
+        .collect();
     assert_eq!(followers, ["search"]);
     Ok(())
 }
@@ -361,12 +366,12 @@ async fn verify_outbox(store: &Store) -> Result<(), Failure> {
 
     let delivered = Arc::new(Mutex::new(Vec::new()));
     let inbox = delivered.clone();
-    let sender = start_sender(&outbox, move |it| {
-        let order = it.order.as_deref().map(str::to_owned);
+    let sender = start_sender(&outbox, move |delivery| {
+        let order = delivery.order.as_deref().map(str::to_owned);
         inbox
             .lock()
             .expect("no panic")
-            .push((it.message, it.key, order));
+            .push((delivery.message, delivery.key, order));
         Ok(())
     });
     let sender = sender.await?;

@@ -18,8 +18,8 @@ async fn backup_is_restored_into_postgresql_and_out_of_it() {
         let schema = format!("restored{nodes}");
         let dir = second.path().join(nodes.to_string());
         let back = from(&dir);
-        let configure = move |it| {
-            restore(it)
+        let configure = move |config| {
+            restore(config)
                 .database_url(&url)
                 .database_schema(&schema)
                 .backup_dir(&dir)

@@ -149,7 +149,7 @@ async fn back_up(system: &System) {
         let action = system
             .actions_at("backup/test")
             .into_iter()
-            .find(|it| it.verb == verb);
+            .find(|action| action.verb == verb);
         action
             .unwrap()
             .act(ActionOrder::by("test").value(value))
@@ -168,8 +168,8 @@ async fn until_metric(system: &System, name: &str, value: f64) {
     until(&format!("{name} is {value}"), || {
         let families = system.metrics().read().into_iter();
         let samples = families
-            .filter(|it| it.name == name)
-            .flat_map(|it| it.samples);
+            .filter(|family| family.name == name)
+            .flat_map(|family| family.samples);
         samples.map(|sample| sample.value).reduce(|a, b| a + b) == Some(value)
     })
     .await;
@@ -182,7 +182,7 @@ async fn is_ready_with(system: &System, text: &str) -> bool {
             .health()
             .read()
             .into_iter()
-            .find(|it| format!("{it:?}").contains(text))
+            .find(|problem| format!("{problem:?}").contains(text))
     };
     !until_some(text, find).await.blocks_readiness
 }
@@ -431,7 +431,7 @@ async fn query_of_the_guide_returns_the_history_of_an_entity() {
     };
     let url = server.url();
     let bank = TestClusterBuilder::new(1)
-        .configure(move |it| it.database_url(&url).database_schema("queried"));
+        .configure(move |config| config.database_url(&url).database_schema("queried"));
     let bank = bank.start(build).await.unwrap();
     for (key, cents) in [(7_u32, 5), (77, 1), (7, 9)] {
         bank.node(0).accounts.of(key).receive(cents).await.unwrap();
@@ -440,7 +440,7 @@ async fn query_of_the_guide_returns_the_history_of_an_entity() {
     let guide = std::fs::read_to_string(guide).unwrap();
     let query = guide
         .split("```")
-        .find_map(|it| it.strip_prefix("sql"))
+        .find_map(|block| block.strip_prefix("sql"))
         .unwrap();
     let rows = server.sql(&query.replace("shop.", "queried."));
     let without_time = rows.lines().map(|row| row.rsplit_once('|').unwrap().0);

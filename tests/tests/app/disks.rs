@@ -31,7 +31,7 @@ fn small_disk() -> Option<PathBuf> {
     if !mounted()
         .arg("true")
         .output()
-        .is_ok_and(|it| it.status.success())
+        .is_ok_and(|output| output.status.success())
     {
         skip("`unshare`, and permission to mount a tmpfs");
         return None;

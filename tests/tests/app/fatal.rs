@@ -47,7 +47,7 @@ impl Mine {
 fn recurse(depth: u64) -> u64 {
     depth
         .checked_add(1)
-        .map_or(0, |it| std::hint::black_box(recurse(it)) + 1)
+        .map_or(0, |deeper| std::hint::black_box(recurse(deeper)) + 1)
 }
 
 /// Runs a node that writes its health to a file whenever it has served several keys.

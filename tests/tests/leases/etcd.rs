@@ -233,7 +233,7 @@ async fn client_fails_over_from_a_down_or_silent_member() {
     let (certificate, key) = server.authority.issue("failover");
     let list = |scheme, port| {
         [free_port(), silent, port]
-            .map(|it| format!("{scheme}://127.0.0.1:{it}"))
+            .map(|port| format!("{scheme}://127.0.0.1:{port}"))
             .join(",")
     };
     let grpc = Access::at(list("https", server.tls_port)).authorities(server.authority.file());

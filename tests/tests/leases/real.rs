@@ -50,7 +50,7 @@ impl ConsulAgent {
             "limits": { "http_max_conns_per_client": 2000 },
             "server": server.is_none(),
             "bootstrap": server.is_none(),
-            "retry_join": server.map(|it| format!("127.0.0.1:{}", it.gossip)).into_iter().collect::<Vec<_>>(),
+            "retry_join": server.map(|server| format!("127.0.0.1:{}", server.gossip)).into_iter().collect::<Vec<_>>(),
             "ports": {
                 "http": http, "serf_lan": gossip, "server": free_port(),
                 "dns": -1, "grpc": -1, "serf_wan": -1,
@@ -175,7 +175,8 @@ impl Subject for ApiServer {
             let all = kubectl(&["get", "leases", "-o", "json"]).await;
             let all: Value = serde_json::from_str(&all).expect("it prints JSON");
             let mut items = all["items"].as_array().expect("a list").iter();
-            let lease = items.find(|it| it["metadata"]["annotations"]["treewarden/lease"] == name);
+            let lease =
+                items.find(|item| item["metadata"]["annotations"]["treewarden/lease"] == name);
             let object = lease.and_then(|lease| lease["metadata"]["name"].as_str());
             kubectl(&["delete", "lease", object.expect("the lease exists")]).await;
             true

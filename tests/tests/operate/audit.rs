@@ -33,7 +33,14 @@ async fn findings(system: &System, children: impl IntoIterator<Item = Child>) ->
     tree.kill();
     tree.wait().await;
     findings
-        .map(|it| format!("{} {} {}", it.rule.risk.kind(), it.rule.name, it.path))
+        .map(|finding| {
+            format!(
+                "{} {} {}",
+                finding.rule.risk.kind(),
+                finding.rule.name,
+                finding.path
+            )
+        })
         .collect()
 }
 

@@ -102,12 +102,14 @@ async fn figures() -> BTreeSet<String> {
         let families = system.metrics().read();
         families
             .iter()
-            .any(|it| it.name == "app_queue_pending" && !it.samples.is_empty())
+            .any(|family| family.name == "app_queue_pending" && !family.samples.is_empty())
     })
     .await;
     until_async("the disk is measured", async || {
         let families = system.metrics().read();
-        families.iter().any(|it| it.name == "disk_free_bytes")
+        families
+            .iter()
+            .any(|family| family.name == "disk_free_bytes")
     })
     .await;
     let requests = operate.requests("shop");

@@ -22,7 +22,7 @@ async fn answer_is_streamed_again_after_its_owner_is_killed() {
     .await;
     page.until_text("#status", "Connected").await;
 
-    let words: String = (0..120).map(|it| format!("<i>{it} ")).collect();
+    let words: String = (0..120).map(|number| format!("<i>{number} ")).collect();
     submit(&page, "question", &words).await;
     page.until_text("#draft", "<i>3").await;
     nodes[owner].process.kill().unwrap();

@@ -31,7 +31,7 @@ pub(super) fn owner(entity: &str, asked: &Counter) -> usize {
         let report = treewarden(&command, &Vec::new()).1;
         owner = NAMES
             .iter()
-            .position(|it| report.contains(&format!("owned by node {it},")));
+            .position(|name| report.contains(&format!("owned by node {name},")));
         owner.is_some()
     });
     owner.unwrap()
@@ -47,7 +47,7 @@ async fn two_pages_see_every_bid_once_while_the_owner_is_killed() {
     nodes.iter().for_each(until_ready);
     let urls = nodes
         .each_ref()
-        .map(|it| format!("http://127.0.0.1:{}/", it.port));
+        .map(|node| format!("http://127.0.0.1:{}/", node.port));
 
     near.open(&urls[0]).await;
     submit(&near, "item", TITLE).await;

@@ -117,7 +117,7 @@ pub(super) fn until_ready(node: &Counter) {
     let port = node.dashboard.rsplit(':').next().unwrap().parse().unwrap();
     let request = format!("GET /readyz HTTP/1.0\r\nhost: {}\r\n\r\n", node.dashboard);
     until_blocking("the node is ready", || {
-        exchange(port, &request).is_ok_and(|it| it.starts_with("HTTP/1.0 200"))
+        exchange(port, &request).is_ok_and(|response| response.starts_with("HTTP/1.0 200"))
     });
 }
 
@@ -142,7 +142,10 @@ impl Load {
                 let request = format!("POST /mails/{number} HTTP/1.1\r\nconnection: close\r\n\r\n");
                 requests.push(thread::spawn(move || exchange(port, &request)));
             }
-            requests.into_iter().map(|it| it.join().unwrap()).collect()
+            requests
+                .into_iter()
+                .map(|request| request.join().unwrap())
+                .collect()
         });
         Self {
             unready,
@@ -155,9 +158,11 @@ impl Load {
     fn finish(self) -> usize {
         drop(self.running);
         let responses = self.responses.join().unwrap();
-        let failed = responses
-            .iter()
-            .filter(|it| !it.as_ref().is_ok_and(|it| it.starts_with("HTTP/1.1 200")));
+        let failed = responses.iter().filter(|response| {
+            !response
+                .as_ref()
+                .is_ok_and(|text| text.starts_with("HTTP/1.1 200"))
+        });
         let failed: Vec<_> = failed.collect();
         assert!(failed.is_empty(), "{failed:#?}");
         responses.len()

@@ -69,8 +69,8 @@ impl Counter {
             let log = fs::read_to_string(&counter.log).unwrap();
             let address = log
                 .split_once("dashboard")
-                .and_then(|it| it.1.split_once("http://"));
-            let address = address.and_then(|it| it.1.split_once('/'));
+                .and_then(|parts| parts.1.split_once("http://"));
+            let address = address.and_then(|parts| parts.1.split_once('/'));
             address.is_some_and(|(address, _)| {
                 counter.dashboard = address.into();
                 true

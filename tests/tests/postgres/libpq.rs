@@ -93,7 +93,7 @@ impl Fixture {
             .replace('~', &self.home.path().display().to_string())
             .replace("$PORT", &self.server.port.to_string());
         let (variables, url) = case.rsplit_once(' ').unwrap_or(("", &case));
-        let variables = variables.split(' ').filter_map(|it| it.split_once('='));
+        let variables = variables.split(' ').filter_map(|pair| pair.split_once('='));
         let variables = variables.map(|(name, value)| (name.into(), value.into()));
         (variables.collect(), format!("postgres://{url}"))
     }
@@ -115,7 +115,15 @@ impl Fixture {
     /// Returns the outcome and the error message.
     async fn connect(&self, case: &str) -> (Outcome, String) {
         let (variables, url) = self.expand(case);
-        let variable = |name: &str| Some(variables.iter().find(|it| it.0 == name)?.1.clone());
+        let variable = |name: &str| {
+            Some(
+                variables
+                    .iter()
+                    .find(|variable| variable.0 == name)?
+                    .1
+                    .clone(),
+            )
+        };
         let address = Address::parse_in(&url, &variable, Some(self.home.path().into()));
         match address.expect(case).connect().await {
             Ok(client) => {

@@ -106,7 +106,7 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
             let appends = [b"log_append(", b"rows_write(", b"INSERT INTO"];
             let is_append = request
                 .windows(11)
-                .any(|some| appends.iter().any(|it| some == *it));
+                .any(|some| appends.iter().any(|append| some == *append));
             let cut = if is_append {
                 proxy.cuts.lock().expect("no panic").pop()
             } else {

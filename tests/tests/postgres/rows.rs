@@ -94,8 +94,8 @@ async fn reads_fetch_little_more_than_their_data_and_a_takeover_almost_nothing()
     for _ in 0..20 {
         let event = [NewEvent::new("booked", 1, &[7; 1000])];
         let journals = (0..200).map(|key| previous.journal(key.to_string()));
-        let all = journals.fold(previous.transaction(), |all, it| {
-            all.append(&it, Expected::Any, &event)
+        let all = journals.fold(previous.transaction(), |all, journal| {
+            all.append(&journal, Expected::Any, &event)
         });
         all.commit().await.unwrap();
     }
@@ -132,7 +132,7 @@ async fn stores_share_the_round_trips_of_loads_and_commits() {
     let proxy = Proxy::to(server.port);
     let process = Process::new(server.trusted_url_at(proxy.port), "rows_sharing");
     let stores = join_all(
-        (0..64).map(|it| Store::open(process.storage(true).store(format!("ranges/{it}")))),
+        (0..64).map(|range| Store::open(process.storage(true).store(format!("ranges/{range}")))),
     )
     .await;
     let stores: Vec<_> = stores.into_iter().map(Result::unwrap).collect();
@@ -146,11 +146,16 @@ async fn stores_share_the_round_trips_of_loads_and_commits() {
     .await;
     assert!(proxy.requests.load(Relaxed) < 64);
     proxy.latency_ms.store(0, Relaxed);
-    let states = join_all(stores.iter().map(|it| it.states(vec!["key/0".into()]))).await;
+    let states = join_all(
+        stores
+            .iter()
+            .map(|store| store.states(vec!["key/0".into()])),
+    )
+    .await;
     assert!(
         states
             .into_iter()
-            .map(|it| it.unwrap()[0].take().unwrap().payload.len())
+            .map(|state| state.unwrap()[0].take().unwrap().payload.len())
             .eq(1..=64)
     );
 }

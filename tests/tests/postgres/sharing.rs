@@ -140,7 +140,10 @@ async fn concurrent_opens_share_round_trips() {
         println!("{round_trips} round trips for the {start} start");
         // A single store needs more than ten.
         assert!(round_trips < 2 * 256, "{round_trips} round trips");
-        let stores: Vec<Store> = stores.into_iter().map(|it| it.expect("it opens")).collect();
+        let stores: Vec<Store> = stores
+            .into_iter()
+            .map(|store| store.expect("it opens"))
+            .collect();
         join_all(stores.iter().map(Store::close)).await;
         proxy.requests.store(0, Relaxed);
     }
@@ -162,7 +165,9 @@ async fn appends_of_many_stores_and_schemas_commit_together_and_once() {
     let file = file();
     for (offset, cut) in (0..).zip([None, Some(Cut::Before), Some(Cut::After)]) {
         proxy.is_paused.store(true, Relaxed);
-        let appends = storages.iter_mut().map(|it| it.append(&file, offset, b"x"));
+        let appends = storages
+            .iter_mut()
+            .map(|storage| storage.append(&file, offset, b"x"));
         let mut appends: Vec<_> = appends.collect();
         for append in &mut appends {
             assert!(poll!(append).is_pending());
@@ -215,7 +220,7 @@ async fn a_fenced_failing_or_locked_store_does_not_affect_its_batch() {
     let payloads = [b"a", b"b", b"F", b"c", b"d", b"e"];
     let appends = storages.iter_mut().zip(payloads);
     let mut appends: Vec<_> = appends
-        .map(|(it, bytes)| it.append(&file, 0, bytes))
+        .map(|(storage, bytes)| storage.append(&file, 0, bytes))
         .collect();
     for append in &mut appends[4..] {
         assert!(poll!(append).is_pending());
@@ -224,7 +229,7 @@ async fn a_fenced_failing_or_locked_store_does_not_affect_its_batch() {
     let results = soon(join_all(appends)).await;
     let errors = results
         .into_iter()
-        .map(|it| it.err().map(|error| error.kind));
+        .map(|result| result.err().map(|error| error.kind));
     let fenced = StorageErrorKind::Fenced;
     let full = StorageErrorKind::Full;
     assert_eq!(

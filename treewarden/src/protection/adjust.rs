@@ -127,7 +127,9 @@ impl Adjust for Arc<Breaker> {
             let offered = changes.iter().map(|&(verb, effect, done, change)| {
                 let breaker = breaker.clone();
                 Action::new(path.clone(), verb, effect, move |_| {
-                    let changed = breaker.upgrade().map(|it| change(&it, Instant::now()));
+                    let changed = breaker
+                        .upgrade()
+                        .map(|breaker| change(&breaker, Instant::now()));
                     let gone = || Failure::msg("the breaker no longer exists");
                     ready(changed.map(|()| done.to_owned()).ok_or_else(gone))
                 })

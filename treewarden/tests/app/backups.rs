@@ -62,7 +62,7 @@ fn backups_during_moves_and_a_crash_have_the_exact_total() {
         for id in ids {
             let from = from(dir.path());
             check(
-                &start((1, false), move |it| from(it).restore_id(&id))
+                &start((1, false), move |config| from(config).restore_id(&id))
                     .await
                     .unwrap(),
             )
@@ -80,9 +80,11 @@ fn one_process_moves_to_a_cluster_and_back() {
         let restore = from(first.path());
         let dir = second.path().to_owned();
         let nodes = soak(3, 5);
-        let cluster = start((nodes, false), move |it| restore(it).backup_dir(&dir))
-            .await
-            .unwrap();
+        let cluster = start((nodes, false), move |config| {
+            restore(config).backup_dir(&dir)
+        })
+        .await
+        .unwrap();
         check(&cluster).await;
         back_up(cluster.system(2)).await;
         drop(cluster);
@@ -108,7 +110,7 @@ async fn requested_or_unfinished_restore_needs_no_setting_and_data_is_never_over
     let used = bank.data_dir(0);
     let source = RestoreSource::new(dir.path());
     source.request_in(&used).unwrap_err();
-    let error = start((1, false), move |it| restore(it).data_dir(&used))
+    let error = start((1, false), move |config| restore(config).data_dir(&used))
         .await
         .unwrap_err();
     assert!(
@@ -132,7 +134,7 @@ async fn requested_or_unfinished_restore_needs_no_setting_and_data_is_never_over
     store.close().await.unwrap();
     for dir in [requested, unfinished] {
         check(
-            &start((1, false), move |it| it.data_dir(&dir))
+            &start((1, false), move |config| config.data_dir(&dir))
                 .await
                 .unwrap(),
         )

@@ -206,7 +206,8 @@ fn keys_and_events_are_listed_in_pages() {
         assert_eq!((page.events.len(), page.next), (2, Some(3)));
         let act = async |verb: &str, value: &str| {
             let mut actions = app.system(0).actions().all().into_iter();
-            let action = actions.find(|it| &*it.path == "entities/notes" && it.verb == verb);
+            let action =
+                actions.find(|action| &*action.path == "entities/notes" && action.verb == verb);
             action
                 .unwrap()
                 .act(ActionOrder::by("test").value(value))

@@ -26,8 +26,10 @@ fn mixed(app: &mut App) -> Result<Admin, Failure> {
         app.supervise(Child::future("earlier", move || {
             let node = node.clone();
             async move {
-                let change = node.agent().change_metadata(|it| {
-                    it.values.insert("treewarden.formats".into(), "1".into());
+                let change = node.agent().change_metadata(|metadata| {
+                    metadata
+                        .values
+                        .insert("treewarden.formats".into(), "1".into());
                 });
                 change.await.unwrap();
                 std::future::pending::<()>().await;
@@ -49,7 +51,7 @@ async fn until_complete(service: &Service) {
                 .node(node)
                 .formats()
                 .await
-                .is_ok_and(|it| it.is_complete())
+                .is_ok_and(|formats| formats.is_complete())
         };
         until_async("the migration is complete", is_complete).await;
         until_async("the directory has the level", async || {
@@ -100,7 +102,7 @@ fn existing_service_keeps_its_level_until_it_is_upgraded() {
 #[test]
 fn upgrade_names_the_nodes_that_are_outdated_or_silent() {
     simulate_small(async || {
-        let builder = TestClusterBuilder::new(3).configure(|it| it.format_level(1));
+        let builder = TestClusterBuilder::new(3).configure(|config| config.format_level(1));
         let mut service = builder.start(mixed).await.unwrap();
         let refusal = async |service: &Service| {
             sleep(Duration::from_secs(3)).await;
@@ -141,7 +143,9 @@ fn new_cluster_with_an_outdated_node_keeps_the_old_formats() {
         assert_eq!(level(&service).await, 1);
 
         let mut actions = service.system(0).actions().all().into_iter();
-        let upgrade = actions.find(|it| it.verb == "upgrade-ignoring").unwrap();
+        let upgrade = actions
+            .find(|action| action.verb == "upgrade-ignoring")
+            .unwrap();
         upgrade
             .act(ActionOrder::by("test").value("n2"))
             .await

@@ -38,8 +38,8 @@ fn metric(service: &Service, name: &str) -> u64 {
         .into_iter()
         .flat_map(|node| service.system(node).metrics().read());
     let samples = families
-        .filter(|it| it.name == name)
-        .flat_map(|it| it.samples);
+        .filter(|family| family.name == name)
+        .flat_map(|family| family.samples);
     samples.map(|sample| sample.value as u64).sum()
 }
 
@@ -74,7 +74,7 @@ fn restart_loads_no_inactive_key_and_a_damaged_index_is_rebuilt() {
 #[test]
 fn new_owner_of_a_range_uses_the_index_of_the_previous_one() {
     crate::app::simulate_small(async || {
-        let builder = TestClusterBuilder::new(3).configure(|it| it.index_cache_kib(1024));
+        let builder = TestClusterBuilder::new(3).configure(|config| config.index_cache_kib(1024));
         let mut service = filled(builder, 200).await;
         service.rolling_restart().await.unwrap();
         let list = async || service.node(0).keys(None, 1000).await.ok();

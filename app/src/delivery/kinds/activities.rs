@@ -45,7 +45,7 @@ impl Work for ActivityWork {
     fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
         let started = Started::of_envelope(record)?;
         let timer = ActivityTimer::parse(&started.timer);
-        listed.name = timer.map_or("", |it| it.shown_name()).into();
+        listed.name = timer.map_or("", |timer| timer.shown_name()).into();
         listed.from = Some(started.entity);
         Ok(Some(started.input))
     }
@@ -115,7 +115,7 @@ impl Policy for Activities {
     }
 
     fn is_running(&self, pending: &Pending, id: u64) -> bool {
-        self.run(pending, id).is_none_or(|it| it.is_running())
+        self.run(pending, id).is_none_or(|run| run.is_running())
     }
 
     fn last_error(&self, pending: &Pending, id: u64) -> Option<String> {
@@ -162,7 +162,7 @@ pub(crate) fn serve(wiring: &mut Wiring) {
             *run.renewed.locked() = Some(tokio::time::Instant::now());
             let is_recalled = queue.with(|queue, _| queue.recalled.remove(&id));
             Ok(
-                if !is_recalled && state.holds.read(|it| it.awaits_call(&name, id)) {
+                if !is_recalled && state.holds.read(|holds| holds.awaits_call(&name, id)) {
                     Renewal::Renewed
                 } else {
                     Renewal::Replaced

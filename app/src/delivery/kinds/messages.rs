@@ -55,8 +55,8 @@ impl Work for MessageWork {
             // An unreadable message can still be discarded.
             let queued = payload(queue, id).await.ok().flatten();
             let Some(answer) = queued
-                .and_then(|it| last_answer(&it))
-                .filter(|it| has_type_of(shared, &it.to.entity))
+                .and_then(|record| last_answer(&record))
+                .filter(|answer| has_type_of(shared, &answer.to.entity))
             else {
                 return Ok(());
             };
@@ -153,7 +153,7 @@ impl Policy for Messages {
     }
 
     fn target(&self, pending: &Pending, id: u64) -> String {
-        let receiver = pending.records.order(id).map_or("", |it| &**it);
+        let receiver = pending.records.order(id).map_or("", |order| &**order);
         format!("message to {receiver:?}")
     }
 }

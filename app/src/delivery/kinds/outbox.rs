@@ -38,7 +38,7 @@ impl Work for OutboxWork {
 
     fn handover_limit(&self, shared: &Shared, queue: &str) -> Duration {
         let outbox = shared.get::<Outboxes>().named(queue);
-        outbox.map_or(Duration::ZERO, |it| timeout_of(&it.options))
+        outbox.map_or(Duration::ZERO, |outbox| timeout_of(&outbox.options))
     }
 }
 

@@ -29,8 +29,9 @@ impl Work for TimerWork {
             .as_ref()
             .ok()
             .and_then(activity_of)
-            .filter(|it| it.function != REQUEST);
-        let queue = activity.map(|it| state.added_queue(attempt.shared.get(), &it.queue()));
+            .filter(|activity| activity.function != REQUEST);
+        let queue =
+            activity.map(|activity| state.added_queue(attempt.shared.get(), &activity.queue()));
         Box::pin(async move {
             let request = match request {
                 Ok(request) if is_orphaned(&attempt.shared, &request) => {
@@ -61,7 +62,10 @@ impl Work for TimerWork {
         listed.name = command_name(&timer.command()).into();
         (listed.timer, listed.period_ms) =
             (Some(ActivityTimer::shown(&timer.name)), timer.period_ms);
-        listed.schedule = timer.schedule.as_ref().map(|it| it.cron.to_string());
+        listed.schedule = timer
+            .schedule
+            .as_ref()
+            .map(|schedule| schedule.cron.to_string());
         listed.set_trace(timer.trace);
         Ok(Some(timer.command()))
     }

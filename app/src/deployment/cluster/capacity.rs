@@ -25,7 +25,7 @@ async fn watch(node: Arc<Node>, volumes: Volumes, replicas: usize) {
         let nodes = 1 + node
             .members()
             .iter()
-            .filter(|it| it.state.is_reachable())
+            .filter(|member| member.state.is_reachable())
             .count();
         if nodes <= checked {
             continue;

@@ -116,7 +116,9 @@ fn least_offset(sent: Duration, round_trip: Duration, read: Duration) -> f64 {
 }
 
 fn problem(component: &str, offsets: &Offsets) -> Option<HealthProblem> {
-    let wrong = offsets.iter().filter(|(_, it)| it.abs() > OFFSET_MAX);
+    let wrong = offsets
+        .iter()
+        .filter(|(_, offset)| offset.abs() > OFFSET_MAX);
     let describe = |(peer, offset): (&String, &f64)| {
         let direction = if *offset > 0.0 { "ahead" } else { "behind" };
         format!("{peer} is {:.0}s {direction}", offset.abs())

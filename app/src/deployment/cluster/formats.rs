@@ -97,7 +97,7 @@ impl Peers {
         let voters = self
             .node
             .consensus_settings()
-            .map(|it| it.voters().to_vec());
+            .map(|settings| settings.voters().to_vec());
         let Some(obstacles) = describe(&self.obstacles(voters.unwrap_or_default())) else {
             return self.sharding.propose_formats(true).await;
         };
@@ -114,15 +114,19 @@ impl Peers {
         let mut obstacles = SortedMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
         let members = self.node.members();
         let own = self.node.agent().metadata();
-        let others = members
-            .iter()
-            .map(|it| (it.id.name.to_string(), it.state, &it.record.metadata));
+        let others = members.iter().map(|member| {
+            (
+                member.id.name.to_string(),
+                member.state,
+                &member.record.metadata,
+            )
+        });
         for (name, state, metadata) in
             others.chain([(self.node.id().name.to_string(), State::Alive, &own)])
         {
             let reads = metadata.values.get(READS);
             match state {
-                State::Alive if reads.and_then(|it| it.parse().ok()) >= Some(NEWEST) => {
+                State::Alive if reads.and_then(|version| version.parse().ok()) >= Some(NEWEST) => {
                     obstacles.remove(&name)
                 }
                 State::Alive => obstacles.insert(name, OUTDATED),
@@ -143,11 +147,11 @@ impl Peers {
             Some(raft) => raft.report().await?.voters,
             None => Vec::new(),
         };
-        let mut obstacles = self.obstacles(voters.iter().map(|it| it.node.clone()).collect());
+        let mut obstacles = self.obstacles(voters.iter().map(|voter| voter.node.clone()).collect());
         let missing = voters
             .into_iter()
-            .filter(|it| matches!(it.state, VoterState::Missing { .. }));
-        obstacles.extend(missing.map(|it| (it.node, SILENT)));
+            .filter(|voter| matches!(voter.state, VoterState::Missing { .. }));
+        obstacles.extend(missing.map(|voter| (voter.node, SILENT)));
         obstacles.retain(|node, _| !ignored.contains(&node.as_str()));
         if obstacles.is_empty() {
             self.sharding.upgrade_formats().await?;

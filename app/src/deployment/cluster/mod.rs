@@ -71,7 +71,7 @@ fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, AppError> {
     let beside_file = file.with_file_name(data_dir::CONSENSUS);
     let Some(settings) = node
         .consensus_settings()
-        .filter(|it| it.dir() == beside_file)
+        .filter(|settings| settings.dir() == beside_file)
     else {
         return Ok(Some(node));
     };
@@ -97,7 +97,9 @@ pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
 }
 
 fn voter_count(node: &NodeConfig) -> Result<usize, AppError> {
-    let voters = node.consensus_settings().map(|it| it.voters().len());
+    let voters = node
+        .consensus_settings()
+        .map(|settings| settings.voters().len());
     voters.ok_or_else(|| {
         AppError::invalid(
             "the node's configuration has no section [consensus]; add it on all nodes, with the \
@@ -132,8 +134,8 @@ impl Foundation {
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
         let mut children = vec![consensus.child()];
-        children.extend(database.as_ref().map(|it| {
-            DatabaseMonitor::register(system, name, it, true)
+        children.extend(database.as_ref().map(|database| {
+            DatabaseMonitor::register(system, name, database, true)
                 .node_child(membership, consensus.clone())
         }));
         let (volumes, stores) = match database {
@@ -212,7 +214,7 @@ impl Cluster {
             announced: Arc::default(),
         });
         gossip.attach(&peers);
-        children.extend(replica.map(|it| it.child(peers.sharding.clone())));
+        children.extend(replica.map(|replica| replica.child(peers.sharding.clone())));
         children.push(peers.clone().format_level_child());
         Ok(Some(Self {
             peers,

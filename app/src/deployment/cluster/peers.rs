@@ -47,7 +47,7 @@ pub(super) struct ClusterAgreement(pub(super) Weak<Peers>);
 impl Agreement for ClusterAgreement {
     fn owner(&self, range: Range) -> String {
         let peers = self.0.upgrade();
-        let owner = peers.and_then(|it| it.sharding.locate(&range.key()).owner);
+        let owner = peers.and_then(|peers| peers.sharding.locate(&range.key()).owner);
         owner.map_or_else(|| "no node".into(), |node| format!("node {node}"))
     }
 
@@ -95,6 +95,6 @@ impl Agreement for ClusterAgreement {
 
     fn take_announced(&self, range: Range) -> Vec<Suspect> {
         let peers = self.0.upgrade();
-        peers.map_or_else(Vec::new, |it| it.take_announced(range))
+        peers.map_or_else(Vec::new, |peers| peers.take_announced(range))
     }
 }

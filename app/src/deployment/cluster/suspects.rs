@@ -49,10 +49,10 @@ impl Peers {
 
     pub(super) fn take_announced(&self, range: Range) -> Vec<Suspect> {
         let mut announced = self.announced.locked();
-        let taken = announced.extract_if(.., |it| it.1 == range);
+        let taken = announced.extract_if(.., |notice| notice.1 == range);
         taken
-            .filter(|it| it.0.elapsed() < NOTICE_KEPT)
-            .map(|it| it.2)
+            .filter(|notice| notice.0.elapsed() < NOTICE_KEPT)
+            .map(|notice| notice.2)
             .collect()
     }
 
@@ -85,10 +85,14 @@ impl Peers {
         let Some(raft) = self.authority.raft() else {
             return Ok(None);
         };
-        let raft = raft.report().await.map_err(|it| it.to_string())?;
+        let raft = raft.report().await.map_err(|error| error.to_string())?;
         let is_present =
-            |it: &VoterState| matches!(it, VoterState::Leads | VoterState::Follows { .. });
-        if let Some(voter) = raft.voters.into_iter().find(|it| !is_present(&it.state)) {
+            |state: &VoterState| matches!(state, VoterState::Leads | VoterState::Follows { .. });
+        if let Some(voter) = raft
+            .voters
+            .into_iter()
+            .find(|voter| !is_present(&voter.state))
+        {
             return Ok(Some(voter.node));
         }
         let Some(volumes) = &self.volumes else {

@@ -37,7 +37,7 @@ pub(super) async fn node_config(
 ) -> Result<NodeConfig, AppError> {
     let host = host_name();
     let (listen, advertise) = match (
-        settings.cluster_listen.map(|it| it.0),
+        settings.cluster_listen.map(|address| address.0),
         advertised(settings)?,
     ) {
         (Some(listen), Some(advertise)) => (listen, advertise),
@@ -53,10 +53,10 @@ pub(super) async fn node_config(
         }
         (listen, None) => {
             let ip = own_ip(route, settings.listen.ip(), host.as_deref()).await;
-            let own = SocketAddr::new(ip, listen.map_or(0, |it| it.port()));
+            let own = SocketAddr::new(ip, listen.map_or(0, |address| address.port()));
             (
                 listen
-                    .filter(|it| it.is_ipv4() == ip.is_ipv4())
+                    .filter(|address| address.is_ipv4() == ip.is_ipv4())
                     .unwrap_or(own),
                 own,
             )
@@ -84,7 +84,7 @@ async fn own_ip(route: Option<IpAddr>, http: IpAddr, host: Option<&str>) -> IpAd
             resolved
                 .into_iter()
                 .flatten()
-                .map(|it| it.ip())
+                .map(|address| address.ip())
                 .find(|ip| !ip.is_loopback())
         }
         (route, _) => route,

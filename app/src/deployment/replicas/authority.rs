@@ -143,8 +143,8 @@ impl Lease for Leases {
                 .held
                 .locked()
                 .get(name)
-                .filter(|it| it.0 == owner)
-                .map(|it| it.1);
+                .filter(|holder| holder.0 == owner)
+                .map(|holder| holder.1);
             let acquire = Request {
                 value: owner.into(),
                 ttl,
@@ -160,7 +160,7 @@ impl Lease for Leases {
             self.was_refused.store(granted.is_none(), Relaxed);
             let mut held = self.held.locked();
             let Some(Entry { revision, .. }) = granted else {
-                held.retain(|lease, it| lease != name || it.0 != owner);
+                held.retain(|lease, holder| lease != name || holder.0 != owner);
                 return Err(LeaseError::Held);
             };
             held.insert(name.into(), (owner.into(), revision));
@@ -171,7 +171,7 @@ impl Lease for Leases {
     fn release<'l>(&'l self, name: &'l str, _: &'l str, token: Token) -> LeaseFuture<'l, ()> {
         self.held
             .locked()
-            .retain(|lease, it| lease != name || it.1 != token.0);
+            .retain(|lease, holder| lease != name || holder.1 != token.0);
         let releasing = self
             .authority
             .batches

@@ -75,12 +75,14 @@ async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
             due = due.min(next.due);
             batch.push(next);
         }
-        batch.retain(|it| !it.reply.is_closed());
+        batch.retain(|call| !call.reply.is_closed());
         if batch.is_empty() {
             continue;
         }
-        let (requests, callers): (Vec<_>, Vec<_>) =
-            batch.into_iter().map(|it| (it.request, it.reply)).unzip();
+        let (requests, callers): (Vec<_>, Vec<_>) = batch
+            .into_iter()
+            .map(|call| (call.request, call.reply))
+            .unzip();
         let replies = match schema.exchange(requests, highest).await {
             Ok(replies) => replies.into_iter().map(Ok).collect(),
             Err(error) => vec![Err(error); callers.len()],
@@ -89,7 +91,7 @@ async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
             highest = reply
                 .iter()
                 .flatten()
-                .map(|it| it.revision)
+                .map(|entry| entry.revision)
                 .fold(highest, u64::max);
             // The caller may have given up.
             let _ = caller.send(reply);

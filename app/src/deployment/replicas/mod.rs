@@ -121,7 +121,7 @@ pub(super) async fn start(
     let ttl = config
         .settings
         .session
-        .map_or(TTL_MIN, |it| it.0.max(TTL_MIN));
+        .map_or(TTL_MIN, |session| session.0.max(TTL_MIN));
     Ok(Foundation {
         replica: Some(Replica::new(
             name,

@@ -58,7 +58,7 @@ impl Partition {
             let higher_since = (rank(peer) < own).then(|| higher_since.unwrap_or(now));
             self.lost.insert(peer.clone(), (since, higher_since));
         }
-        let mut higher = self.lost.values().filter_map(|it| it.1);
+        let mut higher = self.lost.values().filter_map(|loss| loss.1);
         self.takes_part = higher.all(|since| self.takes_part && now - since < self.confirm_after);
         self.takes_part
     }
@@ -68,7 +68,7 @@ impl Partition {
         let lost = self
             .lost
             .iter()
-            .filter(move |(_, it)| now - it.0 >= self.confirm_after);
+            .filter(move |(_, loss)| now - loss.0 >= self.confirm_after);
         lost.map(|(peer, _)| peer)
     }
 }

@@ -41,7 +41,11 @@ impl PartitionPolicy for ByDatabase {
         let gone = self.0.locked();
         let now = Instant::now();
         let is_gone = |id| gone.get(id).is_some_and(|at| *at <= now);
-        if view.unreachable.iter().all(|it| is_gone(&it.peer.id)) {
+        if view
+            .unreachable
+            .iter()
+            .all(|member| is_gone(&member.peer.id))
+        {
             Verdict::DownUnreachable
         } else {
             Verdict::WaitFor(Duration::from_secs(1))
@@ -86,8 +90,8 @@ impl Replica {
             cut_off: Mutex::default(),
             error: Mutex::default(),
         });
-        add_check(replica.node.system(), &replica, |it| {
-            it.problem().into_iter().collect::<Vec<_>>()
+        add_check(replica.node.system(), &replica, |registry| {
+            registry.problem().into_iter().collect::<Vec<_>>()
         });
         replica
     }
@@ -178,7 +182,7 @@ impl Replica {
             let is_alive = self
                 .node
                 .member(peer)
-                .is_some_and(|it| it.state == State::Alive);
+                .is_some_and(|member| member.state == State::Alive);
             peer == name.as_str() || is_alive && !without_link.contains(peer)
         };
         Row {
@@ -218,10 +222,11 @@ impl Replica {
     /// Tells the policy which unreachable members have no row. They get one TTL to write it again.
     fn note_gone(&self, rows: &Rows) {
         let mut members = self.node.members();
-        members
-            .retain(|it| it.state == State::Unreachable && !rows.contains_key(it.id.name.as_str()));
+        members.retain(|member| {
+            member.state == State::Unreachable && !rows.contains_key(member.id.name.as_str())
+        });
         let mut gone = self.policy.0.locked();
-        gone.retain(|id, _| members.iter().any(|it| it.id == *id));
+        gone.retain(|id, _| members.iter().any(|member| member.id == *id));
         for member in members {
             gone.entry(member.id).or_insert(Instant::now() + self.ttl);
         }

@@ -154,7 +154,7 @@ impl Secrets {
             // A certificate from the future was issued while the clock was wrong.
             let age = credentials
                 .starts_at()
-                .and_then(|it| wall_clock().checked_sub(it));
+                .and_then(|uptime| wall_clock().checked_sub(uptime));
             if age.is_none_or(|age| age >= RENEW_AFTER) {
                 match self.issue(&identity.cluster, &identity.node) {
                     Ok(renewed) => node.renew_credentials(&renewed).await,

@@ -42,7 +42,8 @@ impl IndexChecks {
 
 impl<E: DurableEntity> Context<E> {
     /// Runs a command once on each selected entity:
-    /// `cx.bulk("billing", Selection::<Tenant>::all(), |it| it.bill(month), BillingClient::billed)`.
+    /// `cx.bulk("billing", Selection::<Tenant>::all(), |tenant| tenant.bill(month),
+    /// BillingClient::billed)`.
     ///
     /// `name` must be [registered](crate::App::bulk). The operation is an [activity](Self::activity)
     /// with that name and no timeout, so it survives crashes, and can be listed, paused and

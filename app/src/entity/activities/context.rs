@@ -87,8 +87,8 @@ impl ActivityContext {
             broadcaster: Default::default(),
             key,
             attempt,
-            step: AtomicU64::new(saved.as_ref().map_or(0, |it| it.step)),
-            progress: saved.map(|it| it.value),
+            step: AtomicU64::new(saved.as_ref().map_or(0, |progress| progress.step)),
+            progress: saved.map(|progress| progress.value),
         }
     }
 

@@ -177,7 +177,7 @@ pub(crate) struct Function {
 
 impl Function {
     pub(crate) fn name(&self) -> &str {
-        QueueKind::parse(&self.queue).map_or("", |it| it.1)
+        QueueKind::parse(&self.queue).map_or("", |parsed| parsed.1)
     }
 }
 
@@ -191,12 +191,14 @@ impl Functions {
     }
 
     pub(crate) fn of_type(&self, type_id: TypeId) -> Option<&Function> {
-        self.0.values().find(|it| it.type_id == Some(type_id))
+        self.0
+            .values()
+            .find(|function| function.type_id == Some(type_id))
     }
 
     pub(super) fn bulk(&self, name: &str) -> Option<&Function> {
         self.named(&QueueKind::Activity.queue(name))
-            .filter(|it| it.type_id.is_none())
+            .filter(|function| function.type_id.is_none())
     }
 
     /// Returns each queue with the rules of one range's share of it. It never gives up, because
@@ -213,7 +215,7 @@ impl Functions {
     }
 
     pub(crate) fn outcomes(&self) -> BTreeMap<Arc<str>, OutcomeCounts> {
-        let counts = |it: &Function| (it.queue.clone(), it.outcomes.clone());
+        let counts = |function: &Function| (function.queue.clone(), function.outcomes.clone());
         self.0.values().map(counts).collect()
     }
 

@@ -157,7 +157,7 @@ impl ActivityOptions {
                 CLUSTER_CONCURRENCY_MAX,
             ),
         ] {
-            if let Some(value) = value.filter(|it| !(1..=max).contains(it)) {
+            if let Some(value) = value.filter(|value| !(1..=max).contains(value)) {
                 return Err(format!(
                     "its {option} is {value}; it must be from 1 to {max}"
                 ));

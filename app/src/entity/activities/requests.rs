@@ -72,7 +72,7 @@ impl<E: DurableEntity> Context<E> {
             entity: self.identity.address(),
             to_type: T::NAME,
             calls: calls
-                .map(|it| (it.options.timeout, it.into_stored()))
+                .map(|call| (call.options.timeout, call.into_stored()))
                 .collect(),
             gathers,
             key,
@@ -104,13 +104,13 @@ impl Request {
                 "a request can have {CALLS_MAX} calls; use a bulk operation for more"
             ));
         }
-        let timeout = self.calls.iter().filter_map(|it| it.0).min();
+        let timeout = self.calls.iter().filter_map(|call| call.0).min();
         let calls: Vec<_> = self
             .calls
             .into_iter()
-            .map(|it| it.1)
+            .map(|call| call.1)
             .collect::<Result<_, _>>()?;
-        let name = calls.first().map_or("", |it| command_name(&it.1));
+        let name = calls.first().map_or("", |call| command_name(&call.1));
         let mut timer = awaiting(name, key, timeout.unwrap_or(Duration::MAX), self.command)?;
         if let Some(awaited) = timer.activity.as_mut().filter(|_| timeout.is_some()) {
             awaited.repliers = calls.iter().map(|(key, _)| Range::of(key).0).collect();

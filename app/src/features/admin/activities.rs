@@ -38,7 +38,7 @@ async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure>
             .records
             .ids()
             .filter(|&id| queue.stage(id) != Stage::Failing);
-        let ids = queue.stuck().map(|it| it.0).chain(others);
+        let ids = queue.stuck().map(|stuck| stuck.0).chain(others);
         (queue.records.len(), ids.take(LINES_MAX).collect::<Vec<_>>())
     });
     let mut listed = Vec::new();
@@ -52,7 +52,7 @@ async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure>
                 id: format!("{}:{id}", state.range),
                 stage: queue.stage(id),
                 at: queue.records.queued_ms(id).unwrap_or_default(),
-                from: queue.sender(id).map(|it| it.from.clone()),
+                from: queue.sender(id).map(|sender| sender.from.clone()),
                 attempts: queue.records.attempts(id),
                 error: queue.last_error(id),
                 content: Some(format!("unreadable: {:?}", error.to_string())),
@@ -82,7 +82,9 @@ pub(super) async fn list(
             Err(error) => errors.push(error),
         }
     }
-    sort::by_key(&mut all.listed, |it| (it.stage != Stage::Failing, it.at));
+    sort::by_key(&mut all.listed, |listed| {
+        (listed.stage != Stage::Failing, listed.at)
+    });
     Some((
         (
             all.total,
@@ -110,12 +112,16 @@ fn line(it: &Listed) -> String {
             .map(|at| format!("last progress {}", ago(at))),
     );
     facts.extend(it.counts.clone());
-    facts.extend(it.error.as_ref().map(|it| format!("last error: {it:?}")));
-    facts.extend(it.from.as_ref().map(|it| format!("from {it:?}")));
+    facts.extend(
+        it.error
+            .as_ref()
+            .map(|error| format!("last error: {error:?}")),
+    );
+    facts.extend(it.from.as_ref().map(|sender| format!("from {sender:?}")));
     facts.extend(
         it.content
             .as_ref()
-            .map(|it| format!("content: {}", abbreviated(it, CONTENT_BYTES))),
+            .map(|content| format!("content: {}", abbreviated(content, CONTENT_BYTES))),
     );
     facts.join(", ")
 }

@@ -43,7 +43,7 @@ impl Admin {
 pub(super) fn serve(services: &mut RangeServices, shared: Arc<Shared>) {
     services.add(CANCEL, move |_, _, (entity_type, key): (String, String)| {
         let entity_type = shared.get::<Supervision>().types.get(&*entity_type);
-        let command = entity_type.and_then(|it| it.handlers.cancel(&key));
+        let command = entity_type.and_then(|entity_type| entity_type.handlers.cancel(&key));
         std::future::ready(Ok(command.map(|command| command.to_string())))
     });
 }

@@ -49,7 +49,8 @@ pub(super) fn install(wiring: &mut Wiring) {
 async fn discard(shared: Arc<Shared>, input: String) -> Result<String, Failure> {
     let prefix = Range::JOURNAL_PREFIX;
     let journal = format!("{prefix}{}", input.trim_start_matches(prefix));
-    let found = Range::of_journal(&journal).filter(|it| Range::all().any(|range| range == it.0));
+    let found =
+        Range::of_journal(&journal).filter(|parsed| Range::all().any(|range| range == parsed.0));
     let invalid = || {
         Failure::msg(format!(
             "{input:?} is not RANGE/NAME, such as 17/idempotency"

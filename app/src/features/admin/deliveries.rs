@@ -166,7 +166,10 @@ impl Admin {
     ) -> Result<Vec<R>, AdminError> {
         let ask = |range| self.shared.call_range(range, service, request);
         let responses = join_all(ranges.into_iter().map(ask)).await;
-        let failed = responses.iter().filter(|it| it.is_err()).count();
+        let failed = responses
+            .iter()
+            .filter(|response| response.is_err())
+            .count();
         let operation = format!("{operation} in {failed} of {} ranges", responses.len());
         let responses: Result<_, _> = responses.into_iter().collect();
         responses.map_err(|cause| unavailable(&operation, &cause))
@@ -273,7 +276,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
             if saved.is_err() && has_changed {
                 state
                     .holds
-                    .change(|it| it.stored.set_paused(&name, !is_paused, now_ms()));
+                    .change(|holds| holds.stored.set_paused(&name, !is_paused, now_ms()));
             }
             state.resume();
             saved?;

@@ -18,8 +18,12 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 impl Handling {
     /// Returns `None` for a record that has no handler or no attempt, or that is unreadable.
     pub(super) async fn of(queue: &Queue, id: u64) -> Option<Self> {
-        let (kind, entity) = queue
-            .with(|it, _| Some((it.kind, it.entity(id).filter(|_| it.is_tried(id))?.clone())))?;
+        let (kind, entity) = queue.with(|queue, _| {
+            Some((
+                queue.kind,
+                queue.entity(id).filter(|_| queue.is_tried(id))?.clone(),
+            ))
+        })?;
         let queued = payload(queue, id).await.ok()??;
         let command = work_of(kind).describe(&envelope(&queued).ok()?, &mut Listed::default());
         let (entity_type, key) = entity.split_once('/')?;
@@ -48,12 +52,14 @@ impl Handling {
 
 pub(super) fn serve(wiring: &mut Wiring) {
     let shared = wiring.shared.clone();
-    wiring.services.add(INTERRUPT, move |_, _, it: Handling| {
-        if it.elapsed(&shared).is_some() {
-            shared.get::<Supervision>().types[&*it.entity_type]
-                .handlers
-                .cancel(&it.key);
-        }
-        std::future::ready(Ok(()))
-    });
+    wiring
+        .services
+        .add(INTERRUPT, move |_, _, handling: Handling| {
+            if handling.elapsed(&shared).is_some() {
+                shared.get::<Supervision>().types[&*handling.entity_type]
+                    .handlers
+                    .cancel(&handling.key);
+            }
+            std::future::ready(Ok(()))
+        });
 }

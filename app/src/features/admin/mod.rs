@@ -79,7 +79,8 @@ impl Admin {
 
     /// Returns the text under which the entity that an operator has named is stored.
     async fn key(&self, kind: &str, input: String) -> Result<String, AdminError> {
-        let parsed = requests_of(&self.shared, kind).and_then(|it| it.parse_key(&input));
+        let parsed =
+            requests_of(&self.shared, kind).and_then(|requests| requests.parse_key(&input));
         if parsed.as_ref() == Some(&input) {
             return Ok(input);
         }

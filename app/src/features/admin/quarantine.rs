@@ -78,16 +78,16 @@ pub(super) fn actions(admin: &Arc<Admin>) -> [Action; 3] {
 async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
     let suspects = admin.suspects().await?;
     let mut lines = vec![format!("listed: {}", suspects.len())];
-    lines.extend(suspects.iter().map(|it| {
-        let state = if it.is_quarantined {
+    lines.extend(suspects.iter().map(|suspect| {
+        let state = if suspect.is_quarantined {
             "quarantined"
         } else {
             "suspect"
         };
-        let work = it.work.escape_debug();
+        let work = suspect.work.escape_debug();
         format!(
             "{} {state}: {work} of {:?}, crashes: {}",
-            it.id, it.target, it.crashes
+            suspect.id, suspect.target, suspect.crashes
         )
     }));
     Ok(lines.join("\n"))
@@ -110,12 +110,12 @@ async fn release(admin: Arc<Admin>, id: String, forgets: bool) -> Result<String,
 pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(wiring, SUSPECTS, |_, state, (): ()| async move {
         Ok(state.holds.read(|holds| {
-            let suspects = holds.suspects().map(|it| Suspect {
-                id: it.subject.id(state.range),
-                target: it.subject.target.clone(),
-                work: it.subject.work.clone(),
-                crashes: it.crashes,
-                is_quarantined: it.is_quarantined(),
+            let suspects = holds.suspects().map(|suspect| Suspect {
+                id: suspect.subject.id(state.range),
+                target: suspect.subject.target.clone(),
+                work: suspect.subject.work.clone(),
+                crashes: suspect.crashes,
+                is_quarantined: suspect.is_quarantined(),
             });
             suspects.collect::<Vec<_>>()
         }))
@@ -127,7 +127,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
             let found = state.holds.change(|holds| {
                 let subject = holds
                     .suspects()
-                    .find(|it| it.subject.id(state.range) == id)?
+                    .find(|suspect| suspect.subject.id(state.range) == id)?
                     .subject
                     .clone();
                 if forgets {

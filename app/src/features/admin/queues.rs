@@ -235,7 +235,7 @@ struct Part {
 impl Part {
     fn of(state: Arc<RangeState>, name: &str) -> Option<Self> {
         let mut queues = state.queues().into_iter();
-        let queue = queues.find(|it| it.with(|queue, _| *queue.name == *name))?;
+        let queue = queues.find(|candidate| candidate.with(|queue, _| *queue.name == *name))?;
         let is_external = queue.with(|queue, _| queue.terms.is_external);
         Some(Self {
             outbox: is_external.then(|| state.journals_of(&queue)),
@@ -301,7 +301,7 @@ impl Part {
     }
 
     async fn retry_one(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
-        let Some((_, id)) = parse_id(wanted).filter(|it| it.0 == self.state.range) else {
+        let Some((_, id)) = parse_id(wanted).filter(|parsed| parsed.0 == self.state.range) else {
             return self.take_one_dead(true, wanted).await;
         };
         let is_running = self.queue.with(|queue, _| queue.is_running(id));
@@ -324,7 +324,10 @@ impl Part {
     /// Has an outside call dropped. Returns `false` if it is out of reach.
     fn interrupt_call(&self, id: u64) -> bool {
         self.queue.with(|queue, _| {
-            let awaits_call = self.state.holds.read(|it| it.awaits_call(&queue.name, id));
+            let awaits_call = self
+                .state
+                .holds
+                .read(|holds| holds.awaits_call(&queue.name, id));
             if !awaits_call && queue.terms.is_external {
                 queue.interrupted.push(id);
             } else if awaits_call && queue.terms.is_long {
@@ -345,7 +348,7 @@ impl Part {
         {
             let elapsed = Handling::of(&self.queue, id)
                 .await
-                .and_then(|it| it.elapsed(shared));
+                .and_then(|handling| handling.elapsed(shared));
             hung.extend((elapsed >= Some(hung_after(shared))).then_some(id));
         }
         hung
@@ -360,14 +363,17 @@ impl Part {
         let in_memory = self.discard_records(shared, wanted).await?;
         let range = self.state.range;
         let mut count = in_memory;
-        let unreadable = disk_timers.unreadable().into_iter().map(|it| it.0);
+        let unreadable = disk_timers.unreadable().into_iter().map(|timer| timer.0);
         let unreadable =
             unreadable.filter(|&id| wanted == ALL || parse_id(wanted) == Some((range, id)));
         let pending = wanted
             .strip_prefix(PENDING)
             .and_then(parse_id)
-            .filter(|it| it.0 == range && in_memory == 0);
-        for id in unreadable.chain(pending.map(|it| it.1)).collect::<Vec<_>>() {
+            .filter(|parsed| parsed.0 == range && in_memory == 0);
+        for id in unreadable
+            .chain(pending.map(|parsed| parsed.1))
+            .collect::<Vec<_>>()
+        {
             count += disk_timers.discard_one(id).await?;
         }
         if let Some(entity) = wanted.strip_prefix(ENTITIES) {
@@ -392,7 +398,7 @@ impl Part {
                     .collect()
             } else if let Some(entity) = wanted.strip_prefix(ENTITIES) {
                 pending
-                    .filter(|&id| queue.entity(id).is_some_and(|it| **it == *entity))
+                    .filter(|&id| queue.entity(id).is_some_and(|owner| **owner == *entity))
                     .collect()
             } else if let Some(one) = wanted.strip_prefix(PENDING).and_then(parse_id) {
                 pending.filter(|&id| (range, id) == one).collect()
@@ -403,9 +409,11 @@ impl Part {
                 let is_listed = |id: u64| {
                     queue.terms.is_long
                         || queue.is_running(id)
-                        || queue.stuck().any(|it| it.0 == id)
+                        || queue.stuck().any(|stuck| stuck.0 == id)
                 };
-                let one = parse_id(wanted).filter(|it| it.0 == range).map(|it| it.1);
+                let one = parse_id(wanted)
+                    .filter(|parsed| parsed.0 == range)
+                    .map(|parsed| parsed.1);
                 one.filter(|&id| queue.records.contains(id) && is_listed(id))
                     .into_iter()
                     .collect::<Vec<_>>()
@@ -418,7 +426,7 @@ impl Part {
         for &id in &ids {
             handlings.extend(Handling::of(&self.queue, id).await);
         }
-        let work = self.queue.with(|it, _| work_of(it.kind));
+        let work = self.queue.with(|queue, _| work_of(queue.kind));
         let mut refusal = None;
         for page in std::mem::take(&mut ids).chunks(PAGE) {
             let cancelling = page.iter().map(|&id| work.cancel(shared, &self.queue, id));
@@ -448,7 +456,7 @@ impl Part {
             self.queue.wake();
         }
         // A handler that cannot be reached stays in the health of its own node.
-        join_all(handlings.iter().map(|it| it.interrupt(shared))).await;
+        join_all(handlings.iter().map(|handling| handling.interrupt(shared))).await;
         if let Some((id, error)) = refusal {
             return Err(Failure::msg(format!(
                 "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard its timer"

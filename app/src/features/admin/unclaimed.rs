@@ -57,7 +57,9 @@ pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
     let system = &wiring.shared.system;
     let name = wiring.shared.name.clone();
     let [checked, sampled] = [name.clone(), name.clone()];
-    add_check(system, &unclaimed, move |it| it.problems(&checked));
+    add_check(system, &unclaimed, move |unclaimed| {
+        unclaimed.problems(&checked)
+    });
     add_metrics(system, &unclaimed, move |_| vec![fields_metric(&sampled)]);
 
     wiring
@@ -72,7 +74,7 @@ pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
                 others.retain(|stored| !claimed.contains(&stored.as_str()));
                 let held: Vec<_> = others
                     .into_iter()
-                    .map(|it| unclaimed.hold(&name, it))
+                    .map(|other| unclaimed.hold(&name, other))
                     .collect();
                 let _reported = (unclaimed, held);
                 std::future::pending().await

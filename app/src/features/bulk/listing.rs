@@ -28,7 +28,7 @@ impl Listing {
     }
 
     pub(super) fn skip_past(&mut self, last: &Option<String>) {
-        match self.keys.iter().position(|it| Some(it) == last.as_ref()) {
+        match self.keys.iter().position(|key| Some(key) == last.as_ref()) {
             Some(at) => drop(self.keys.drain(..=at)),
             None => {
                 *self = Self {

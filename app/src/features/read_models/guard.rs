@@ -59,8 +59,9 @@ impl Guard {
         self.range.holds.read(|holds| {
             let own = holds
                 .suspects()
-                .filter(|it| it.subject.target == self.target);
-            own.map(|it| it.subject.batch_events().unwrap_or(1)).max()
+                .filter(|suspect| suspect.subject.target == self.target);
+            own.map(|suspect| suspect.subject.batch_events().unwrap_or(1))
+                .max()
         })
     }
 
@@ -87,7 +88,7 @@ impl Guard {
             if let Some(suspects) = suspects {
                 // The cursor is now past the event that had a record. It may have been skipped.
                 let is_last = self.passed.fetch_add(count, Relaxed) + count >= suspects;
-                self.clear(|it| is_last || it.batch_events().is_none());
+                self.clear(|subject| is_last || subject.batch_events().is_none());
                 self.range.holds.save().await?;
             }
             Ok(())
@@ -127,7 +128,7 @@ impl Guard {
     }
 
     fn clear(&self, is_cleared: impl Fn(&Subject) -> bool) {
-        let is_cleared = |it: &Subject| it.target == self.target && is_cleared(it);
+        let is_cleared = |subject: &Subject| subject.target == self.target && is_cleared(subject);
         self.range.holds.change(|holds| holds.forget(is_cleared));
     }
 

@@ -56,7 +56,11 @@ impl ReadModels {
         deployment.for_each_store("read models", move |_, store| {
             let current = current.clone();
             async move {
-                for name in store.followers().into_iter().map(|it| it.follower) {
+                for name in store
+                    .followers()
+                    .into_iter()
+                    .map(|follower| follower.follower)
+                {
                     if name.starts_with(FOLLOWER_PREFIX) && !current.contains(&name) {
                         store.forget_follower(&name).await?;
                     }

@@ -38,7 +38,8 @@ impl ReadModelStatus {
                 self.lag.existing += part.existing;
                 self.lag.appends += part.appends;
                 self.lag.age = self.lag.age.max(part.age);
-                self.failing.extend(part.failure.map(|it| (home.0, it)));
+                self.failing
+                    .extend(part.failure.map(|failure| (home.0, failure)));
             }
             Err(error) => {
                 self.unreachable.insert(home.0, format!("{error:#}"));

@@ -89,9 +89,9 @@ impl State {
             (self.announced, self.removed) = (0, Vec::new());
         }
         let added = self.feeds.range(self.announced + 1..).take(ADDED_MAX);
-        let added = added.map(|(id, it)| (*id, it.source.clone(), it.window.borrow().head));
+        let added = added.map(|(id, feed)| (*id, feed.source.clone(), feed.window.borrow().head));
         let added: Vec<_> = added.collect();
-        self.announced = added.last().map_or(self.announced, |it| it.0);
+        self.announced = added.last().map_or(self.announced, |feed| feed.0);
         Changes {
             session,
             is_first,
@@ -229,7 +229,9 @@ impl Link {
             let timeout = self.state.locked().failures.timeout();
             let call = (hub.shared).call_range_within(self.home, POLL, &session, timeout);
             let pages: Vec<(u64, Page)> = call.await?;
-            pages.into_iter().for_each(|(id, it)| self.publish(id, it));
+            pages
+                .into_iter()
+                .for_each(|(id, page)| self.publish(id, page));
             let mut state = self.state.locked();
             state.failures = Failures::default();
             if expired_at.elapsed() < HEARTBEAT {

@@ -116,7 +116,7 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
                 shared: shared.clone(),
                 runtime: Handle::current(),
                 layout,
-                links: layout.homes().map(|it| (it, Link::new(it))).collect(),
+                links: layout.homes().map(|home| (home, Link::new(home))).collect(),
                 limit,
                 places: Semaphore::new(limit.min(Semaphore::MAX_PERMITS)),
                 counts,

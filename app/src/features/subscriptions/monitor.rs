@@ -58,9 +58,9 @@ pub(super) fn install(wiring: &Wiring, types: &[&'static str]) -> Arc<Counts> {
     });
     let shared = &wiring.shared;
     let own = counts.clone();
-    add_metrics(&shared.system, shared, move |it| metrics(it, &own));
-    add_check(&shared.system, shared, |it| {
-        problem(it).into_iter().collect::<Vec<_>>()
+    add_metrics(&shared.system, shared, move |shared| metrics(shared, &own));
+    add_check(&shared.system, shared, |shared| {
+        problem(shared).into_iter().collect::<Vec<_>>()
     });
     counts
 }
@@ -68,7 +68,11 @@ pub(super) fn install(wiring: &Wiring, types: &[&'static str]) -> Arc<Counts> {
 fn problem(shared: &Shared) -> Option<HealthProblem> {
     let hub = Hub::of(shared)?;
     let is_interrupted = hub.links.values().any(Link::is_interrupted)
-        || hub.counts.types.values().any(|it| it.retrying.get() > 0);
+        || hub
+            .counts
+            .types
+            .values()
+            .any(|counts| counts.retrying.get() > 0);
     is_interrupted.then(|| {
         let component = format!("app/{}/subscriptions", shared.name);
         let cause = hub.counts.outage.locked();
@@ -90,13 +94,15 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
         ),
     ];
     let types = counts.types.iter();
-    let values = types.map(|(name, it)| (*name, [it.open.get(), 0, it.retrying.get()]));
+    let values = types.map(|(name, counts)| (*name, [counts.open.get(), 0, counts.retrying.get()]));
     let mut values: SortedMap<_, _> = values.collect();
     let hub = Hub::of(shared);
     for link in hub.iter().flat_map(|hub| hub.links.values()) {
         let is_interrupted = link.is_interrupted();
         link.for_each_feed(|journal, subscribers| {
-            let of_type = journal.split_once('/').and_then(|it| values.get_mut(it.0));
+            let of_type = journal
+                .split_once('/')
+                .and_then(|parts| values.get_mut(parts.0));
             if let Some([open, streams, interrupted]) = of_type {
                 *streams += 1;
                 if is_interrupted {
@@ -125,7 +131,7 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
     );
     let count = shared
         .try_get::<Watchers>()
-        .map_or(0, |it| it.sent.load(Relaxed)) as f64;
+        .map_or(0, |watchers| watchers.sent.load(Relaxed)) as f64;
     families.extend([errors, sent.sample([app()], count)]);
     families
 }

@@ -49,7 +49,10 @@ impl Watchers {
             let count = left.min(CONCURRENT_READS);
             left -= count;
             let changed = session.state.locked().take_changed(count);
-            let reads: Vec<_> = changed.iter().map(|it| it.2.read(store, it.1)).collect();
+            let reads: Vec<_> = changed
+                .iter()
+                .map(|watch| watch.2.read(store, watch.1))
+                .collect();
             let read = try_join_all(reads).await?;
             let mut state = session.state.locked();
             for ((id, change, before), page) in changed.into_iter().zip(read) {
@@ -72,7 +75,7 @@ impl Watchers {
                 }
             }
         }
-        for (id, _) in pages.iter().filter(|it| it.1.end.is_some()) {
+        for (id, _) in pages.iter().filter(|page| page.1.end.is_some()) {
             self.remove(&session, *id);
         }
         Ok(pages)
@@ -146,11 +149,11 @@ async fn change(shared: Arc<Shared>, store: Store, changes: Changes) -> Result<(
     for (id, source, position) in changes.added {
         let origin = position
             .origin
-            .filter(|it| Cursor::log(it.history, it.end).belongs_to(&store));
+            .filter(|origin| Cursor::log(origin.history, origin.end).belongs_to(&store));
         let watch = Watch {
             source,
             position,
-            floor: origin.map_or_else(|| Cursor::end_of(&store), |it| it.end),
+            floor: origin.map_or_else(|| Cursor::end_of(&store), |origin| origin.end),
             change: None,
         };
         watchers.add(&session, id, watch);
@@ -167,7 +170,9 @@ async fn change(shared: Arc<Shared>, store: Store, changes: Changes) -> Result<(
 pub(super) fn serve(wiring: &mut Wiring) {
     let shared = wiring.shared.clone();
     let services = &mut wiring.services;
-    services.add(WATCH, move |_, store, it| change(shared.clone(), store, it));
+    services.add(WATCH, move |_, store, request| {
+        change(shared.clone(), store, request)
+    });
     let shared = wiring.shared.clone();
     services.add(POLL, move |_, store, session: u64| {
         let shared = shared.clone();

@@ -87,7 +87,7 @@ async fn read_journal(
                 Err(it) if is_snapshot && !matches!(it.error, ReadError::Storage(_)) => {
                     up_to = it.sequence.checked_sub(1).ok_or(it.error)?;
                 }
-                read => break read.map_err(|it| it.error)?,
+                read => break read.map_err(|failure| failure.error)?,
             }
         };
         records.extend(snapshot.map(Record::from));
@@ -98,7 +98,7 @@ async fn read_journal(
             records.extend(events.iter().map(Record::from));
         }
     }
-    let sequence = records.last().map_or(after, |it| it.sequence);
+    let sequence = records.last().map_or(after, |record| record.sequence);
     if sequence < last && !is_snapshot && (is_state || records.is_empty()) {
         let cause = format!("{journal:?} was written with another persistence model");
         return Ok(Page::ended(start, End::Unreadable(cause)));
@@ -119,7 +119,7 @@ async fn read_journal(
 
 /// Checks that the journal still has the events that lead to a position.
 fn check(store: &Store, position: Position, number: Option<u64>, last: u64) -> Result<(), End> {
-    match position.origin.filter(|it| it.journal.is_some()) {
+    match position.origin.filter(|origin| origin.journal.is_some()) {
         Some(it) if !Cursor::log(it.history, it.end).belongs_to(store) => Err(End::HistoryLost),
         Some(it) if it.journal != number => Err(End::Deleted),
         _ if position.sequence > last => Err(End::HistoryLost),

@@ -46,7 +46,7 @@ impl Reader {
         is_state: bool,
     ) -> Result<Box<Self>, SubscriptionError> {
         let hub = Hub::of(shared);
-        let hub = hub.filter(|it| it.counts.types.contains_key(entity_type));
+        let hub = hub.filter(|hub| hub.counts.types.contains_key(entity_type));
         let hub = hub.ok_or(SubscriptionError::Stopped)?;
         let key_max = ADDRESS_BYTES_MAX - entity_type.len() - 1;
         if key.len() > key_max {

@@ -74,7 +74,7 @@ impl ServerSentEvents {
             let update = update?;
             let event = Event::default().id(update.position.to_string());
             Ok(
-                match select(update.value).map(|it| to_json(&it, counts.as_deref())) {
+                match select(update.value).map(|value| to_json(&value, counts.as_deref())) {
                     Some(Some(json)) => event.data(json),
                     Some(None) => event.event("skipped").data("null"),
                     // A browser takes the ID of an event without data, and does not dispatch it.
@@ -121,7 +121,7 @@ impl ServerSentEvents {
     ) -> Self {
         let named = Event::default().event(name);
         let gap = || r#""gap""#.to_owned();
-        let items = broadcasts.map(move |it| to_json(&it, None).unwrap_or_else(gap));
+        let items = broadcasts.map(move |broadcast| to_json(&broadcast, None).unwrap_or_else(gap));
         let items = stream::iter(self.after.map(|_| gap())).chain(items);
         self.extras
             .push(items.map(move |json| named.clone().data(json)).boxed());

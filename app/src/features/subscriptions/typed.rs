@@ -162,11 +162,11 @@ async fn next_event<T: Stored>((mut reader, rest): Events) -> Result<Option<(Upd
         Some(rest) => rest,
         None => (
             reader.position.sequence,
-            reader.next().await.map_err(|it| reader.ended(it))?,
+            reader.next().await.map_err(|error| reader.ended(error))?,
         ),
     };
     let record = &page.after(after)[0];
-    let value = decode(&reader, record).map_err(|it| reader.ended(it))?;
+    let value = decode(&reader, record).map_err(|error| reader.ended(error))?;
     let position = page.position.at(record.sequence);
     let rest = (position != page.position).then_some((position.sequence, page));
     Ok(Some((Update { position, value }, (reader, rest))))
@@ -223,7 +223,8 @@ impl<E: DurableEntity> Replica<E> {
         if self.reader.source.is_state {
             return self.apply(page, 0);
         }
-        let decode = |it: &Record| E::snapshots().decode(&it.name, it.version, &it.payload);
+        let decode =
+            |record: &Record| E::snapshots().decode(&record.name, record.version, &record.payload);
         match page.records.first().and_then(decode) {
             Some((state, is_complete)) if is_complete || page.is_trimmed => self.state = state,
             None if page.position.sequence > 0 => {
@@ -262,7 +263,7 @@ pub struct Subscription<T> {
 impl<T> Subscription<T> {
     fn new(reader: Result<Box<Reader>>, open: Open<T>) -> Self {
         Self {
-            counts: reader.as_ref().ok().map(|it| it.counts()),
+            counts: reader.as_ref().ok().map(|reader| reader.counts()),
             unopened: Some(reader.map(|reader| (reader, open))),
             updates: None,
         }

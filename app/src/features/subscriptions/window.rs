@@ -53,14 +53,14 @@ impl Window {
         self.version += 1;
         if !page.records.is_empty() {
             self.bytes += page.size();
-            self.drop_while(|it| it.bytes > BYTES_MAX);
+            self.drop_while(|window| window.bytes > BYTES_MAX);
             self.pages.push_back(Arc::new(page));
         }
     }
 
     /// Drops the pages that had arrived before the previous call.
     pub(super) fn expire(&mut self) {
-        self.drop_while(|it| it.pages[0].position.sequence <= it.aged);
+        self.drop_while(|window| window.pages[0].position.sequence <= window.aged);
         self.pages.shrink_to_fit();
         self.aged = self.head.sequence;
     }
@@ -74,8 +74,8 @@ impl Window {
     pub(super) fn step(&self, position: &Position) -> Step {
         let is_related = position.leads_to(&self.head);
         let after = position.sequence;
-        let next = (self.pages).partition_point(|it| it.position.sequence <= after);
-        let follows = |it: &&Arc<Page>| self.is_state || it.records[0].sequence <= after + 1;
+        let next = (self.pages).partition_point(|page| page.position.sequence <= after);
+        let follows = |page: &&Arc<Page>| self.is_state || page.records[0].sequence <= after + 1;
         match (self.pages.get(next).filter(follows), &self.end) {
             (Some(page), _) if is_related => Step::Take(page.clone()),
             (_, Some(End::Deleted)) if is_related => Step::Deleted,

@@ -186,14 +186,15 @@ fn has_added_fields(
         let mut command = retry.clone();
         walk(&mut command, &mut |item| {
             if let Value::Map(entries) = item {
-                entries.retain(|(key, _)| key.as_text().is_none_or(|it| !names.contains(&it)));
+                entries.retain(|(key, _)| key.as_text().is_none_or(|name| !names.contains(&name)));
             }
         });
         command
     };
     let names = names.iter().copied().take(attempts);
-    let optional =
-        names.filter(|name| Some(without(&[name])).is_some_and(|it| it != *retry && is_same(it)));
+    let optional = names.filter(|name| {
+        Some(without(&[name])).is_some_and(|reduced| reduced != *retry && is_same(reduced))
+    });
     let optional: Vec<_> = optional.take(ADDED_FIELDS_MAX).collect();
     (1..1_usize << optional.len()).take(attempts).any(|subset| {
         let chosen = (0..optional.len()).filter(|bit| subset >> bit & 1 == 1);
@@ -220,7 +221,9 @@ fn hash(item: &Value, key: &str) -> Option<Vec<u8>> {
         Value::Bytes(bytes) => hash(BYTES, bytes),
         // `Vec<u8>` and `Bytes` decode as each other.
         Value::Array(items) if !items.is_empty() => {
-            let bytes = items.iter().map(|it| u8::try_from(it.as_integer()?).ok());
+            let bytes = items
+                .iter()
+                .map(|item| u8::try_from(item.as_integer()?).ok());
             hash(BYTES, &bytes.collect::<Option<Vec<_>>>()?)
         }
         Value::Tag(..) => hash(TAGGED, &encoded(item)),

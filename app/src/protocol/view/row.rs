@@ -47,7 +47,7 @@ pub(crate) fn shortened(key: &str, bytes_max: usize) -> String {
 pub(crate) fn hex(bytes: impl Iterator<Item = u8>) -> String {
     let digit = |value: u8| char::from(b"0123456789abcdef"[usize::from(value)]);
     bytes
-        .flat_map(|it| [digit(it >> 4), digit(it & 15)])
+        .flat_map(|byte| [digit(byte >> 4), digit(byte & 15)])
         .collect()
 }
 

@@ -59,7 +59,9 @@ impl Timers {
         let left_ms = record.queued_ms.saturating_sub(now.unix_ms);
         let delay = Duration::from_millis(left_ms.min(timer.delay_ms.unwrap_or(u64::MAX)));
         pending.records.queued(sequence, event.payload);
-        let valid_from_ms = timer.schedule.map_or(0, |it| it.valid_from_ms());
+        let valid_from_ms = timer
+            .schedule
+            .map_or(0, |schedule| schedule.valid_from_ms());
         let due = if timer.is_absolute {
             self.wall.add(id, valid_from_ms..record.queued_ms, now)
         } else {

@@ -80,7 +80,7 @@ impl Tracker {
         while let Some(first) = self
             .changes
             .first_entry()
-            .filter(|it| *it.key() <= sequence)
+            .filter(|change| *change.key() <= sequence)
         {
             let (swept, name) = first.remove_entry();
             if self.changed.get(&name) == Some(&swept) {

@@ -92,7 +92,7 @@ impl DiskTimers {
         lanes
             .unreadable
             .iter()
-            .map(|(&id, it)| (id, it.error.clone()))
+            .map(|(&id, timer)| (id, timer.error.clone()))
             .collect()
     }
 
@@ -121,7 +121,10 @@ impl DiskTimers {
         let last = self.journal.last_sequence();
         if *revision != Some(last) {
             let stored = self.journal.snapshot(u64::MAX).await;
-            if stored.as_ref().is_err_and(|it| it.error.is_damage()) {
+            if stored
+                .as_ref()
+                .is_err_and(|failure| failure.error.is_damage())
+            {
                 let rebuilt = self.rows.lanes().await?;
                 self.lanes.locked().adopt(rebuilt, self.opened);
             } else if let Some(it) = stored? {

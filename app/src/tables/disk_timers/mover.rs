@@ -130,7 +130,7 @@ impl<'a> Mover<'a> {
             .follows_wall_clock()
             .then_some(self.check_clock_at);
         [
-            plan.returning.map(|it| it.0),
+            plan.returning.map(|returning| returning.0),
             plan.sweeping,
             plan.evicting,
             checking,
@@ -165,7 +165,7 @@ impl<'a> Mover<'a> {
             };
             Plan {
                 returning: next
-                    .filter(|it| !is_busy(it.1))
+                    .filter(|next| !is_busy(next.1))
                     .map(|(lane, wait)| (instant + wait.saturating_sub(RETURN_WITHIN.0), lane)),
                 sweeping: self.sweep_at,
                 evicting: (self.may_evict && tracker.has_batch()).then_some(self.evict_at),
@@ -189,7 +189,7 @@ impl<'a> Mover<'a> {
             self.sweep_at = None;
             result = disk_timers.sweep().await;
         }
-        if let Some((_, (number, lane))) = plan.returning.filter(|it| is_due(it.0)) {
+        if let Some((_, (number, lane))) = plan.returning.filter(|returning| is_due(returning.0)) {
             result = result.and(disk_timers.return_rows(number, lane).await);
         }
         if plan.evicting.is_some_and(is_due) {
@@ -228,7 +228,7 @@ impl DiskTimers {
         let candidates = self.timers.with(|queue, _| {
             let oldest = queue.tracker().candidates.iter().take(MOVED_MAX);
             let oldest: Vec<_> = oldest.map(|(&id, &due)| (id, due)).collect();
-            queue.tracker().leaving = oldest.iter().map(|it| it.0).collect();
+            queue.tracker().leaving = oldest.iter().map(|change| change.0).collect();
             oldest
         });
         let mut transaction = self.store().transaction();
@@ -294,7 +294,7 @@ impl DiskTimers {
         self.timers
             .with(|queue, _| dead.retain(|row| !row.is_live(queue)));
         self.delete(&dead).await?;
-        let last = changes.last().map_or(0, |it| it.0);
+        let last = changes.last().map_or(0, |change| change.0);
         self.timers.with(|queue, _| queue.tracker().swept(last));
         Ok(())
     }
@@ -317,7 +317,7 @@ impl DiskTimers {
             lanes
                 .unreadable
                 .get(&place.id)
-                .is_none_or(|it| it.retry_at <= now.instant)
+                .is_none_or(|timer| timer.retry_at <= now.instant)
         });
         let is_taken = |place: &&Place| {
             let has_capacity = total < PAGE_BYTES;
@@ -365,7 +365,7 @@ impl DiskTimers {
         }
         lanes.continue_at(
             number,
-            later.first().map(|it| it.due_ms),
+            later.first().map(|place| place.due_ms),
             RETURN_WITHIN.0 + UNREADABLE.0,
             now,
         );
@@ -379,7 +379,7 @@ impl DiskTimers {
     fn append(&self, transaction: Transaction, name: &str, payloads: &[Vec<u8>]) -> Transaction {
         let events: Vec<_> = payloads
             .iter()
-            .map(|it| NewEvent::new(name, VERSION, it))
+            .map(|payload| NewEvent::new(name, VERSION, payload))
             .collect();
         if events.is_empty() {
             transaction

@@ -76,7 +76,7 @@ impl Rows {
 
     fn by_entity(&self, entity: &str, name: Option<&str>) -> String {
         let entity = u128::from_be_bytes(digest([entity]));
-        let name = name.map(|it| format!("{:x}/", Bytes::copy_from_slice(it.as_bytes())));
+        let name = name.map(|name| format!("{:x}/", Bytes::copy_from_slice(name.as_bytes())));
         self.range.journal(&format!(
             "timer/of/{entity:032x}/{}",
             name.unwrap_or_default()
@@ -112,7 +112,7 @@ impl Rows {
         loop {
             let page = self.store.scan(scan.clone()).await?;
             page.iter()
-                .try_for_each(|it| visit(it).ok_or_else(|| malformed(it)))?;
+                .try_for_each(|name| visit(name).ok_or_else(|| malformed(name)))?;
             match page.get(LISTED_MAX - 1) {
                 Some(last) => scan = scan.after(last),
                 None => return Ok(()),
@@ -188,7 +188,7 @@ impl Rows {
         self.for_each(&self.by_time(""), &mut count).await?;
         for (first, count) in found.into_values() {
             let timer = self.read(&[first]).await.pop().transpose()?;
-            lanes.restore(first, count, timer.is_some_and(|it| it.0.is_absolute));
+            lanes.restore(first, count, timer.is_some_and(|timer| timer.0.is_absolute));
         }
         Ok(lanes)
     }
@@ -204,7 +204,7 @@ impl Rows {
         let scan = Scan::prefix(&prefix, limit).at_least(&format!("{prefix}{from_ms:016x}"));
         let page = self.store.scan(scan).await?;
         page.iter()
-            .map(|it| Place::of(it).ok_or_else(|| malformed(it)))
+            .map(|name| Place::of(name).ok_or_else(|| malformed(name)))
             .collect()
     }
 
@@ -226,7 +226,7 @@ impl Rows {
             };
             timers.push(record.and_then(|record| {
                 let record = record.ok_or_else(|| unreadable(&journal, "it is missing"))?;
-                let timer = envelope(&record).and_then(|it| TimerSet::of_envelope(&it));
+                let timer = envelope(&record).and_then(|envelope| TimerSet::of_envelope(&envelope));
                 Ok((timer.map_err(|cause| unreadable(&journal, cause))?, record))
             }));
         }
@@ -239,6 +239,6 @@ impl Rows {
             .journal(self.by_time(place))
             .snapshot(u64::MAX)
             .await?;
-        Ok(state.map(|it| it.payload))
+        Ok(state.map(|state| state.payload))
     }
 }

@@ -34,7 +34,7 @@ struct Run {
 
 impl Run {
     fn insert(&mut self, mut added: Vec<(usize, Entry)>) {
-        added.sort_unstable_by_key(|it| it.0);
+        added.sort_unstable_by_key(|entry| entry.0);
         let mut entries = Vec::with_capacity(self.entries.len() + added.len());
         let mut copied = 0;
         let mut shifted = 0;

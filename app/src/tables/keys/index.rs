@@ -84,8 +84,8 @@ impl KeyIndex {
         if count <= (id + 1 - journal.first_sequence()) * BLOCK_KEYS
             && block.last <= self.keys.journal.last_sequence()
             && match self.keys.record::<Replied>(block.last).await {
-                Ok(key) => key.is_some_and(|it| {
-                    block.digests().last() == Some(&short(&digest([it.entity, it.key])))
+                Ok(key) => key.is_some_and(|replied| {
+                    block.digests().last() == Some(&short(&digest([replied.entity, replied.key])))
                 }),
                 Err(error) if is_outage(&error) => return Err(error),
                 // Only the block knows the digest of an unreadable key.
@@ -207,7 +207,9 @@ impl KeyIndex {
         key: &str,
     ) -> Result<Option<Replied>, Failure> {
         let error = match self.keys.record::<Replied>(sequence).await {
-            Ok(record) => return Ok(record.filter(|it| it.entity == entity && it.key == key)),
+            Ok(record) => {
+                return Ok(record.filter(|replied| replied.entity == entity && replied.key == key));
+            }
             Err(error) => error,
         };
         let payload = self.keys.journal.unverified_payload(sequence).await?;
@@ -317,7 +319,7 @@ impl KeyIndex {
             let records: Vec<_> = blocks.iter().map(Block::encode).collect();
             let events: Vec<_> = records
                 .iter()
-                .map(|it| NewEvent::new(Block::NAME, 1, it))
+                .map(|record| NewEvent::new(Block::NAME, 1, record))
                 .collect();
             match self.blocks.journal.append(Expected::Any, &events).await {
                 Ok(appended) => {
@@ -346,14 +348,14 @@ impl KeyIndex {
                 .saturating_sub(first_key)
                 .div_ceil(BLOCK_KEYS);
             for id in (last + 1).saturating_sub(count)..=last {
-                blocks.extend(self.block(id).await?.map(|it| it.encode()));
+                blocks.extend(self.block(id).await?.map(|block| block.encode()));
             }
         }
         if !blocks.is_empty() {
             // One append, because the blocks must have no gap.
             let events: Vec<_> = blocks
                 .iter()
-                .map(|it| NewEvent::new(Block::NAME, 1, it))
+                .map(|block| NewEvent::new(Block::NAME, 1, block))
                 .collect();
             self.rewritten.store(last + events.len() as u64, Relaxed);
             let appended = journal.append(Expected::Any, &events).await;
@@ -375,11 +377,11 @@ impl KeyIndex {
             let mut intact = Vec::new();
             journal
                 .replay_past_damage(keys, &mut |piece| {
-                    let events = piece.into_iter().flat_map(|it| it.iter());
-                    intact.extend(events.map(|it| {
+                    let events = piece.into_iter().flat_map(|events| events.iter());
+                    intact.extend(events.map(|event| {
                         journal.append(
                             Expected::Any,
-                            &[NewEvent::new(it.name, it.version, it.payload)],
+                            &[NewEvent::new(event.name, event.version, event.payload)],
                         )
                     }));
                     true
@@ -452,7 +454,7 @@ mod tests {
         let records: Vec<_> = (first..first + count).map(record).collect();
         let events: Vec<_> = records
             .iter()
-            .map(|it| NewEvent::new(Replied::NAME, 1, it))
+            .map(|record| NewEvent::new(Replied::NAME, 1, record))
             .collect();
         journal.append(Expected::Any, &events).await.unwrap();
     }
@@ -521,11 +523,11 @@ mod tests {
         let intact = open(&store, "$a").await;
         let mut blocks: Vec<_> = intact
             .keys
-            .with(|keys, _| keys.blocks().map(|it| it.encode()).collect());
+            .with(|keys, _| keys.blocks().map(|block| block.encode()).collect());
         (blocks[0], blocks[2]) = (vec![0xff], vec![0xff]);
         let events: Vec<_> = blocks
             .iter()
-            .map(|it| NewEvent::new(Block::NAME, 1, it))
+            .map(|block| NewEvent::new(Block::NAME, 1, block))
             .collect();
         intact
             .blocks

@@ -78,7 +78,10 @@ impl Keys {
     /// Returns the whole blocks that the records form, the oldest first.
     fn blocks(&self) -> impl Iterator<Item = Block> {
         let size = BLOCK_KEYS as usize;
-        let intact = self.damaged.front().map(|it| (it - self.first) as usize);
+        let intact = self
+            .damaged
+            .front()
+            .map(|damaged| (damaged - self.first) as usize);
         (size..=intact.unwrap_or(self.records.len()))
             .step_by(size)
             .map(move |end| Block {
@@ -113,7 +116,7 @@ impl Keys {
             self.first += 1;
             self.indexed += 1;
         }
-        self.damaged.retain(|it| *it > sequence);
+        self.damaged.retain(|damaged| *damaged > sequence);
         if self.records.len() < self.records.capacity() / 4 || self.records.is_empty() {
             self.records.shrink_to_fit();
             self.sequences.shrink_to_fit();

@@ -56,14 +56,14 @@ fn keep_sampling() {
     let mut sampled: Vec<Sampled> = Vec::new();
     loop {
         std::thread::sleep(SAMPLE_EVERY);
-        sampled.retain(|it| it.work.strong_count() > 0);
+        sampled.retain(|sample| sample.work.strong_count() > 0);
         let polled = polled_work();
         let Some(resident) = polled.first().and_then(|_| resident()) else {
             continue;
         };
         for work in polled {
             let weak = Arc::downgrade(&work);
-            match sampled.iter_mut().find(|it| it.work.ptr_eq(&weak)) {
+            match sampled.iter_mut().find(|sample| sample.work.ptr_eq(&weak)) {
                 None => sampled.push(Sampled {
                     work: weak,
                     resident,

@@ -76,14 +76,19 @@ impl Quarantine {
     }
 
     async fn aborting(&self) {
-        drop(self.is_aborting.subscribe().wait_for(|it| *it).await);
+        drop(
+            self.is_aborting
+                .subscribe()
+                .wait_for(|is_aborting| *is_aborting)
+                .await,
+        );
     }
 
     fn has_turn(&self, target: &str) -> bool {
         self.turn_of
             .locked()
             .upgrade()
-            .is_some_and(|it| *it == target)
+            .is_some_and(|owner| *owner == target)
     }
 
     /// Updates the suspects that a new owner has read from the store of a range.
@@ -92,7 +97,7 @@ impl Quarantine {
         for announced in self.agreement.take_announced(range) {
             announced.merge_into(suspects);
         }
-        for suspect in suspects.iter().filter(|it| it.is_quarantined()) {
+        for suspect in suspects.iter().filter(|suspect| suspect.is_quarantined()) {
             tracing::error!(
                 target: "treewarden::app",
                 id = suspect.subject.id(range), what = %suspect.subject, crashes = suspect.crashes,

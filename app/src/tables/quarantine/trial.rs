@@ -52,18 +52,22 @@ impl State {
         self.stored
             .suspects
             .iter()
-            .find(|it| it.subject == *subject)
+            .find(|suspect| suspect.subject == *subject)
     }
 
     /// Returns whether any work of the entity `type/key` is suspect.
     pub(crate) fn suspects_entity(&self, entity: &str) -> bool {
-        let is_of = |it: &Suspect| it.subject.target.strip_prefix(ENTITIES) == Some(entity);
+        let is_of =
+            |suspect: &Suspect| suspect.subject.target.strip_prefix(ENTITIES) == Some(entity);
         self.stored.suspects.iter().any(is_of)
     }
 
     /// Returns whether any work has a crash that counts, or is on trial for one.
     pub(crate) fn has_suspects(&self) -> bool {
-        self.stored.suspects.iter().any(|it| it.crashes > 0)
+        self.stored
+            .suspects
+            .iter()
+            .any(|suspect| suspect.crashes > 0)
     }
 
     /// Returns the suspects that are not running.
@@ -71,7 +75,7 @@ impl State {
         self.stored
             .suspects
             .iter()
-            .filter(|it| it.crashes > 0 && !self.on_trial.contains_key(&it.subject))
+            .filter(|suspect| suspect.crashes > 0 && !self.on_trial.contains_key(&suspect.subject))
     }
 
     /// Returns the suspects that wait for a turn, each with the reason.
@@ -91,21 +95,23 @@ impl State {
             .and_then(mpsc::WeakSender::upgrade);
         // The last place in the channel is for its survival.
         let _ = trial
-            .filter(|it| it.capacity() > 1)
-            .map(|it| it.try_send(Evidence::Progress));
+            .filter(|trial| trial.capacity() > 1)
+            .map(|trial| trial.try_send(Evidence::Progress));
     }
 
     /// Allows quarantined work one more trial.
     pub(crate) fn release(&mut self, subject: &Subject) {
         let mut suspects = self.stored.suspects.iter_mut();
-        if let Some(suspect) = suspects.find(|it| it.subject == *subject) {
+        if let Some(suspect) = suspects.find(|suspect| suspect.subject == *subject) {
             suspect.release(now_ms());
         }
     }
 
     /// Removes the records of work.
     pub(crate) fn forget(&mut self, is_cleared: impl Fn(&Subject) -> bool) {
-        self.stored.suspects.retain(|it| !is_cleared(&it.subject));
+        self.stored
+            .suspects
+            .retain(|suspect| !is_cleared(&suspect.subject));
         self.waiting.retain(|subject, _| !is_cleared(subject));
     }
 
@@ -254,7 +260,7 @@ impl Holds {
                     Some(Evidence::Progress) if has_advanced => None,
                     Some(Evidence::Progress) => {
                         has_advanced = true;
-                        before.take_if(|it| it.advance().is_some());
+                        before.take_if(|before| before.advance().is_some());
                         record.advance()
                     }
                     last => break last.is_some(),

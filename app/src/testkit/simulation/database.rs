@@ -55,7 +55,7 @@ impl Database {
 
     pub(crate) fn rows(&mut self) -> impl Iterator<Item = &mut MemoryRows> {
         let stores = self.contents.0.values_mut().flat_map(Stores::values_mut);
-        stores.map(|it| &mut it.rows)
+        stores.map(|store| &mut store.rows)
     }
 
     pub(crate) fn fail_over_to(&mut self, standby: Contents) {
@@ -101,7 +101,10 @@ pub(super) fn latency() -> Duration {
 
 /// Lets the sharding accept the stores whose latest fencing token a failover may have lost.
 fn forget_tokens(stores: &mut Stores, timeline: u64) {
-    for store in stores.values_mut().filter(|it| it.claimed_in != timeline) {
+    for store in stores
+        .values_mut()
+        .filter(|store| store.claimed_in != timeline)
+    {
         store
             .files
             .retain(|name, _| !name.as_str().starts_with("token-"));
@@ -122,7 +125,7 @@ impl Connection {
         let stores = server.contents.0.entry(self.schema.clone()).or_default();
         let (timeline, status) = &mut *self.known.locked();
         let previous = status.timeline.replace(server.timeline);
-        if previous.is_some_and(|it| it != server.timeline) {
+        if previous.is_some_and(|previous| previous != server.timeline) {
             // Only this place sets it.
             let _ = std::mem::take(timeline)
                 .revocation

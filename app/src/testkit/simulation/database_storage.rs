@@ -150,7 +150,9 @@ impl Storage for DatabaseStorage {
                 .claimed_in
                 .get_or_init(|| timeline.clone())
                 .number;
-            self.is_copy = store.settled_in.is_some_and(|it| it != timeline.number);
+            self.is_copy = store
+                .settled_in
+                .is_some_and(|settled_in| settled_in != timeline.number);
             Ok(*self.handle.epoch.locked().insert(store.epoch))
         })
     }

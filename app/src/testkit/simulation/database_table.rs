@@ -48,7 +48,7 @@ impl ClusterTable {
                 let valid = self
                     .0
                     .iter()
-                    .filter(|(it, row)| it.starts_with(&name) && is_valid(row));
+                    .filter(|(key, row)| key.starts_with(&name) && is_valid(row));
                 return valid
                     .map(|(name, row)| entry(name, row.revision, &row.value))
                     .collect();
@@ -71,12 +71,12 @@ impl ClusterTable {
             }
             (Verb::Read | Verb::Release, _) => None,
             (Verb::Acquire, _) if revision.is_some() => None,
-            (Verb::Write, row) if row.as_ref().map(|it| it.revision) != revision => None,
+            (Verb::Write, row) if row.as_ref().map(|row| row.revision) != revision => None,
             (Verb::Write | Verb::Acquire | Verb::Announce, _) => {
                 let revision = 1 + self
                     .0
                     .values()
-                    .map(|it| it.revision)
+                    .map(|row| row.revision)
                     .fold(highest, u64::max);
                 self.0.insert(
                     name.clone(),

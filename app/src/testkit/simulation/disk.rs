@@ -229,7 +229,7 @@ impl State {
     fn used(&self) -> u64 {
         self.names
             .values()
-            .map(|it| it.content.locked().len())
+            .map(|inode| inode.content.locked().len())
             .sum()
     }
 

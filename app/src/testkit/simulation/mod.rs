@@ -156,7 +156,8 @@ impl Simulation {
     /// Panics if the list is empty, or if a number is not a power of two from 8 to 256.
     #[track_caller]
     pub fn ranges(mut self, counts: &[usize]) -> Self {
-        let is_valid = |it: &usize| it.is_power_of_two() && (RANGES_MIN..=RANGES).contains(it);
+        let is_valid =
+            |count: &usize| count.is_power_of_two() && (RANGES_MIN..=RANGES).contains(count);
         assert!(
             !counts.is_empty() && counts.iter().all(is_valid),
             "invalid numbers of ranges {counts:?}: use powers of two from {RANGES_MIN} to {RANGES}"

@@ -197,7 +197,10 @@ impl Process {
         let Machine {
             world, ip, disk, ..
         } = &*self.machine;
-        world.processes.locked().retain(|it| !Arc::ptr_eq(it, self));
+        world
+            .processes
+            .locked()
+            .retain(|process| !Arc::ptr_eq(process, self));
         world.network.close_all(*ip);
         // The first wake-up of a task decides when it runs, so the shutdown must come last.
         self.changed.notify_waiters();

@@ -53,7 +53,9 @@ impl Trace {
     }
 
     pub(super) fn note(&self, text: String) {
-        let hash = text.bytes().fold(0, |hash, it| mix(hash ^ u64::from(it)));
+        let hash = text
+            .bytes()
+            .fold(0, |hash, byte| mix(hash ^ u64::from(byte)));
         self.record("note", hash, 0);
         let line = format!("{} {text}", stamp(now()));
         if self.printed != LevelFilter::OFF {

@@ -45,7 +45,7 @@ async fn main() -> std::process::ExitCode {
         let run = async move |Path(key): Path<String>| -> Result<_> {
             let job = jobs.of(key);
             job.start().await?;
-            Ok(Json(job.wait_until(|it| it.0.is_some()).await?.0))
+            Ok(Json(job.wait_until(|job| job.0.is_some()).await?.0))
         };
         Ok(Router::new()
             .route("/Counter/{key}/add", post(add))

@@ -65,9 +65,12 @@ async fn measure(plan: &Plan) -> Outcome<Vec<Row>> {
         if is_asked_for(Kind::Idle) {
             let processes = treewarden
                 .iter()
-                .map(|it| (System::Treewarden, it.processes()));
+                .map(|cluster| (System::Treewarden, cluster.processes()));
             let processes: Vec<_> = processes
-                .chain(etcd.iter().map(|it| (System::Etcd, it.processes())))
+                .chain(
+                    etcd.iter()
+                        .map(|cluster| (System::Etcd, cluster.processes())),
+                )
                 .collect();
             // Let the work from earlier requests finish.
             tokio::time::sleep(Duration::from_millis(500)).await;

@@ -79,7 +79,7 @@ pub(crate) fn run(args: &[String]) -> Result<(), Failure> {
 fn number_in(file: impl AsRef<Path>) -> f64 {
     let text = std::fs::read_to_string(file).unwrap_or_default();
     text.split_whitespace()
-        .find_map(|it| it.parse().ok())
+        .find_map(|word| word.parse().ok())
         .unwrap_or(0.0)
 }
 
@@ -87,7 +87,7 @@ fn number_in(file: impl AsRef<Path>) -> f64 {
 fn cpu_ms() -> Result<f64, Failure> {
     let threads = std::fs::read_dir("/proc/self/task")?.flatten();
     Ok(threads
-        .map(|it| number_in(it.path().join("schedstat")) / 1e6)
+        .map(|thread| number_in(thread.path().join("schedstat")) / 1e6)
         .sum())
 }
 
@@ -96,8 +96,11 @@ fn pending(system: &System) -> f64 {
         .metrics()
         .read()
         .into_iter()
-        .filter(|it| it.name == "app_queue_pending");
-    families.flat_map(|it| it.samples).map(|it| it.value).sum()
+        .filter(|family| family.name == "app_queue_pending");
+    families
+        .flat_map(|family| family.samples)
+        .map(|sample| sample.value)
+        .sum()
 }
 
 fn config(phase: &str, dir: &Path) -> Result<AppConfig, Failure> {

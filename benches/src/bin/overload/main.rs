@@ -25,7 +25,10 @@ mod request;
 mod systems;
 
 fn main() -> ExitCode {
-    if std::env::args_os().nth(1).is_some_and(|it| it == "app") {
+    if std::env::args_os()
+        .nth(1)
+        .is_some_and(|argument| argument == "app")
+    {
         return app::main();
     }
     PROGRAM.finish(report::run(PROGRAM.parse(cli::parse)))

@@ -21,7 +21,10 @@ pub(crate) struct Row {
 
 /// Describes the machine's latency between cores, which is needed to interpret two-worker results.
 pub(crate) fn machine(distances: &[f64]) -> String {
-    let distances: Vec<String> = distances.iter().map(|it| format!("{it:.0}")).collect();
+    let distances: Vec<String> = distances
+        .iter()
+        .map(|distance| format!("{distance:.0}"))
+        .collect();
     if distances.is_empty() {
         "This machine has one core: on multi, two workers share it.\n".to_owned()
     } else {

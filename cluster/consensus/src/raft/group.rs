@@ -146,7 +146,7 @@ impl<R: AsyncRuntime> Group<R> {
         let mut written = Vec::with_capacity(count);
         for _ in 0..count {
             let result = results.next().await.and_then(Result::ok);
-            written.push(self.outcome(result.map(|it| it.map_err(RaftError::APIError)))?);
+            written.push(self.outcome(result.map(|result| result.map_err(RaftError::APIError)))?);
         }
         Ok(written)
     }

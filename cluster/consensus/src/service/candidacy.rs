@@ -35,8 +35,10 @@ impl Candidacy {
         let Some(mut changes) = voter().map(|voter| voter.engine.changes()) else {
             return;
         };
-        let is_held =
-            || voter().is_some_and(|voter| voter.engine.read_stale(|it| it.lease(name).is_some()));
+        let is_held = || {
+            voter()
+                .is_some_and(|voter| voter.engine.read_stale(|store| store.lease(name).is_some()))
+        };
         while is_held() && changes.changed().await.is_ok() {}
     }
 }

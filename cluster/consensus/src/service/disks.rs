@@ -48,7 +48,11 @@ impl DiskFault {
     fn of(metadata: &Metadata) -> Option<Self> {
         let name = metadata.values.get(KEY)?;
         let mut known = [Self::Full, Self::Hanging, Self::Recovering].into_iter();
-        Some(known.find(|it| it.name() == name).unwrap_or(Self::Failing))
+        Some(
+            known
+                .find(|fault| fault.name() == name)
+                .unwrap_or(Self::Failing),
+        )
     }
 }
 
@@ -70,8 +74,13 @@ pub type Disks = BTreeMap<String, Option<DiskFault>>;
 /// Returns what the reachable nodes have published, including this one.
 pub fn published(node: &Node) -> Disks {
     let members = node.members().into_iter();
-    let reachable = members.filter(|it| matches!(it.state, State::Alive | State::Suspect));
-    let others = reachable.map(|it| (it.id.name.to_string(), DiskFault::of(&it.record.metadata)));
+    let reachable = members.filter(|member| matches!(member.state, State::Alive | State::Suspect));
+    let others = reachable.map(|member| {
+        (
+            member.id.name.to_string(),
+            DiskFault::of(&member.record.metadata),
+        )
+    });
     let own = DiskFault::of(&node.agent().metadata());
     others.chain([(node.id().name.to_string(), own)]).collect()
 }
@@ -116,7 +125,9 @@ impl Triage {
         if faulty.is_empty() {
             return Verdict::Balance;
         }
-        let healthy_voters = voters.iter().filter(|it| disks.get(*it) == Some(&None));
+        let healthy_voters = voters
+            .iter()
+            .filter(|voter| disks.get(*voter) == Some(&None));
         let mut faults = disks.values().flatten();
         if faults.all(|fault| *fault == DiskFault::Recovering)
             || 2 * faulty.len() >= disks.len()

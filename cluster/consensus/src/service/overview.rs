@@ -17,7 +17,9 @@ pub(super) fn register(consensus: &Consensus) {
         let inner = inner.clone();
         let overview = Action::new("consensus", "overview", "", move |_| {
             let consensus = inner.upgrade().map(|inner| Consensus { inner, timeout });
-            ready(Ok(consensus.and_then(|it| lines(&it)).unwrap_or_default()))
+            ready(Ok(consensus
+                .and_then(|consensus| lines(&consensus))
+                .unwrap_or_default()))
         });
         Some(vec![overview.for_programs()])
     });

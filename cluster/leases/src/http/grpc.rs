@@ -112,7 +112,7 @@ async fn exchange(
 
     let (head, mut body) = response.await.map_err(failed)?.into_parts();
     let content_type = head.headers.get(CONTENT_TYPE);
-    if !content_type.is_some_and(|it| it.as_bytes().starts_with(GRPC.as_bytes())) {
+    if !content_type.is_some_and(|value| value.as_bytes().starts_with(GRPC.as_bytes())) {
         return Ok(Response::NotGrpc);
     }
     let mut bytes = BytesMut::new();
@@ -140,7 +140,9 @@ fn decode(trailers: &HeaderMap, mut body: Bytes) -> Result<Response, String> {
             _ => Err("the response is not one uncompressed gRPC message".into()),
         },
         Some(code) => {
-            let message = trailers.get("grpc-message").map(|it| it.as_bytes());
+            let message = trailers
+                .get("grpc-message")
+                .map(|message| message.as_bytes());
             let message = percent_decode(message.unwrap_or_default()).decode_utf8_lossy();
             Ok(Response::Status(code, message.into_owned()))
         }

@@ -307,8 +307,12 @@ impl<'d> FuzzRun<'d> {
                 let at = &found.address.node;
                 assert!(*at == node(0) || self.members.contains(at), "{at}");
             }
-            let own = found.into_iter().filter(|it| it.address.node == node(0));
-            let own: BTreeSet<_> = own.map(|it| (group.clone(), it.address.target)).collect();
+            let own = found
+                .into_iter()
+                .filter(|member| member.address.node == node(0));
+            let own: BTreeSet<_> = own
+                .map(|member| (group.clone(), member.address.target))
+                .collect();
             let entered = self.own.iter().filter(|(name, _)| *name == group);
             assert_eq!(own, entered.cloned().collect(), "its own entries");
         }
@@ -332,9 +336,9 @@ impl<'d> FuzzRun<'d> {
         for (group, target) in &self.own {
             let found = fresh.group(group).into_iter();
             let mut targets = found
-                .filter(|it| it.address.node == node(0))
-                .map(|it| it.address.target);
-            assert!(targets.any(|it| it == *target), "{group}: {target}");
+                .filter(|member| member.address.node == node(0))
+                .map(|member| member.address.target);
+            assert!(targets.any(|found| found == *target), "{group}: {target}");
         }
     }
 }

@@ -351,8 +351,11 @@ fn withdraw_removes_only_that_actors_entries() {
 #[test]
 fn replica_of_a_large_cluster_syncs_with_few_members() {
     let mut replica = Replica::new(id(150), INTERVAL, 0);
-    let others = (100..200).filter(|&it| it != 150);
-    replica.observe(standing(true), others.map(|it| (id(it), standing(true))));
+    let others = (100..200).filter(|&number| number != 150);
+    replica.observe(
+        standing(true),
+        others.map(|other| (id(other), standing(true))),
+    );
     while replica.poll_transmit().is_some() {}
     (0..300).for_each(|round| replica.handle_timeout(INTERVAL * round));
     let partners = std::iter::from_fn(|| replica.poll_transmit()).map(|(to, _)| to);

@@ -58,19 +58,20 @@ impl Directory for Members {
     }
 
     fn closes_unused_links(&self) -> bool {
-        let is_up = |it: &&MemberInfo| !it.state.is_down();
+        let is_up = |member: &&MemberInfo| !member.state.is_down();
         self.has_relays && self.agent.members().iter().filter(is_up).count() > NEIGHBORS
     }
 
     fn relays_to(&self, node: &NodeId) -> Vec<NodeId> {
         // SWIM probes through third nodes too, so none of them reaches an unreachable member.
         let target = self.agent.member(node.name.as_str());
-        if !target.is_some_and(|it| it.state.is_reachable()) {
+        if !target.is_some_and(|member| member.state.is_reachable()) {
             return Vec::new();
         }
         let members = self.agent.members().into_iter();
-        let relays = members.filter(|it| it.state.is_reachable() && it.id.name != node.name);
-        relays.map(|it| it.id).collect()
+        let relays =
+            members.filter(|member| member.state.is_reachable() && member.id.name != node.name);
+        relays.map(|relay| relay.id).collect()
     }
 }
 

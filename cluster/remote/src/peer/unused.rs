@@ -18,7 +18,8 @@ impl Peer {
             || !matches!(state.phase, Phase::Open { .. })
             || !state.asks.is_empty()
             || !state.monitors.is_empty()
-            || (state.channels.values_mut()).any(|it| it.is_closing || !it.line.is_empty())
+            || (state.channels.values_mut())
+                .any(|channel| channel.is_closing || !channel.line.is_empty())
         {
             return;
         }

@@ -54,7 +54,9 @@ impl Route {
             });
             route.subscribe()
         });
-        let via = changes.as_ref().and_then(|it| it.borrow().clone());
+        let via = changes
+            .as_ref()
+            .and_then(|changes| changes.borrow().clone());
         Self { via, changes }
     }
 

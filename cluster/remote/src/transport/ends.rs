@@ -67,7 +67,9 @@ impl Ends {
         }
         let mut shown = self.shown.locked();
         if shown.len() < NODES_MAX || shown.contains_key(&identity.node) {
-            let chain = chain.iter().map(|it| it.clone().into_owned());
+            let chain = chain
+                .iter()
+                .map(|certificate| certificate.clone().into_owned());
             shown.insert(identity.node.clone(), chain.collect());
         }
     }

@@ -43,7 +43,7 @@ async fn messages_arrive_in_order_at_any_moment_of_the_closing() {
     until(|| b.links.incoming() == 0).await;
     let notes = soon(recorder.ask(Msg::Noted)).await.unwrap();
     assert_eq!(notes, (0..50).collect::<Vec<_>>());
-    assert_eq!([a, b].map(|it| it.count(LinkCount::LinksLost)), [0, 0]);
+    assert_eq!([a, b].map(|node| node.count(LinkCount::LinksLost)), [0, 0]);
 }
 
 #[tokio::test]

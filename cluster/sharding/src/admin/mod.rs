@@ -188,12 +188,13 @@ impl Admin {
         let mut purges = Vec::new();
         let mut replicas = Vec::<Arc<dyn Replicas>>::new();
         for kind in &kinds {
-            let Some(stores) = kind.reported_stores().filter(|it| !it.is_of_app()) else {
+            let Some(stores) = kind.reported_stores().filter(|store| !store.is_of_app()) else {
                 continue;
             };
             for range in Range::all() {
                 let found = stores.replicas(range).map_err(AdminError::Unsupported)?;
-                let found = found.filter(|it| !replicas.iter().any(|known| Arc::ptr_eq(known, it)));
+                let found = found
+                    .filter(|replica| !replicas.iter().any(|known| Arc::ptr_eq(known, replica)));
                 replicas.extend(found);
                 purges.push(client::call(&self.0, kind.name(), range, Operation::Purge));
             }
@@ -285,7 +286,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             .registry
             .all()
             .iter()
-            .any(|it| !it.is_of_app())
+            .any(|kind| !kind.is_of_app())
         {
             offered.push(internal::purge_action(&weak, &shared.state.control_name()));
         }

@@ -114,7 +114,10 @@ impl Drop for Listed {
     fn drop(&mut self) {
         let Self(state, part, store) = self;
         let mut stores = state.stores.locked();
-        if stores.get(part).is_some_and(|it| Arc::ptr_eq(it, store)) {
+        if stores
+            .get(part)
+            .is_some_and(|known| Arc::ptr_eq(known, store))
+        {
             stores.remove(part);
         }
     }

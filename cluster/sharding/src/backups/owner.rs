@@ -195,7 +195,7 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
             task::spawn(async move { reply.send(resumed.await) });
         }
         Request::Read(cut, part, request, reply) => {
-            let parts = state.cuts.0.locked().get(&cut).map(|it| it.parts.clone());
+            let parts = state.cuts.0.locked().get(&cut).map(|cut| cut.parts.clone());
             task::spawn(async move {
                 reply.send(match parts.as_deref().and_then(OnceLock::get) {
                     Some(parts) => parts.call(&part, request.0).await.map(SharedBytes),

@@ -176,7 +176,7 @@ impl Catalog {
         if let Some(name) = backup
             .stores()
             .into_iter()
-            .find(|it| !names.contains(&Some(*it)))
+            .find(|store| !names.contains(&Some(*store)))
         {
             return Err(Failure::msg(format!(
                 "failed to restore {wish}: it has the stores of the entity type {name:?}, which \

@@ -228,7 +228,7 @@ impl Term<'_> {
         let is_unowned = |change: &Change| matches!(change.why, Why::Free | Why::Lost);
         let is_complete = || {
             let others = self.shared.state.node.members().into_iter();
-            view.members().count() > others.filter(|it| it.state == State::Alive).count()
+            view.members().count() > others.filter(|other| other.state == State::Alive).count()
                 && Range::all().all(|range| view.primary(range).is_some())
         };
         waited < FIRST_ASSIGNMENT_DELAY_MAX
@@ -337,8 +337,11 @@ impl Term<'_> {
         let mut members: Vec<Member> = members.cloned().collect();
         let is_faulty = |member: &Member| disks.evacuates(member.owner.node.name.as_str());
         // A node with a faulty disk is still better than no owner.
-        if members.iter().any(|it| it.takes_ranges() && !is_faulty(it)) {
-            for member in members.iter_mut().filter(|it| is_faulty(it)) {
+        if members
+            .iter()
+            .any(|member| member.takes_ranges() && !is_faulty(member))
+        {
+            for member in members.iter_mut().filter(|member| is_faulty(member)) {
                 member.availability = Availability::Draining;
             }
         }

@@ -23,9 +23,11 @@ impl Term<'_> {
         if !self.shared.state.config.is_on_database() {
             return;
         }
-        for change in changes.iter_mut().filter(|it| it.why == Why::Lost) {
+        for change in changes.iter_mut().filter(|change| change.why == Why::Lost) {
             if let Some(previous) = &table.place(change.range).owner
-                && let Some(same) = view.members().find(|it| it.owner.node == previous.node)
+                && let Some(same) = view
+                    .members()
+                    .find(|member| member.owner.node == previous.node)
                 && same.takes_ranges()
                 && !same.refuses(change.range)
             {

@@ -85,8 +85,11 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
     let owners = state.table().nodes();
     let is_running = shared.is_running.load(Ordering::Relaxed);
     let has_ranges = owners.iter().any(|node| node.name == state.name);
-    let mut members = owners.iter().map(|it| state.node.member(it.name.as_str()));
-    let can_forward = members.all(|it| it.is_some_and(|it| it.state.is_reachable()));
+    let mut members = owners
+        .iter()
+        .map(|owner| state.node.member(owner.name.as_str()));
+    let can_forward =
+        members.all(|member| member.is_some_and(|member| member.state.is_reachable()));
     let problem = match (is_running, has_ranges || owners.is_empty() || !can_forward) {
         (true, true) => {
             HealthProblem::not_ready(name, "this node has no session and cannot serve its keys")

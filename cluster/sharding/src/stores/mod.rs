@@ -401,8 +401,10 @@ impl Stores {
             .0
             .ranges
             .iter()
-            .filter_map(|it| it.latest.borrow().clone());
-        stores.filter(|it| it.row_damage().is_some()).collect()
+            .filter_map(|range| range.latest.borrow().clone());
+        stores
+            .filter(|store| store.row_damage().is_some())
+            .collect()
     }
 
     /// Returns the problems of all stores. A failed store counts only if it cannot be reopened.

@@ -182,7 +182,10 @@ impl Catalog {
             // The order of the reads is the reverse of the order in which the keys are created.
             let has_run = assignment.read().await?.is_some();
             let stored = key.read().await?;
-            let (prefix, encoded) = stored.as_ref().map(|it| formats::split(&it.value)).unzip();
+            let (prefix, encoded) = stored
+                .as_ref()
+                .map(|entry| formats::split(&entry.value))
+                .unzip();
             let known: Layout = match encoded {
                 Some(encoded) => {
                     let error = |_| format!("the key {:?} holds no layout", key.key);

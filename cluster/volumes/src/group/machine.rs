@@ -213,7 +213,7 @@ impl Machine {
                 .latest
                 .locked()
                 .as_ref()
-                .map_or((0, 0), |it| size(&it.state)),
+                .map_or((0, 0), |snapshot| size(&snapshot.state)),
         }
     }
 

@@ -122,8 +122,9 @@ fn ballast(mebibytes: u64, is_over: &AtomicBool) -> Vec<Vec<u8>> {
 /// Returns how many bytes the fault may allocate, given the limits of the machine and the
 /// container.
 fn room(limits: &[MemoryLimit]) -> Option<u64> {
-    let room =
-        |it: &MemoryLimit| ((it.bytes as f64 * MEMORY_SHARE_MAX) as u64).saturating_sub(it.used);
+    let room = |limit: &MemoryLimit| {
+        ((limit.bytes as f64 * MEMORY_SHARE_MAX) as u64).saturating_sub(limit.used)
+    };
     limits.iter().map(room).min()
 }
 

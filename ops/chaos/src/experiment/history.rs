@@ -25,12 +25,16 @@ pub(super) struct Changes {
 impl History {
     /// Compares `page`, which has the newest event first, with the previous page.
     pub(super) fn update(&mut self, page: Vec<Told>) -> Changes {
-        let counts = page.iter().map(|it| ((it.number, it.at), it.count));
+        let counts = page
+            .iter()
+            .map(|event| ((event.number, event.at), event.count));
         let before = std::mem::replace(&mut self.counts, counts.collect());
         let (last, last_at) = before.keys().max().copied().unwrap_or_default();
         let has_restarted = page.first().is_none_or(|newest| newest.number < last)
-            || page.iter().any(|it| {
-                it.number <= last && it.at > last_at && !before.contains_key(&(it.number, it.at))
+            || page.iter().any(|event| {
+                event.number <= last
+                    && event.at > last_at
+                    && !before.contains_key(&(event.number, event.at))
             });
         let since = if has_restarted { 0 } else { last };
         let oldest = page.last().map_or(0, |event| event.number);

@@ -62,7 +62,9 @@ fn game_day_in(file: &Path) -> Option<SystemTime> {
 
 /// Returns the start time, or `None` unless the report is of a conclusive game day.
 fn held_at(report: &Value) -> Option<SystemTime> {
-    let has_story = report["story"].as_str().is_some_and(|it| !it.is_empty());
+    let has_story = report["story"]
+        .as_str()
+        .is_some_and(|story| !story.is_empty());
     let was_held = matches!(report["verdict"].as_str(), Some("held" | "failed"));
     let begun = report["begun"].as_str()?;
     let begun = humantime::parse_rfc3339(begun).ok()?;

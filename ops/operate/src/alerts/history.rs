@@ -74,7 +74,11 @@ impl History {
     /// Forgets the series of one node.
     pub(super) fn forget_node(&mut self, node: &str) {
         for series in self.metrics.values_mut() {
-            series.retain(|labels, _| labels.get("instance").is_none_or(|it| it != node));
+            series.retain(|labels, _| {
+                labels
+                    .get("instance")
+                    .is_none_or(|instance| instance != node)
+            });
         }
         self.count = self.metrics.values().map(BTreeMap::len).sum();
     }

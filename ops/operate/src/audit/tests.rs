@@ -139,92 +139,105 @@ fn clean_or_empty_setup_has_no_findings() {
 fn each_risk_triggers_only_its_own_rule() {
     type Change = fn(&mut Picture);
     let weak: [(&str, Change); 31] = [
-        ("LowIntensity /app", |it| {
-            (it.children[0].is_task, it.children[0].crashes) = (true, Some(9));
+        ("LowIntensity /app", |picture| {
+            (picture.children[0].is_task, picture.children[0].crashes) = (true, Some(9));
         }),
-        ("OpenDashboard dashboard", |it| {
-            it.public_dashboards.push("0.0.0.0:9465".into());
+        ("OpenDashboard dashboard", |picture| {
+            picture.public_dashboards.push("0.0.0.0:9465".into());
         }),
-        ("CrashesEndAll /app/carts", |it| {
-            it.children[0].crashes = Some(9);
+        ("CrashesEndAll /app/carts", |picture| {
+            picture.children[0].crashes = Some(9);
         }),
-        ("NoBound /app/carts", |it| {
-            it.children[0].is_unbounded = true
+        ("NoBound /app/carts", |picture| {
+            picture.children[0].is_unbounded = true
         }),
-        ("NoBudget /app/carts", |it| {
-            it.children[0].is_watched = false
+        ("NoBudget /app/carts", |picture| {
+            picture.children[0].is_watched = false
         }),
-        ("NoStartTimeout /app/carts", |it| {
-            it.children[0].start_timeout = None;
+        ("NoStartTimeout /app/carts", |picture| {
+            picture.children[0].start_timeout = None;
         }),
-        ("OneWorker /app/mail", |it| it.teams[0].workers = 1),
-        ("NoDeadline /edge", |it| it.calls[0].timeout = None),
-        ("WaitsTooLong /app/carts/7", |it| {
-            it.calls[0].timeout = Some(9 * SECOND);
+        ("OneWorker /app/mail", |picture| {
+            picture.teams[0].workers = 1
         }),
-        ("RetriesMultiply /app/carts/7", |it| {
-            it.calls[1].attempts = 2
+        ("NoDeadline /edge", |picture| {
+            picture.calls[0].timeout = None
         }),
-        ("OneNode group/workers", |it| {
-            it.groups[0].nodes = names(&["a", "a"]);
+        ("WaitsTooLong /app/carts/7", |picture| {
+            picture.calls[0].timeout = Some(9 * SECOND);
         }),
-        ("OneZone group/workers", |it| {
-            it.members[1].zone = "x".into()
+        ("RetriesMultiply /app/carts/7", |picture| {
+            picture.calls[1].attempts = 2
         }),
-        ("NoSuccessor singleton/cron", |it| {
-            it.members[1].roles.clear()
+        ("OneNode group/workers", |picture| {
+            picture.groups[0].nodes = names(&["a", "a"]);
         }),
-        ("OneSeed node", |it| {
-            it.seeds = Some(Seeds {
+        ("OneZone group/workers", |picture| {
+            picture.members[1].zone = "x".into()
+        }),
+        ("NoSuccessor singleton/cron", |picture| {
+            picture.members[1].roles.clear()
+        }),
+        ("OneSeed node", |picture| {
+            picture.seeds = Some(Seeds {
                 fixed: 1,
                 looks_up: false,
             });
         }),
-        ("CertificateEnds node", |it| {
-            it.members[0].certificate_ends = Some(it.now + 30 * DAY);
+        ("CertificateEnds node", |picture| {
+            picture.members[0].certificate_ends = Some(picture.now + 30 * DAY);
         }),
-        ("CertificateEnds node", |it| {
-            it.members[0].certificate_ends = Some(it.now - DAY);
+        ("CertificateEnds node", |picture| {
+            picture.members[0].certificate_ends = Some(picture.now - DAY);
         }),
-        ("CertificatesTogether certificates", |it| {
-            it.members[2].certificate_ends = Some(it.now + 32 * DAY + 11 * HOUR);
+        ("CertificatesTogether certificates", |picture| {
+            picture.members[2].certificate_ends = Some(picture.now + 32 * DAY + 11 * HOUR);
         }),
-        ("NoHeadroom node", |it| it.loads[0].percent = 54),
-        ("NoGameDay reports", |it| it.reports[0].game_day = None),
-        ("NoGameDay reports", |it| {
-            it.reports[0].game_day = Some(it.now - 101 * DAY);
+        ("NoHeadroom node", |picture| picture.loads[0].percent = 54),
+        ("NoGameDay reports", |picture| {
+            picture.reports[0].game_day = None
         }),
-        ("FewVoters voters", |it| it.voters = names(&["a"])),
-        ("FewVoters voters", |it| it.voters = names(&["a", "b"])),
-        ("VotersTogether voters", |it| {
-            it.members.iter_mut().for_each(|it| it.host = "1".into());
+        ("NoGameDay reports", |picture| {
+            picture.reports[0].game_day = Some(picture.now - 101 * DAY);
         }),
-        ("VotersTogether voters", |it| {
-            it.members.push(member("d", "w", "4", &[]));
-            it.members[..3]
+        ("FewVoters voters", |picture| picture.voters = names(&["a"])),
+        ("FewVoters voters", |picture| {
+            picture.voters = names(&["a", "b"])
+        }),
+        ("VotersTogether voters", |picture| {
+            picture
+                .members
                 .iter_mut()
-                .for_each(|it| it.zone = "x".into());
-            it.groups.clear();
+                .for_each(|member| member.host = "1".into());
         }),
-        ("BackupUnproven backup/orders", |it| {
-            it.backups[0].drilled = Some(it.now - 31 * DAY);
+        ("VotersTogether voters", |picture| {
+            picture.members.push(member("d", "w", "4", &[]));
+            picture.members[..3]
+                .iter_mut()
+                .for_each(|member| member.zone = "x".into());
+            picture.groups.clear();
         }),
-        ("BackupUnproven backup/orders", |it| {
-            it.backups[0].drilled = None;
+        ("BackupUnproven backup/orders", |picture| {
+            picture.backups[0].drilled = Some(picture.now - 31 * DAY);
         }),
-        ("BackupOld backup/orders", |it| {
-            it.backups[0].newest = Some(it.now - 3 * DAY);
+        ("BackupUnproven backup/orders", |picture| {
+            picture.backups[0].drilled = None;
         }),
-        ("BackupOld backup/orders", |it| it.backups[0].newest = None),
-        ("ShortGrace /app/carts", |it| {
-            it.children[0].stop_time = Some(30 * SECOND);
+        ("BackupOld backup/orders", |picture| {
+            picture.backups[0].newest = Some(picture.now - 3 * DAY);
         }),
-        ("StrictLiveness deployment", |it| {
-            let deployment = it.deployment.as_mut();
+        ("BackupOld backup/orders", |picture| {
+            picture.backups[0].newest = None
+        }),
+        ("ShortGrace /app/carts", |picture| {
+            picture.children[0].stop_time = Some(30 * SECOND);
+        }),
+        ("StrictLiveness deployment", |picture| {
+            let deployment = picture.deployment.as_mut();
             deployment.expect("it is known").killed_after = Some(10 * SECOND);
         }),
-        ("StrictLiveness deployment", |it| {
-            let deployment = it.deployment.as_mut();
+        ("StrictLiveness deployment", |picture| {
+            let deployment = picture.deployment.as_mut();
             deployment.expect("it is known").is_killed_unready = true;
         }),
     ];
@@ -260,14 +273,14 @@ fn nested_retries_multiply_unless_they_have_a_budget() {
 #[test]
 fn certificates_may_expire_together_if_a_majority_remains() {
     let five = |ends: [u32; 5]| {
-        with(|it| {
-            let now = it.now;
-            it.groups.clear();
+        with(|picture| {
+            let now = picture.now;
+            picture.groups.clear();
             let named = |(number, days): (usize, u32)| Member {
                 certificate_ends: Some(now + days * DAY),
                 ..member(&number.to_string(), "", "", &["jobs"])
             };
-            it.members = ends.into_iter().enumerate().map(named).collect();
+            picture.members = ends.into_iter().enumerate().map(named).collect();
         })
     };
     assert_eq!(found(&five([60, 60, 70, 80, 90])), [""; 0]);
@@ -284,9 +297,9 @@ fn certificates_may_expire_together_if_a_majority_remains() {
 
 #[test]
 fn headroom_accounts_for_the_load_of_a_lost_node() {
-    let two = with(|it| {
-        it.members.truncate(2);
-        it.loads[0].percent = 45;
+    let two = with(|picture| {
+        picture.members.truncate(2);
+        picture.loads[0].percent = 45;
     });
     assert_eq!(
         reason(&two, "NoHeadroom"),
@@ -296,26 +309,31 @@ fn headroom_accounts_for_the_load_of_a_lost_node() {
 
 #[test]
 fn single_node_and_unknown_zones_cause_no_findings() {
-    let alone = with(|it| {
-        it.members.truncate(1);
-        it.voters.clear();
-        it.singletons.clear();
-        it.groups[0].nodes = names(&["a"]);
-        it.seeds = Some(Seeds {
+    let alone = with(|picture| {
+        picture.members.truncate(1);
+        picture.voters.clear();
+        picture.singletons.clear();
+        picture.groups[0].nodes = names(&["a"]);
+        picture.seeds = Some(Seeds {
             fixed: 1,
             looks_up: false,
         });
     });
     assert_eq!(found(&alone), [""; 0]);
-    let without_zones = with(|it| it.members.iter_mut().for_each(|it| it.zone.clear()));
+    let without_zones = with(|picture| {
+        picture
+            .members
+            .iter_mut()
+            .for_each(|member| member.zone.clear())
+    });
     assert_eq!(found(&without_zones), [""; 0]);
 }
 
 #[test]
 fn findings_are_sorted_by_risk_and_the_excess_is_counted() {
-    let picture = with(|it| {
-        it.teams[0].workers = 1;
-        it.children = (0..60)
+    let picture = with(|picture| {
+        picture.teams[0].workers = 1;
+        picture.children = (0..60)
             .map(|number| Child {
                 path: format!("/app/{number}"),
                 is_unbounded: true,

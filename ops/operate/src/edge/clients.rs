@@ -88,7 +88,7 @@ impl Clients {
     pub(super) async fn close_stalled_events(&self) -> Infallible {
         loop {
             let now = Instant::now();
-            self.close(|it| it.has_stalled_events(now).then_some(Reason::Shutdown));
+            self.close(|client| client.has_stalled_events(now).then_some(Reason::Shutdown));
             sleep(CHECK_EVERY).await;
         }
     }

@@ -32,10 +32,13 @@ impl Misdirected {
 
     /// Returns the counter's value in the metrics of a system.
     pub(crate) fn count_in(metrics: &[MetricFamily]) -> f64 {
-        let families = metrics.iter().filter(|it| it.name == "link_events_total");
+        let families = metrics
+            .iter()
+            .filter(|metric| metric.name == "link_events_total");
         let samples = families.flat_map(|family| &family.samples);
-        let samples = samples.filter(|it| {
-            it.labels
+        let samples = samples.filter(|sample| {
+            sample
+                .labels
                 .iter()
                 .any(|(_, kind)| kind == "messages_misdirected")
         });

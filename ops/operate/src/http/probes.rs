@@ -20,15 +20,15 @@ impl Operate {
         Router::new()
             .route(
                 "/livez",
-                get(async |State(it): State<Operate>| answer(&it.live())),
+                get(async |State(operate): State<Operate>| answer(&operate.live())),
             )
             .route(
                 "/startupz",
-                get(async |State(it): State<Operate>| answer(&it.started())),
+                get(async |State(operate): State<Operate>| answer(&operate.started())),
             )
             .route(
                 "/readyz",
-                get(async |State(it): State<Operate>| answer(&it.ready().await)),
+                get(async |State(operate): State<Operate>| answer(&operate.ready().await)),
             )
             .route("/metrics", get(scrape))
             .with_state(self.clone())

@@ -36,7 +36,7 @@ impl Census {
     pub(crate) fn may_be_down(&self, path: &str) -> bool {
         self.not_running.len() >= PATHS_MAX
             || match path.strip_suffix('*') {
-                Some(parent) => self.not_running.iter().any(|it| it.starts_with(parent)),
+                Some(parent) => self.not_running.iter().any(|path| path.starts_with(parent)),
                 None => self.not_running.contains(path),
             }
     }

@@ -154,7 +154,10 @@ impl Volumes {
         for [leader, is_changing, replicas] in records(text) {
             let mut is_degraded = false;
             let mut is_led = false;
-            for (sign, name) in replicas.split('\t').filter_map(|it| it.split_at_checked(1)) {
+            for (sign, name) in replicas
+                .split('\t')
+                .filter_map(|replica| replica.split_at_checked(1))
+            {
                 let node = nodes.get(name);
                 let is_available = sign == "+";
                 // Followers still name a lost leader until they have elected another one.

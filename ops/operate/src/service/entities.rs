@@ -135,8 +135,8 @@ pub(super) fn types(
 /// Returns the entity types that report on single entities, each with its action.
 pub(super) fn with_pages(operate: &Operate) -> impl Iterator<Item = (String, Action)> {
     let actions = operate.system().actions().all().into_iter();
-    let actions = actions.filter(|it| it.is_for_programs && it.verb == "status");
-    actions.filter_map(|it| Some((it.path.strip_prefix("entities/")?.to_owned(), it)))
+    let actions = actions.filter(|action| action.is_for_programs && action.verb == "status");
+    actions.filter_map(|action| Some((action.path.strip_prefix("entities/")?.to_owned(), action)))
 }
 
 /// Returns the report on an entity without its payloads, or `None` if its type has no reports.
@@ -162,7 +162,7 @@ pub(crate) async fn look_up(
     let is_find = |path: &str| path.strip_prefix("entities/") == Some(entity_type);
     let find = actions
         .iter()
-        .find(|it| it.verb == "find" && is_find(&it.path))?;
+        .find(|action| action.verb == "find" && is_find(&action.path))?;
     let is_locate = |path: &str| {
         let sharding = path.strip_prefix("sharding/");
         let sharding = sharding.and_then(|rest| rest.strip_suffix(entity_type)?.strip_suffix('/'));
@@ -172,7 +172,7 @@ pub(crate) async fn look_up(
     };
     let locate = actions
         .iter()
-        .find(|it| it.verb == "locate" && is_locate(&it.path));
+        .find(|action| action.verb == "locate" && is_locate(&action.path));
     let mut lines = Vec::new();
     for action in locate.into_iter().chain([find]) {
         match overviews::run(operate, action.clone(), key).await {

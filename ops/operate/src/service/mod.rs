@@ -128,7 +128,9 @@ fn values<'r>(
     labels: &'r [(&str, &str)],
 ) -> impl Iterator<Item = f64> {
     let has_labels = |sample: &&Sample| labels.iter().all(|(l, value)| label(sample, l) == *value);
-    samples(reading, name).filter(has_labels).map(|it| it.value)
+    samples(reading, name)
+        .filter(has_labels)
+        .map(|sample| sample.value)
 }
 
 fn count(reading: &Reading, name: &str, labels: &[(&str, &str)]) -> u64 {

@@ -72,7 +72,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
         let mut latest = operate.shared.own_report.lock().await;
         if let Some(latest) = latest
             .as_ref()
-            .filter(|it| it.finished.elapsed() < SHARED_FOR)
+            .filter(|latest| latest.finished.elapsed() < SHARED_FOR)
         {
             return latest.json.clone();
         }
@@ -81,10 +81,10 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
             operate.verdict(),
             Overviews::collect(&operate, "entities/")
         );
-        let before = latest.as_ref().map(|it| {
+        let before = latest.as_ref().map(|latest| {
             (
-                reading.instant.saturating_duration_since(it.counted),
-                &it.entities[..],
+                reading.instant.saturating_duration_since(latest.counted),
+                &latest.entities[..],
             )
         });
         let entities = entities::types(&reading, &overviews, before);
@@ -92,7 +92,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
         let events = events
             .iter()
             .rev()
-            .filter(|it| it.severity >= Severity::Warn);
+            .filter(|event| event.severity >= Severity::Warn);
         let mut report = json!({
             "findings": json::verdict(&verdict)["findings"],
             "events": events.take(EVENTS_MAX).map(json::event).collect::<Vec<_>>(),
@@ -129,7 +129,7 @@ pub(super) type Replies = Result<BTreeMap<String, PeerReply>, Failure>;
 /// Returns `None` if no component exchanges reports.
 pub(super) async fn collect(operate: &Operate) -> Option<Replies> {
     let mut actions = operate.system().actions().all().into_iter();
-    let action = actions.find(|it| it.is_for_programs && it.verb == PEERS)?;
+    let action = actions.find(|action| action.is_for_programs && action.verb == PEERS)?;
     let limit = PEER_TIMEOUT + Duration::from_secs(1);
     let replies = overviews::run_within(operate, action, "", limit).await;
     Some(replies.and_then(|json| Ok(serde_json::from_str(&json)?)))

@@ -76,7 +76,10 @@ impl Whole {
         for node in nodes.iter().filter(|node| !node.is_local) {
             let name = &node.name;
             let has_ranges = node.ranges > 0;
-            let (why, is_missed) = match (replies.as_ref().map(|it| it.get(name)), &*node.state) {
+            let (why, is_missed) = match (
+                replies.as_ref().map(|replies| replies.get(name)),
+                &*node.state,
+            ) {
                 (Ok(Some(PeerReply::Report(json))), _) => match serde_json::from_str(json) {
                     Ok(report) => {
                         whole.add(name, report);
@@ -125,8 +128,8 @@ impl Whole {
         }
         findings.extend(self.silence(findings));
         for (node, finding) in &self.findings {
-            let same = findings.iter_mut().find(|it| is_same(it, finding));
-            if let Some(nodes) = same.and_then(|it| it["nodes"].as_array_mut()) {
+            let same = findings.iter_mut().find(|known| is_same(known, finding));
+            if let Some(nodes) = same.and_then(|known| known["nodes"].as_array_mut()) {
                 nodes.push(json!(node));
                 nodes.dedup();
             } else if findings.len() < FINDINGS_MAX {
@@ -154,14 +157,14 @@ impl Whole {
         let is_known = |node: &str| {
             known
                 .iter()
-                .any(|it| it["path"] == format!("member/{node}"))
+                .any(|known| known["path"] == format!("member/{node}"))
         };
         let missed = self
             .silent
             .iter()
-            .filter(|it| it.is_missed && !is_known(&it.node));
+            .filter(|peer| peer.is_missed && !is_known(&peer.node));
         let (nodes, reasons): (Vec<_>, Vec<_>) = missed
-            .map(|it| (&*it.node, format!("{}: {}", it.node, it.why)))
+            .map(|peer| (&*peer.node, format!("{}: {}", peer.node, peer.why)))
             .unzip();
         nodes.first()?;
         Some(json!({
@@ -255,9 +258,13 @@ mod tests {
         let whole = whole(&[("b", "alive", 1), ("c", "alive", 1)], &replies);
         let mut findings = vec![json!({ "path": "db" })];
         whole.complete(&mut findings);
-        let nodes: Vec<_> = findings.iter().map(|it| &it["nodes"]).collect();
+        let nodes: Vec<_> = findings.iter().map(|finding| &finding["nodes"]).collect();
         assert_eq!(json!(nodes), json!([["a", "b", "c"], ["b"], ["c"]]));
-        assert!(findings.iter().all(|it| it["caused_by"].is_null()));
+        assert!(
+            findings
+                .iter()
+                .all(|finding| finding["caused_by"].is_null())
+        );
         let whole = json!(whole);
         assert_eq!(whole["entities"][0]["active"], 4);
         assert_eq!(

@@ -77,7 +77,7 @@ impl Row for ReadModel {
 pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
     let of_apps = samples(reading, "app_queue_pending");
     let of_apps: BTreeSet<_> = of_apps
-        .map(|it| (label(it, "app"), label(it, "queue")))
+        .map(|sample| (label(sample, "app"), label(sample, "queue")))
         .collect();
     let of_apps = of_apps.into_iter().map(|(app, name)| {
         let labels = [("app", app), ("queue", name)];
@@ -91,7 +91,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
             dead_letters: count(reading, "app_queue_dead_letters", &labels),
         }
     });
-    let types = samples(reading, "entities_reminders").map(|it| label(it, "kind"));
+    let types = samples(reading, "entities_reminders").map(|sample| label(sample, "kind"));
     let reminders = types
         .collect::<BTreeSet<_>>()
         .into_iter()
@@ -109,7 +109,8 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
 
 pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
     let projections = reading.protections.iter();
-    let projections = projections.filter(|it| it.kind == "projection" && !it.name.starts_with('$'));
+    let projections = projections
+        .filter(|projection| projection.kind == "projection" && !projection.name.starts_with('$'));
     let read_model = |projection: &ProtectionSnapshot| ReadModel {
         name: projection.name.to_string(),
         state: projection.state.to_string(),
@@ -129,9 +130,9 @@ pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
 
 fn indexes(reading: &Reading, view: &str) -> BTreeMap<String, u64> {
     const QUERIES: &str = "app_index_queries_total";
-    let own = samples(reading, QUERIES).filter(|it| label(it, "view") == view);
+    let own = samples(reading, QUERIES).filter(|sample| label(sample, "view") == view);
     let queries = |index| count(reading, QUERIES, &[("view", view), ("index", index)]);
-    let names = own.map(|it| label(it, "index"));
+    let names = own.map(|sample| label(sample, "index"));
     names.map(|index| (index.into(), queries(index))).collect()
 }
 

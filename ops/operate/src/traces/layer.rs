@@ -232,7 +232,8 @@ where
             return;
         };
         let traced = span.extensions_mut().remove::<Traced>();
-        let Some((context, recording)) = traced.and_then(|it| Some((it.context, it.recording?)))
+        let Some((context, recording)) =
+            traced.and_then(|traced| Some((traced.context, traced.recording?)))
         else {
             return;
         };

@@ -51,7 +51,10 @@ pub(super) fn grouped(mut findings: Vec<Finding>, reading: &Reading) -> Vec<Find
     let Some(root) = findings.iter().find(|finding| is_lost(finding)).cloned() else {
         return findings;
     };
-    for finding in findings.iter_mut().filter(|it| may_explain(&root, it)) {
+    for finding in findings
+        .iter_mut()
+        .filter(|finding| may_explain(&root, finding))
+    {
         finding.caused_by = Some(root.path.clone());
     }
     sort::by_key(&mut findings, |finding| {
@@ -65,11 +68,11 @@ fn sort_layers(findings: &mut [Finding]) {
     let has_layer = |finding: &Finding| layer(finding).is_some();
     let mut sorted: Vec<_> = findings
         .iter()
-        .filter(|it| has_layer(it))
+        .filter(|finding| has_layer(finding))
         .cloned()
         .collect();
     sort::by_key(&mut sorted, layer);
-    let positions = findings.iter_mut().filter(|it| has_layer(it));
+    let positions = findings.iter_mut().filter(|finding| has_layer(finding));
     for (position, finding) in positions.zip(sorted) {
         *position = finding;
     }

@@ -144,7 +144,7 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
         finding.command = problem
             .detail
             .as_deref()
-            .and_then(|it| command_in(it, &why.path));
+            .and_then(|detail| command_in(detail, &why.path));
         if !blocking && finding.error.is_some() {
             finding.remedy = "The node is still ready. The error has the cause.";
         }
@@ -158,9 +158,12 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
 fn command_in(detail: &str, component: &str) -> Option<String> {
     let (_, advice) = detail.rsplit_once("use the action")?;
     let verb = advice.split([' ', ',']).nth(1)?;
-    let path = advice.rsplit_once(" on ").map_or(component, |it| it.1);
+    let path = advice
+        .rsplit_once(" on ")
+        .map_or(component, |parts| parts.1);
     // A detail can quote user input, which must not reach a shell.
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "/-_.".contains(it);
+    let is_plain =
+        |character: char| character.is_ascii_alphanumeric() || "/-_.".contains(character);
     (verb.chars().chain(path.chars()).all(is_plain))
         .then(|| format!("treewarden act {path} {verb}"))
 }

@@ -95,7 +95,11 @@ fn root_cause_lists_its_effects_and_the_preceding_change() {
     scene.tell(7, "/app/db", "child.exited", "escalated");
     scene.tell(8, "/other", "child.exited", "panicked");
     let verdict = scene.verdict(9);
-    let paths: Vec<_> = verdict.findings.iter().map(|it| &*it.path).collect();
+    let paths: Vec<_> = verdict
+        .findings
+        .iter()
+        .map(|finding| &*finding.path)
+        .collect();
     assert_eq!(paths, ["/app/db/pool", "/other"]);
     assert_eq!(verdict.findings[0].drags, ["/app/db".into()]);
     let before = verdict.findings[0].before.as_ref();
@@ -227,7 +231,7 @@ fn identical_failures_are_one_finding_and_a_different_error_is_another() {
     let findings = scene.verdict(3).findings;
     let counts: Vec<_> = findings
         .iter()
-        .map(|it| (it.count, it.alike.len()))
+        .map(|finding| (finding.count, finding.alike.len()))
         .collect();
     assert_eq!(counts, [(40, 20), (1, 0)]);
     assert_eq!(&*findings[1].path, "/app/mail");
@@ -250,9 +254,9 @@ fn lost_node_comes_before_the_problems_that_it_may_explain() {
     let findings = |scene: &Scene, second| -> Vec<String> {
         let events = scene.0.since(Cursor::default()).events;
         let verdict = Diagnosis::of(&reading(0), &events, &ready, at(second));
-        let line = |it: &Finding| match &it.caused_by {
-            Some(root) => format!("{} by {root}", it.path),
-            None => it.path.to_string(),
+        let line = |finding: &Finding| match &finding.caused_by {
+            Some(root) => format!("{} by {root}", finding.path),
+            None => finding.path.to_string(),
         };
         verdict.findings.iter().map(line).collect()
     };

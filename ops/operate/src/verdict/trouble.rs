@@ -88,7 +88,7 @@ impl<'e> Course<'e> {
                 let name = path.strip_prefix("member/").unwrap_or(path);
                 let states = || {
                     members()
-                        .filter(|(it, _)| it == name)
+                        .filter(|(known, _)| known == name)
                         .map(|(_, state)| state)
                 };
                 // The cluster eventually forgets a member that does not come back.

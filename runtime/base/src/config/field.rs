@@ -171,7 +171,8 @@ fn convert(
         }
         DeValue::Float(number) => {
             let parsed = number.as_str().parse::<f64>().ok();
-            let parsed = parsed.filter(|it| !it.is_infinite() || number.as_str().contains("inf"));
+            let parsed =
+                parsed.filter(|value| !value.is_infinite() || number.as_str().contains("inf"));
             let parsed = parsed.ok_or_else(too_large)?;
             (Value::Float(parsed), Some(number.to_string()))
         }

@@ -156,7 +156,8 @@ mod tests {
     #[test]
     fn hint_resolves_to_cache_lines_of_nearby_addresses() {
         let near = [[0u8; 100]; 2];
-        let header = MessageHeader::<u8>::hint(near.each_ref().map(|it| ptr::from_ref(it).cast()));
+        let header =
+            MessageHeader::<u8>::hint(near.each_ref().map(|message| ptr::from_ref(message).cast()));
         assert!(header.is_hint() && header.get().is_none());
         for (hinted, near) in header.hinted().iter().zip(&near) {
             assert_eq!(hinted.addr(), ptr::from_ref(near).addr() & !63);

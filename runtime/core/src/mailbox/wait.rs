@@ -170,7 +170,7 @@ impl<T> WaitList<T> {
 
     /// Removes all deferred wakers.
     pub(super) fn take_served(&mut self) -> VecDeque<Waker> {
-        let served = self.entries.as_mut().map(|it| &mut it.served);
+        let served = self.entries.as_mut().map(|entries| &mut entries.served);
         served.map(std::mem::take).unwrap_or_default()
     }
 

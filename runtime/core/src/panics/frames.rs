@@ -104,7 +104,7 @@ fn is_of_others(symbol: &str) -> bool {
     // to `core`.
     let place = match symbol
         .strip_prefix('<')
-        .and_then(|it| it.split_once(" as "))
+        .and_then(|rest| rest.split_once(" as "))
     {
         Some((owner, place)) if !owner.contains("::") => place,
         _ => symbol,

@@ -202,7 +202,10 @@ impl Roots {
             let paths: Vec<_> = living.iter().map(|(.., root)| root.found_at()).collect();
             let mut table = shard.0.locked();
             for ((at, number, _), path) in living.iter().zip(paths) {
-                let is_there = table.all.get(*at).is_some_and(|it| it.number == *number);
+                let is_there = table
+                    .all
+                    .get(*at)
+                    .is_some_and(|root| root.number == *number);
                 if is_there && let Some(index) = &mut table.index {
                     index.add(*number, *at as u32, path);
                 }

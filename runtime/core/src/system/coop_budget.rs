@@ -123,7 +123,8 @@ impl Worker {
     #[cold]
     fn here() -> Option<Self> {
         let runtime = Handle::try_current().ok();
-        let runtime = runtime.filter(|it| it.runtime_flavor() != RuntimeFlavor::CurrentThread);
+        let runtime =
+            runtime.filter(|runtime| runtime.runtime_flavor() != RuntimeFlavor::CurrentThread);
         let metrics = runtime.map(|runtime| runtime.metrics());
         let metrics = metrics.filter(|metrics| metrics.num_workers() > 1);
         IS_ALONE.store(metrics.is_none());

@@ -177,7 +177,10 @@ impl Entity {
         let repeatable = self.commands.iter().map(|command| {
             let cfgs = selected(&command.attributes, &["cfg"]);
             let variant = &command.variant;
-            let has_context = command.parameters.iter().any(|it| it.field.is_none());
+            let has_context = command
+                .parameters
+                .iter()
+                .any(|parameter| parameter.field.is_none());
             let value = if command.is_async && self.arguments.repeatable.is_none() {
                 quote!(No)
             } else if command.is_mutating || has_context {

@@ -71,7 +71,7 @@ impl StoredEvent {
 /// Returns a CBOR payload as JSON, and any other payload as hexadecimal digits.
 #[must_use]
 pub fn payload_json(payload: &[u8]) -> String {
-    json::from_cbor(payload).map_or_else(|| json::hex(payload), |it| it.to_string())
+    json::from_cbor(payload).map_or_else(|| json::hex(payload), |value| value.to_string())
 }
 
 /// Checks the size of a page.

@@ -257,7 +257,11 @@ where
     /// Starts to measure a turn of a protected type.
     #[inline]
     pub(super) fn begin_turn(&mut self) {
-        if E::FORWARDS && self.protection.is_some_and(|it| it.uses_real_time) {
+        if E::FORWARDS
+            && self
+                .protection
+                .is_some_and(|protection| protection.uses_real_time)
+        {
             self.turn_began = Some(Instant::now());
         }
     }
@@ -348,7 +352,7 @@ where
             unreachable!("the stage was checked above");
         };
         let protection = self.protection.as_ref().filter(|_| E::FORWARDS);
-        let id = protection.and_then(|it| (it.id_of)(&message));
+        let id = protection.and_then(|protection| (protection.id_of)(&message));
         let task = match ticket {
             None => Task::Handle(message),
             Some(_) => Task::Remind(message),

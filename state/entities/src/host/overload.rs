@@ -67,7 +67,7 @@ where
             while extra
                 .queue
                 .front()
-                .is_some_and(|it| it.travelling.is_expired())
+                .is_some_and(|waiting| waiting.travelling.is_expired())
                 && let Some(expired) = extra.queue.pop_front()
             {
                 self.note_dequeued(1);

@@ -118,7 +118,8 @@ where
             && (self.lifecycle.without_data.len() > most || self.lifecycle.is_over())
             && let Some(hash) = self.lifecycle.without_data.pop_front()
         {
-            let Some((resident, token)) = self.shards.find_by(hash, |it| it.has_no_data) else {
+            let Some((resident, token)) = self.shards.find_by(hash, |shard| shard.has_no_data)
+            else {
                 continue;
             };
             if !resident.is_idle() {

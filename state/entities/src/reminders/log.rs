@@ -113,7 +113,11 @@ impl Log {
 
     /// Returns whether the compaction that [`purge`](Self::purge) has requested is unfinished.
     pub(super) fn is_purging(&self) -> bool {
-        self.is_purge_due || self.compaction.as_ref().is_some_and(|it| it.is_purge)
+        self.is_purge_due
+            || self
+                .compaction
+                .as_ref()
+                .is_some_and(|compaction| compaction.is_purge)
     }
 
     /// Copies one step of the live state, if a third of the journal is garbage.

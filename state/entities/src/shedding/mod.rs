@@ -161,7 +161,7 @@ impl<T> Backlog<T> {
     /// Returns whether this lane of calls, or a more critical one, is overloaded.
     fn is_overloaded_from(&self, lane: usize) -> bool {
         (lane..DELIVERIES)
-            .any(|it| self.congestion[it].is_overloaded() && !self.lanes[it].is_empty())
+            .any(|index| self.congestion[index].is_overloaded() && !self.lanes[index].is_empty())
     }
 
     fn insert(&mut self, now: Instant, mut entry: Entry<T>) {
@@ -210,7 +210,7 @@ impl<T> Backlog<T> {
             for lane in &mut self.lanes {
                 let parts = std::mem::take(lane)
                     .into_iter()
-                    .partition(|it| it.is_late(now));
+                    .partition(|entry| entry.is_late(now));
                 *lane = parts.1;
                 late.extend(parts.0);
             }
@@ -218,9 +218,10 @@ impl<T> Backlog<T> {
                 .lanes
                 .iter()
                 .flatten()
-                .filter_map(|it| it.refuse_at)
+                .filter_map(|entry| entry.refuse_at)
                 .min();
-            late.into_iter().for_each(|it| self.refuse(now, it, shed));
+            late.into_iter()
+                .for_each(|entry| self.refuse(now, entry, shed));
         }
         for (lane, quarters) in [3, 4, 8].into_iter().enumerate() {
             let is_overloaded = self.is_overloaded_from(lane);
@@ -244,7 +245,7 @@ impl<T> Backlog<T> {
             .find_map(VecDeque::front);
         let lane = match (call, self.lanes[DELIVERIES].front()) {
             (Some(call), Some(delivery)) => {
-                let is_delayed = |it: &Entry<T>| now - it.since >= it.patience / 2;
+                let is_delayed = |entry: &Entry<T>| now - entry.since >= entry.patience / 2;
                 let is_delivery = if is_delayed(call) || is_delayed(delivery) {
                     !self.was_delivery
                 } else {
@@ -272,7 +273,7 @@ impl<T> Backlog<T> {
         self.was_delivery = lane == DELIVERIES;
         Some((
             entry.request,
-            joined.into_iter().map(|it| it.request).collect(),
+            joined.into_iter().map(|entry| entry.request).collect(),
         ))
     }
 
@@ -289,7 +290,8 @@ impl<T> Backlog<T> {
             mut lanes, joined, ..
         } = self;
         let in_order = std::iter::from_fn(move || {
-            let number = |lane: &VecDeque<Entry<T>>| lane.front().map_or(u64::MAX, |it| it.number);
+            let number =
+                |lane: &VecDeque<Entry<T>>| lane.front().map_or(u64::MAX, |entry| entry.number);
             lanes
                 .iter_mut()
                 .min_by_key(|lane| number(lane))?

@@ -37,7 +37,10 @@ impl Model {
         for _ in 0..millis {
             let now = self.start + Duration::from_millis(self.now);
             let mut shed = Vec::new();
-            for &(criticality, _) in load.iter().filter(|it| self.now.is_multiple_of(it.1)) {
+            for &(criticality, _) in load
+                .iter()
+                .filter(|source| self.now.is_multiple_of(source.1))
+            {
                 let deadline = Some(now + Duration::from_millis(self.timeout));
                 let terms = Terms {
                     criticality,
@@ -71,15 +74,19 @@ fn overload_keeps_goodput_refuses_early_and_ends_with_the_load() {
             let case = format!("{handler} ms of {timeout} ms at {factor} times the capacity");
             let mut model = Model::new(handler, timeout);
             model.run(30_000, &[(CALL, handler / factor)]);
-            let good = model.served.iter().filter(|it| it.2 <= timeout).count() as u64;
+            let good = model
+                .served
+                .iter()
+                .filter(|request| request.2 <= timeout)
+                .count() as u64;
             assert!(good * handler >= 28_500, "{case}: {good}");
             model.run(10_000, &[(CALL, 2 * handler)]);
             for &(_, at, latency) in &model.refused {
                 assert!(latency < timeout && at < 32_000, "{case}");
                 assert!(at < 10_000 || latency <= 1500, "{case}: {latency}");
             }
-            let mut later = model.served.iter().filter(|it| it.1 >= 33_000);
-            assert!(later.all(|it| it.2 == handler), "{case}");
+            let mut later = model.served.iter().filter(|request| request.1 >= 33_000);
+            assert!(later.all(|request| request.2 == handler), "{case}");
         }
     }
 }
@@ -91,9 +98,12 @@ fn burst_is_served_in_order_and_does_not_delay_later_calls() {
     model.run(2000, &[]);
     model.run(25_000, &[(CALL, 200)]);
     assert_eq!(model.refused, []);
-    let (burst, later): (Vec<_>, Vec<_>) = model.served.into_iter().partition(|it| it.1 < 1000);
-    assert!(burst.iter().map(|it| it.1).eq(0..1000));
-    assert!(later.iter().all(|it| it.2 <= 40));
+    let (burst, later): (Vec<_>, Vec<_>) = model
+        .served
+        .into_iter()
+        .partition(|request| request.1 < 1000);
+    assert!(burst.iter().map(|request| request.1).eq(0..1000));
+    assert!(later.iter().all(|request| request.2 <= 40));
 }
 
 #[test]
@@ -105,7 +115,7 @@ fn fixed_number_of_callers_is_never_refused() {
     model.run(30, &[(CALL, 1)]);
     model.run(30_000, &[(CALL, 50)]);
     assert_eq!(model.refused, []);
-    assert!(model.served.iter().all(|it| it.2 < 9000));
+    assert!(model.served.iter().all(|request| request.2 < 9000));
 }
 
 #[test]
@@ -120,16 +130,28 @@ fn overload_spares_critical_calls_and_deliveries() {
     for &(class, at, latency) in &model.refused {
         assert!(class == CALL || class == sheddable && (at < 5000 || latency == 0));
     }
-    let of = |class| model.served.iter().filter(move |it| it.0 == class);
+    let of = |class| {
+        model
+            .served
+            .iter()
+            .filter(move |request| request.0 == class)
+    };
     assert_eq!((of(critical).count(), of(None).count()), (200, 400));
-    assert!(of(None).is_sorted_by_key(|it| it.1));
+    assert!(of(None).is_sorted_by_key(|request| request.1));
 }
 
 #[test]
 fn flood_of_deliveries_leaves_turns_for_calls() {
     let mut model = Model::new(10, 30_000);
     model.run(10_000, &[(None, 2), (CALL, 50)]);
-    assert_eq!(model.served.iter().filter(|it| it.0 == CALL).count(), 200);
+    assert_eq!(
+        model
+            .served
+            .iter()
+            .filter(|request| request.0 == CALL)
+            .count(),
+        200
+    );
 }
 
 #[test]
@@ -138,7 +160,7 @@ fn hung_entity_bounds_its_queue_and_refuses_before_the_deadline() {
     model.run(40_000, &[(CALL, 50)]);
     assert!(model.backlog.len() <= 256);
     assert_eq!(1 + model.backlog.len() + model.refused.len(), 800);
-    assert!(model.refused.iter().all(|it| it.2 < 30_000));
+    assert!(model.refused.iter().all(|request| request.2 < 30_000));
 }
 
 #[test]

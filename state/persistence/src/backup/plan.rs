@@ -72,7 +72,10 @@ pub(super) fn check_segments(backup: &Manifest, store: &[Header]) -> Result<(), 
         return Ok(());
     };
     let histories = without_openings(&newest.histories);
-    let Some(at) = histories.iter().position(|it| is_same(it.id, last.id)) else {
+    let Some(at) = histories
+        .iter()
+        .position(|history| is_same(history.id, last.id))
+    else {
         return Ok(());
     };
     let later = &histories[at + 1..];

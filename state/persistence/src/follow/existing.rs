@@ -76,7 +76,8 @@ impl Rest {
 
     /// Returns `None` if the journal has been deleted, and `Some(None)` if its state was replaced.
     async fn locate_state(&self, shared: &Shared) -> Result<Option<Option<Located>>, ReadError> {
-        let state = |it: &Journal| it.snapshots[0].filter(|state| state.sequence == self.next);
+        let state =
+            |journal: &Journal| journal.snapshots[0].filter(|state| state.sequence == self.next);
         Ok(shared.with_journal(self.journal, &|_| false, state).await?)
     }
 }
@@ -134,7 +135,7 @@ impl Existing {
                 .page(start, &mut add)
                 .await
                 .map_err(ReadError::from)?;
-            if rest.iter().any(|it| it.state.is_some()) && !filter.has_states(shared).await? {
+            if rest.iter().any(|rest| rest.state.is_some()) && !filter.has_states(shared).await? {
                 rest.retain(|journal| journal.state.is_none());
             }
             if let Some(first) = rest.first_mut().filter(|first| first.journal == resumed) {
@@ -158,7 +159,7 @@ impl Existing {
     }
 
     async fn count(&self, shared: &Shared, filter: &Filter) -> Result<u64, ReadError> {
-        let listed: u64 = self.rest.iter().map(|it| it.end - it.next).sum();
+        let listed: u64 = self.rest.iter().map(|rest| rest.end - rest.next).sum();
         let sample = if shared.index().has_files() {
             SAMPLE
         } else {
@@ -318,8 +319,8 @@ pub(super) async fn find_deleted(
     let follow = follow.clone();
     let search = async move {
         if let Some(table) = &shared.rows {
-            let test = |name: &str, it: &crate::rows::head::Head| {
-                it.deleted() > 0 && it.state().is_none() && follow.has_journal(name)
+            let test = |name: &str, head: &crate::rows::head::Head| {
+                head.deleted() > 0 && head.state().is_none() && follow.has_journal(name)
             };
             let found = table
                 .find(follow.prefix(), &test)
@@ -331,10 +332,13 @@ pub(super) async fn find_deleted(
             }));
         }
         let mut error = None;
-        let mut visit = |_, it: &Journal| {
-            if !super::selection::is_state(it) && it.deleted > 0 && follow.has_journal(&it.name) {
-                let journal = it.name.clone();
-                let first = it.deleted + 1;
+        let mut visit = |_, entry: &Journal| {
+            if !super::selection::is_state(entry)
+                && entry.deleted > 0
+                && follow.has_journal(&entry.name)
+            {
+                let journal = entry.name.clone();
+                let first = entry.deleted + 1;
                 error = Some(FollowError::Deleted { journal, first });
             }
             error.is_none()

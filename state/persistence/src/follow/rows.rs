@@ -44,14 +44,16 @@ pub(super) async fn read_changes(
         .await
         .map_err(ReadError::from)?;
     retained(shared, position)?;
-    found.entries.sort_by_key(|it| (it.position, it.ordinal));
+    found
+        .entries
+        .sort_by_key(|entry| (entry.position, entry.ordinal));
     found
         .journals
-        .retain(|it| filter.follow.has_journal(&it.name));
+        .retain(|journal| filter.follow.has_journal(&journal.name));
     let names: HashMap<_, _> = found
         .journals
         .iter()
-        .map(|it| (it.number, &it.name))
+        .map(|journal| (journal.number, &journal.name))
         .collect();
     for entry in &found.entries {
         let Some(&name) = names.get(&entry.journal) else {
@@ -245,7 +247,7 @@ async fn after_gap(
         .filter(|(row, _)| row.number == span.journal)
     {
         None => Ok(END),
-        Some((_, head)) if head.state().is_some_and(|it| it.first > span.last) => Ok(END),
+        Some((_, head)) if head.state().is_some_and(|state| state.first > span.last) => Ok(END),
         Some((_, head)) if head.deleted() >= span.first => {
             after_deleted(filter, name, span.first, head.deleted())
         }

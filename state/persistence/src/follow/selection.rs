@@ -189,13 +189,14 @@ impl Filter {
         }
         let follow = &self.follow;
         let mut has_events = false;
-        let mut visit = |_, it: &index::Journal| {
-            has_events = it.last > 0 && !is_state(it) && follow.has_journal(&it.name);
+        let mut visit = |_, journal: &index::Journal| {
+            has_events =
+                journal.last > 0 && !is_state(journal) && follow.has_journal(&journal.name);
             !has_events
         };
         if let Some(table) = &shared.rows {
-            let test = |name: &str, it: &Head| {
-                it.last > 0 && it.state().is_none() && follow.has_journal(name)
+            let test = |name: &str, head: &Head| {
+                head.last > 0 && head.state().is_none() && follow.has_journal(name)
             };
             has_events = table.find(follow.prefix(), &test).await?.is_some();
         } else {

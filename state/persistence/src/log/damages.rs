@@ -48,7 +48,7 @@ impl Shared {
         if let Some(table) = &self.rows {
             let summary = table.integrity.findings.borrow().summary();
             return summary
-                .map(|it| crate::rows::findings::damage(0, &it))
+                .map(|summary| crate::rows::findings::damage(0, &summary))
                 .into_iter()
                 .collect();
         }

@@ -52,17 +52,21 @@ pub(crate) fn without_openings(histories: &[History]) -> Vec<History> {
 /// Returns whether the store has the entries before `position` that a reader saw in the opening
 /// `id`. An opening that is too old to be listed must precede all listed openings of its history.
 pub(crate) fn has(histories: &[History], id: u64, position: u64) -> bool {
-    let listed = histories.iter().position(|it| it.id == id);
-    let start = || histories.iter().position(|it| is_same(it.id, id));
+    let listed = histories.iter().position(|history| history.id == id);
+    let start = || histories.iter().position(|history| is_same(history.id, id));
     let at = listed.or_else(|| start().filter(|at| at + 1 < histories.len()));
-    at.is_some_and(|at| histories[at + 1..].iter().all(|it| position <= it.first))
+    at.is_some_and(|at| {
+        histories[at + 1..]
+            .iter()
+            .all(|history| position <= history.first)
+    })
 }
 
 /// Like [`has`], but returns `false` unless all openings since `id` are listed.
 #[cfg(feature = "service-backup")]
 pub(crate) fn proves(histories: &[History], id: u64, position: u64) -> bool {
     let mut recent = histories.iter().rev().take(ROW_OPENINGS);
-    recent.any(|it| it.id == id) && has(histories, id, position)
+    recent.any(|history| history.id == id) && has(histories, id, position)
 }
 
 #[cfg(test)]
@@ -79,6 +83,6 @@ mod tests {
         }
         assert_eq!(histories.len(), 3 + LOG_OPENINGS);
         assert_eq!(without_openings(&histories).len(), 3);
-        assert!(seen.iter().all(|it| has(&histories, it.0, it.1)));
+        assert!(seen.iter().all(|place| has(&histories, place.0, place.1)));
     }
 }

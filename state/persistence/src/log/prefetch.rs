@@ -99,7 +99,8 @@ impl Prefetch {
             let events =
                 start..end.min(start.saturating_add(left.div_ceil(EVENT_BYTES_MIN) as u64));
             if !events.is_empty() {
-                let add = |it: &Journal| plan.add_events(&it.runs, events.clone(), &mut left);
+                let add =
+                    |journal: &Journal| plan.add_events(&journal.runs, events.clone(), &mut left);
                 shared
                     .with_journal(upcoming.journal, &|run| run.overlaps(&events), add)
                     .await?;

@@ -231,7 +231,7 @@ impl Cursor {
     /// Looks up the run with the next event. Returns `None` if that event does not exist yet.
     async fn look_up(&self, shared: &Shared) -> Result<Option<FoundRun>, ReadError> {
         let has_next = |run: &Run| (run.first..run.end).contains(&self.next);
-        let found = shared.with_journal(self.journal, &has_next, |it| self.run_in(it));
+        let found = shared.with_journal(self.journal, &has_next, |journal| self.run_in(journal));
         found.await?.ok_or(ReadError::JournalDeleted)?
     }
 

@@ -234,7 +234,10 @@ fn compaction_drops_its_copy_of_a_concurrently_replaced_state() {
     for _ in 0..2 {
         let index = written.log.shared.index().clone();
         let kept = index.journal(index.find("a").unwrap()).unwrap().snapshots;
-        assert_eq!(kept.map(|it| it.map(|it| it.sequence)), [Some(2), None]);
+        assert_eq!(
+            kept.map(|snapshot| snapshot.map(|located| located.sequence)),
+            [Some(2), None]
+        );
         written.disk.cut_power();
         written.log = open(&written.disk);
     }

@@ -251,7 +251,7 @@ async fn write_again(
     if shared.index().has_files() {
         if shared.index().usage().needs_before(next) {
             shared
-                .mentions(segment, &mut |it| journals.push(it.journal))
+                .mentions(segment, &mut |mention| journals.push(mention.journal))
                 .await?;
             journals.dedup();
         }

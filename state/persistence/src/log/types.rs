@@ -61,9 +61,9 @@ impl Types {
 
     /// Returns the number, the name and the segment of each type that is in the log.
     pub(crate) fn durable(&self) -> Vec<(u32, Arc<str>, u32)> {
-        let written = (0..).zip(&self.names).filter(|(_, it)| it.home != 0);
+        let written = (0..).zip(&self.names).filter(|(_, entry)| entry.home != 0);
         written
-            .map(|(number, it)| (number, it.name.clone(), it.home))
+            .map(|(number, entry)| (number, entry.name.clone(), entry.home))
             .collect()
     }
 

@@ -28,8 +28,8 @@ pub(super) async fn time_of_frame(
             .step_by(ALIGNMENT as usize)
             .zip(words.chunks(ALIGNMENT as usize));
         let candidates: Vec<_> = words
-            .filter(|it| FrameHead::looks_like(it.1))
-            .map(|it| it.0)
+            .filter(|word| FrameHead::looks_like(word.1))
+            .map(|word| word.0)
             .collect();
         for at in candidates.into_iter().rev() {
             if let Some(found) = frame_at(place, &mut source, at).await? {

@@ -197,7 +197,7 @@ impl Inner {
                 match piece {
                     Err((sequence, _)) => damaged = sequence,
                     Ok(events) => events.iter().for_each(|mut event| match event.name {
-                        TAKEN => _ = varint::take(&mut event.payload).map(|it| letters.remove(&it)),
+                        TAKEN => _ = varint::take(&mut event.payload).map(|id| letters.remove(&id)),
                         _ => _ = letters.insert(event.sequence),
                     }),
                 }

@@ -27,7 +27,7 @@ pub(crate) async fn check(backend: &dyn RowBackend) -> Result<Checked, StorageEr
     Ok(Checked {
         bytes,
         opens: true,
-        damages: findings.describe().map(|it| damage(0, &it)).collect(),
+        damages: findings.describe().map(|text| damage(0, &text)).collect(),
         ..Checked::default()
     })
 }

@@ -90,13 +90,13 @@ impl NewEntries {
         let previous = self
             .entries
             .last()
-            .filter(|it| it.position == self.position);
+            .filter(|entry| entry.position == self.position);
         let mut entry = Entry {
             journal,
             kind,
             sequence,
             position: self.position,
-            ordinal: previous.map_or(0, |it| it.ordinal + 1),
+            ordinal: previous.map_or(0, |entry| entry.ordinal + 1),
             written_ms: self.written_ms,
             name,
             version,
@@ -163,7 +163,7 @@ impl RowWriter {
         let all: Vec<&Transaction> = all.iter().map(T::borrow).collect();
         let is_requested = all
             .iter()
-            .any(|it| matches!(it, Transaction::InNewSegment(_)));
+            .any(|transaction| matches!(transaction, Transaction::InNewSegment(_)));
         // A purge requests a segment, and must leave no file of the log.
         if is_requested || self.old_log.is_due() {
             self.remove_old_log(if is_requested { u64::MAX } else { 1 })
@@ -175,10 +175,15 @@ impl RowWriter {
             self.ended = Some(Ended::new(error));
         }
         if let Some(error) = self.ended.as_ref().map(Ended::refusal) {
-            return all.iter().map(|it| it.refuse(&error)).collect();
+            return all
+                .iter()
+                .map(|transaction| transaction.refuse(&error))
+                .collect();
         }
         // An empty commit saves the totals if a pass has changed them.
-        if all.iter().all(|it| it.writes().is_empty())
+        if all
+            .iter()
+            .all(|transaction| transaction.writes().is_empty())
             && self.table.integrity.current().1 == self.header.totals
         {
             return vec![Ok(Committed::NOTHING); all.len()];
@@ -198,7 +203,11 @@ impl RowWriter {
         };
         let mut outcomes: Vec<_> = all
             .iter()
-            .map(|it| draft.add(it).or_else(|error| it.refuse(&error)))
+            .map(|transaction| {
+                draft
+                    .add(transaction)
+                    .or_else(|error| transaction.refuse(&error))
+            })
             .collect();
         let Draft {
             mut header,
@@ -215,8 +224,9 @@ impl RowWriter {
         }
         let ends_segment = self.extend_segment(&mut header, &new.entries, is_requested);
         header.swept = self.table.swept.load(Relaxed);
-        let is_kept =
-            |it: &&Entry| it.kind == EntryKind::State && it.payload.len() <= LAST_STATE_BYTES_MAX;
+        let is_kept = |entry: &&Entry| {
+            entry.kind == EntryKind::State && entry.payload.len() <= LAST_STATE_BYTES_MAX
+        };
         let states = new
             .entries
             .iter()
@@ -257,7 +267,7 @@ impl RowWriter {
         }
         let bindings = all
             .iter()
-            .flat_map(|it| named(it))
+            .flat_map(|transaction| named(transaction))
             .map(|(binding, _)| binding)
             .collect();
         self.table.load(&self.shared, bindings).await
@@ -275,7 +285,7 @@ impl RowWriter {
 
     /// Counts entries toward the current segment. Returns whether a new segment follows them.
     fn extend_segment(&self, header: &mut Header, entries: &[Entry], is_requested: bool) -> bool {
-        let retained: u64 = header.segments.iter().map(|it| it.bytes).sum();
+        let retained: u64 = header.segments.iter().map(|segment| segment.bytes).sum();
         let bytes_min = if header.segments.len() > SEGMENTS {
             retained / SEGMENTS as u64
         } else {
@@ -285,7 +295,7 @@ impl RowWriter {
             .segments
             .last_mut()
             .expect("an open store has a segment");
-        current.bytes += entries.iter().map(|it| it.size() as u64).sum::<u64>();
+        current.bytes += entries.iter().map(|entry| entry.size() as u64).sum::<u64>();
         let is_due = current.bytes >= self.table.backend.options().segment_bytes
             || env::since(self.segment_begun) >= SEGMENT_AGE_MAX;
         let ends = is_requested || is_due && current.bytes > bytes_min;
@@ -309,18 +319,18 @@ impl RowWriter {
         if !index
             .begun()
             .keys()
-            .eq(header.segments.iter().map(|it| &it.number))
+            .eq(header.segments.iter().map(|segment| &segment.number))
         {
             header
                 .segments
                 .iter()
-                .for_each(|it| index.begin(it.number, it.first));
+                .for_each(|segment| index.begin(segment.number, segment.first));
             header
                 .segments
                 .iter()
                 .rev()
                 .skip(1)
-                .for_each(|it| index.finish(it.number, it.garbage));
+                .for_each(|segment| index.finish(segment.number, segment.garbage));
             index.oldest = header.segments[0].number.into();
             index.take_retired();
         }
@@ -373,16 +383,16 @@ impl<'t> Draft<'_, 't> {
             ] => {
                 self.header
                     .segments
-                    .retain(|it| u64::from(it.number) >= *oldest);
+                    .retain(|segment| u64::from(segment.number) >= *oldest);
                 return Ok(Committed::NOTHING);
             }
             _ => {}
         }
         for (binding, write) in named(transaction) {
             let head = *self.head(&binding.name);
-            check_expected(head.map(|it| (it.number, it.last)), binding, write)?;
+            check_expected(head.map(|head| (head.number, head.last)), binding, write)?;
             // The journal has lost all rows, so an event would use a sequence number again.
-            if head.is_some_and(|it| !it.has_entries)
+            if head.is_some_and(|head| !head.has_entries)
                 && matches!(write.kind, Kind::Events | Kind::Snapshot)
             {
                 return Err(AppendError::Conflict {

@@ -385,13 +385,14 @@ impl<'a> Conversion<'a> {
     ) -> Result<Vec<Entry>, StorageError> {
         let copies: Vec<_> = entries
             .iter()
-            .filter(|it| it.position == 0)
+            .filter(|entry| entry.position == 0)
             .cloned()
             .collect();
-        let identity = |it: &Entry| (it.journal, it.kind, it.sequence);
+        let identity = |entry: &Entry| (entry.journal, entry.kind, entry.sequence);
         let mut known: BTreeSet<_> = self.find(&copies).await?.iter().map(identity).collect();
-        let is_replacement = |it: &Entry| it.kind == EntryKind::Snapshot && it.position > 0;
-        entries.retain(|it| known.insert(identity(it)) || is_replacement(it));
+        let is_replacement =
+            |entry: &Entry| entry.kind == EntryKind::Snapshot && entry.position > 0;
+        entries.retain(|entry| known.insert(identity(entry)) || is_replacement(entry));
         Ok(entries)
     }
 
@@ -402,10 +403,10 @@ impl<'a> Conversion<'a> {
         }
         let spans: Vec<_> = entries
             .iter()
-            .map(|it| Span {
-                kind: it.kind,
-                position: (it.position > 0).then_some(it.position),
-                ..Span::events(it.journal, it.sequence, it.sequence)
+            .map(|entry| Span {
+                kind: entry.kind,
+                position: (entry.position > 0).then_some(entry.position),
+                ..Span::events(entry.journal, entry.sequence, entry.sequence)
             })
             .collect();
         Ok(self

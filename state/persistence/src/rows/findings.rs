@@ -51,7 +51,7 @@ impl Unreadable {
             return format!("entry {first} of the journal number {journal} has a wrong checksum");
         };
         let range = range
-            .map(|it| format!(" in range {it}"))
+            .map(|range| format!(" in range {range}"))
             .unwrap_or_default();
         let shown = Abbreviated(name);
         let remedy = remedy(name);
@@ -92,7 +92,7 @@ impl Findings {
     pub(crate) fn journals(&self) -> impl Iterator<Item = Arc<str>> {
         self.unreadable
             .values()
-            .filter_map(|it| Some(it.journal.clone()?.0))
+            .filter_map(|unreadable| Some(unreadable.journal.clone()?.0))
     }
 
     #[cfg(feature = "actors")]
@@ -100,10 +100,10 @@ impl Findings {
         let unreadable = self
             .unreadable
             .values()
-            .filter_map(|it| it.journal.as_ref()?.1);
+            .filter_map(|unreadable| unreadable.journal.as_ref()?.1);
         self.lost
             .iter()
-            .filter_map(|it| it.range())
+            .filter_map(|slot| slot.range())
             .chain(unreadable)
     }
 
@@ -133,7 +133,7 @@ impl Findings {
 
 /// Returns a text such as ` of range 7`, which is empty if no range is known.
 pub(crate) fn of_ranges(ranges: impl Iterator<Item = u16>) -> String {
-    let mut ranges: Vec<_> = ranges.map(|it| it.to_string()).collect();
+    let mut ranges: Vec<_> = ranges.map(|range| range.to_string()).collect();
     let count = ranges.len();
     ranges.truncate(LISTED_MAX);
     match count {

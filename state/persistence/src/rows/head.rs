@@ -50,7 +50,7 @@ impl Head {
             EntryKind::Snapshot => {
                 let all = self.snapshots.into_iter().flatten().chain([version]);
                 let newest = all.clone().fold(version, Ord::max);
-                self.snapshots = [Some(newest), all.filter(|it| it.0 < newest.0).max()];
+                self.snapshots = [Some(newest), all.filter(|value| value.0 < newest.0).max()];
             }
             EntryKind::Reached | EntryKind::Erased => {}
         }
@@ -66,11 +66,11 @@ impl Head {
         let journal = self.number;
         let state = self.state;
         let snapshots = self.snapshots.into_iter().flatten();
-        let snapshots = snapshots.filter(move |it| state.is_none_or(|state| it.0 >= state.0));
-        let state = state.filter(|state| snapshots.clone().all(|it| it.0 != state.0));
+        let snapshots = snapshots.filter(move |value| state.is_none_or(|state| value.0 >= state.0));
+        let state = state.filter(|state| snapshots.clone().all(|value| value.0 != state.0));
         let all = snapshots
-            .map(|it| (EntryKind::Snapshot, it))
-            .chain(state.map(|it| (EntryKind::State, it)));
+            .map(|value| (EntryKind::Snapshot, value))
+            .chain(state.map(|value| (EntryKind::State, value)));
         all.take(2).map(move |(kind, (sequence, position))| Span {
             kind,
             position: Some(position),
@@ -82,7 +82,7 @@ impl Head {
     pub(crate) fn state(&self) -> Option<Span> {
         self.values()
             .next()
-            .filter(|it| it.kind == EntryKind::State)
+            .filter(|span| span.kind == EntryKind::State)
     }
 
     /// Returns what no reader needs from the position `floor` on, if this is the head at `floor`.
@@ -100,7 +100,10 @@ impl Head {
             add(EntryKind::Trimmed, 0, deleted, position);
         }
         if self.snapshots[0].is_some() {
-            for kept in self.values().filter(|it| it.kind == EntryKind::Snapshot) {
+            for kept in self
+                .values()
+                .filter(|span| span.kind == EntryKind::Snapshot)
+            {
                 add(
                     EntryKind::Snapshot,
                     kept.first,
@@ -108,12 +111,12 @@ impl Head {
                     kept.position.unwrap_or(0),
                 );
             }
-            if let Some(oldest) = self.values().last().filter(|it| it.first > 0) {
+            if let Some(oldest) = self.values().last().filter(|span| span.first > 0) {
                 add(EntryKind::Snapshot, 0, oldest.first - 1, floor);
             }
         }
         // The state goes last, because it hides the snapshots before it.
-        let is_kept = self.values().any(|it| it.kind == EntryKind::State);
+        let is_kept = self.values().any(|span| span.kind == EntryKind::State);
         if let Some(replaced @ 1..) = self
             .state
             .map(|(revision, _)| revision - u64::from(is_kept))

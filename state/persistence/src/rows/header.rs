@@ -86,7 +86,11 @@ impl Header {
 
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut bytes = vec![0; 4];
-        let mut put = |numbers: &[u64]| numbers.iter().for_each(|it| varint::put(&mut bytes, *it));
+        let mut put = |numbers: &[u64]| {
+            numbers
+                .iter()
+                .for_each(|number| varint::put(&mut bytes, *number))
+        };
         put(&[
             FORMAT,
             (self.store >> 64) as u64,
@@ -96,11 +100,18 @@ impl Header {
         ]);
         put(&[self.position, self.next_journal, self.journals, self.swept]);
         put(&[self.histories.len() as u64]);
-        self.histories.iter().for_each(|it| put(&[it.id, it.first]));
-        put(&[self.segments.len() as u64]);
-        self.segments
+        self.histories
             .iter()
-            .for_each(|it| put(&[it.number.into(), it.first, it.bytes, it.garbage]));
+            .for_each(|history| put(&[history.id, history.first]));
+        put(&[self.segments.len() as u64]);
+        self.segments.iter().for_each(|segment| {
+            put(&[
+                segment.number.into(),
+                segment.first,
+                segment.bytes,
+                segment.garbage,
+            ])
+        });
         if let Some(totals) = &self.totals {
             totals.encode(&mut bytes);
         }

@@ -71,7 +71,7 @@ struct Waiting<'a>(&'a watch::Sender<usize>);
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        self.0.send_modify(|it| *it -= 1);
+        self.0.send_modify(|count| *count -= 1);
     }
 }
 
@@ -79,9 +79,9 @@ impl Integrity {
     pub(super) fn new(header: &Header) -> Self {
         let mut counted = Totals::default();
         counted.add(Slot::Journals, header.journals);
-        let ends = header.segments.iter().skip(1).map(|it| it.first);
+        let ends = header.segments.iter().skip(1).map(|segment| segment.first);
         let segments = header.segments.iter().zip(ends.chain([header.position]));
-        let segments = segments.filter(|(it, _)| it.bytes > 0);
+        let segments = segments.filter(|(segment, _)| segment.bytes > 0);
         let integrity = Self {
             state: Mutex::new(State {
                 has_totals: header.totals.is_some(),
@@ -91,7 +91,7 @@ impl Integrity {
             findings: watch::Sender::default(),
             key: header.key,
             segments: segments
-                .map(|(it, end)| (it.first..end, it.bytes))
+                .map(|(segment, end)| (segment.first..end, segment.bytes))
                 .collect(),
             running: Default::default(),
             waiting: Default::default(),
@@ -117,7 +117,7 @@ impl Integrity {
     pub(super) fn describe(&self, header: &mut Header, changes: &[Change]) {
         let state = self.state.locked();
         let mut totals = state.totals.clone();
-        changes.iter().for_each(|it| totals.apply(it));
+        changes.iter().for_each(|change| totals.apply(change));
         header.journals = totals.journals();
         header.totals = state.has_totals.then_some(totals);
     }
@@ -131,14 +131,15 @@ impl Integrity {
                 state.rest.apply(change);
             }
         }
-        state.floor = header.segments.first().map_or(0, |it| it.first);
+        state.floor = header.segments.first().map_or(0, |segment| segment.first);
         (state.position, state.next_journal) = (header.position, header.next_journal);
     }
 
     pub(super) fn found(&self, found: Unreadable) {
         let text = found.describe();
         let mut is_new = false;
-        self.findings.send_modify(|it| is_new = it.add(found));
+        self.findings
+            .send_modify(|findings| is_new = findings.add(found));
         if is_new {
             tracing::error!("a row of the store is unreadable: {text}");
         }
@@ -148,7 +149,10 @@ impl Integrity {
     #[cfg(feature = "service-backup")]
     pub(crate) fn found_loss(&self, slot: Slot) -> String {
         let text = describe_loss([slot].into_iter());
-        if self.findings.send_if_modified(|it| it.lost.insert(slot)) {
+        if self
+            .findings
+            .send_if_modified(|findings| findings.lost.insert(slot))
+        {
             tracing::error!("{text}");
         }
         text
@@ -160,7 +164,7 @@ impl Integrity {
         backend: &dyn RowBackend,
         mut purpose: Purpose<'_>,
     ) -> Result<u64, StorageError> {
-        self.waiting.send_modify(|it| *it += 1);
+        self.waiting.send_modify(|count| *count += 1);
         let waiting = Waiting(&self.waiting);
         let _running = self.running.lock().await;
         drop(waiting);
@@ -185,8 +189,9 @@ impl Integrity {
         if !lost.is_empty() {
             tracing::error!("{}", describe_loss(lost.iter().copied()));
         }
-        self.findings
-            .send_modify(|it| (it.lost, it.error) = (lost.into_iter().collect(), None));
+        self.findings.send_modify(|findings| {
+            (findings.lost, findings.error) = (lost.into_iter().collect(), None)
+        });
         self.recheck(backend).await?;
         Ok(bytes)
     }
@@ -197,8 +202,8 @@ impl Integrity {
         let rest = std::mem::take(&mut state.rest);
         let mut lost: Vec<_> = rest
             .iter()
-            .map(|it| it.0)
-            .filter(|it| *it != Slot::Journals)
+            .map(|total| total.0)
+            .filter(|slot| *slot != Slot::Journals)
             .collect();
         if is_accepted || !state.has_totals {
             rest.iter()
@@ -218,7 +223,7 @@ impl Integrity {
         {
             pacer.count(cost);
             let mut waiting = self.waiting.subscribe();
-            pool::race(pacer.pause(), waiting.wait_for(|it| *it > 0)).await;
+            pool::race(pacer.pause(), waiting.wait_for(|count| *count > 0)).await;
         }
     }
 
@@ -269,7 +274,7 @@ impl Integrity {
             |(row, head): &(JournalRow, Head)| Change::new(placement(&row.name), Some(*head), None);
         page.iter()
             .filter_map(removal)
-            .for_each(|it| state.rest.apply(&it));
+            .for_each(|change| state.rest.apply(&change));
         Ok(Some(page))
     }
 
@@ -286,7 +291,7 @@ impl Integrity {
         for mut span in spans() {
             while span.first <= span.last {
                 let entries = ahead.read_unverified(backend, span, RESPONSE_BYTES).await?;
-                let intact = entries.iter().take_while(|it| it.is_intact()).count();
+                let intact = entries.iter().take_while(|entry| entry.is_intact()).count();
                 let size = entries.iter().map(Entry::size).sum::<usize>() as u64;
                 (bytes, cost) = (bytes + size, cost + size + COST.1 * entries.len() as u64);
                 span.first += intact as u64;
@@ -319,10 +324,10 @@ impl Integrity {
             limit: 1,
             prefix: "".into(),
         };
-        let includes = |it: Span| {
-            (it.journal, it.kind) == (entry.journal, entry.kind)
-                && it.position.is_none_or(|at| Some(at) == entry.position)
-                && (it.first..=it.last).contains(&entry.first)
+        let includes = |span: Span| {
+            (span.journal, span.kind) == (entry.journal, entry.kind)
+                && span.position.is_none_or(|at| Some(at) == entry.position)
+                && (span.first..=span.last).contains(&entry.first)
         };
         let current = heads(backend, select, END - 1).await?.pop();
         let current =
@@ -345,7 +350,7 @@ impl Integrity {
             .borrow()
             .unreadable
             .values()
-            .map(|it| it.entry)
+            .map(|unreadable| unreadable.entry)
             .collect();
         for entry in known {
             let read = ReadAhead::default()
@@ -353,7 +358,7 @@ impl Integrity {
                 .await?;
             if read.iter().any(Entry::is_intact) || !self.confirm(backend, entry).await? {
                 self.findings
-                    .send_modify(|it| drop(it.unreadable.remove(&entry.journal)));
+                    .send_modify(|findings| drop(findings.unreadable.remove(&entry.journal)));
             }
         }
         Ok(())

@@ -64,7 +64,7 @@ impl MemoryRows {
         for entry in self
             .entries
             .values_mut()
-            .filter(|it| it.journal == number && sequences.contains(&it.sequence))
+            .filter(|entry| entry.journal == number && sequences.contains(&entry.sequence))
         {
             match Arc::make_mut(&mut entry.payload).last_mut() {
                 Some(byte) => *byte ^= 1,
@@ -76,7 +76,13 @@ impl MemoryRows {
     /// Rewrites the header as a commit of release 0.1.3 does.
     pub fn forget_totals(&mut self) {
         let header = self.header.as_deref().and_then(Header::decode);
-        self.header = header.map(|it| Header { totals: None, ..it }.encode());
+        self.header = header.map(|header| {
+            Header {
+                totals: None,
+                ..header
+            }
+            .encode()
+        });
     }
 
     /// Applies a commit.
@@ -139,13 +145,13 @@ impl MemoryRows {
                 }
             }
             Request::Size(_, positions) => {
-                found.size = self.at(positions).map(|it| it.size() as u64).sum()
+                found.size = self.at(positions).map(|entry| entry.size() as u64).sum()
             }
             Request::Names(scan) => found.journals = self.scan(&scan),
             Request::Entries(spans, bytes) => {
                 let selected = spans.into_iter().flat_map(|span| {
                     let entries = self.within(span);
-                    entries.filter(move |it| span.position.is_none_or(|at| at == it.position))
+                    entries.filter(move |entry| span.position.is_none_or(|at| at == entry.position))
                 });
                 for entry in selected {
                     found.entries.push(entry.clone());
@@ -162,20 +168,20 @@ impl MemoryRows {
             } => {
                 for entry in self
                     .at(positions)
-                    .filter(|it| [Event, State, Erased].contains(&it.kind))
+                    .filter(|entry| [Event, State, Erased].contains(&entry.kind))
                 {
                     if size >= bytes
                         && found
                             .entries
                             .last()
-                            .is_some_and(|it| it.position < entry.position)
+                            .is_some_and(|last| last.position < entry.position)
                     {
                         found.reached = entry.position;
                         break;
                     }
                     if let Some(row) = self
                         .journal(entry.journal)
-                        .filter(|it| it.name.starts_with(&*prefix))
+                        .filter(|journal| journal.name.starts_with(&*prefix))
                     {
                         found.journals.push(row.clone());
                         found.entries.push(entry.clone());
@@ -201,7 +207,7 @@ impl MemoryRows {
                 Erased => self.of(span.journal).take(left).collect(),
                 _ => self
                     .within(*span)
-                    .filter(|it| Some(it.position) < span.position)
+                    .filter(|entry| Some(entry.position) < span.position)
                     .take(left)
                     .collect(),
             };
@@ -227,7 +233,7 @@ impl MemoryRows {
     fn of(&self, journal: u64) -> impl Iterator<Item = &Entry> {
         self.entries
             .range((journal, Event, 0, 0)..(journal + 1, Event, 0, 0))
-            .map(|(_, it)| it)
+            .map(|(_, entry)| entry)
     }
 
     fn within(
@@ -242,7 +248,7 @@ impl MemoryRows {
     ) -> impl DoubleEndedIterator<Item = &Entry> {
         self.entries
             .range((journal, kind, first, 0)..=(journal, kind, last, END))
-            .map(|(_, it)| it)
+            .map(|(_, entry)| entry)
     }
 
     fn at(&self, positions: Range<u64>) -> impl Iterator<Item = &Entry> {
@@ -260,11 +266,15 @@ impl MemoryRows {
                 kind,
                 ..Span::events(journal, 0, END)
             });
-            let mut visible = all.rev().filter(|it| it.position < before);
+            let mut visible = all.rev().filter(|entry| entry.position < before);
             if let Some(newest) = visible.next() {
                 head.push(newest.clone());
                 if kind == Snapshot {
-                    head.extend(visible.find(|it| it.sequence < newest.sequence).cloned());
+                    head.extend(
+                        visible
+                            .find(|entry| entry.sequence < newest.sequence)
+                            .cloned(),
+                    );
                 }
             }
         }
@@ -275,13 +285,13 @@ impl MemoryRows {
         match select {
             Select::Named(names) => names
                 .iter()
-                .filter_map(|it| self.names.get(it).copied())
+                .filter_map(|name| self.names.get(name).copied())
                 .collect(),
             Select::Resident => self
                 .names
                 .iter()
-                .filter(|it| is_resident(it.0))
-                .map(|it| *it.1)
+                .filter(|entry| is_resident(entry.0))
+                .map(|entry| *entry.1)
                 .collect(),
             Select::Page {
                 first,
@@ -293,24 +303,25 @@ impl MemoryRows {
                     .range(first..)
                     .take(limit)
                     .map(|(_, (row, _))| row);
-                let last = page.clone().last().map(|it| it.number);
-                let page =
-                    page.filter(|it| it.name.starts_with(&*prefix) || Some(it.number) == last);
-                page.map(|it| it.number).collect()
+                let last = page.clone().last().map(|journal| journal.number);
+                let page = page.filter(|journal| {
+                    journal.name.starts_with(&*prefix) || Some(journal.number) == last
+                });
+                page.map(|journal| journal.number).collect()
             }
             Select::Part { first, limit, part } => {
                 let journals = self
                     .journals
                     .range(first..)
-                    .filter(|(_, it)| it.1 == Some(part));
+                    .filter(|(_, journal)| journal.1 == Some(part));
                 journals.take(limit).map(|(number, _)| *number).collect()
             }
             Select::Changed(positions) => {
-                let changes = self
-                    .at(positions)
-                    .filter(|it| it.kind != Event && (it.kind, it.sequence) != (State, 1));
+                let changes = self.at(positions).filter(|entry| {
+                    entry.kind != Event && (entry.kind, entry.sequence) != (State, 1)
+                });
                 changes
-                    .map(|it| it.journal)
+                    .map(|entry| entry.journal)
                     .collect::<BTreeSet<_>>()
                     .into_iter()
                     .collect::<Vec<_>>()
@@ -323,7 +334,7 @@ impl MemoryRows {
             .names
             .range::<str, _>(scan.bounds())
             .map(|(_, number)| *number);
-        let written = numbers.filter(|number| self.of(*number).any(|it| it.sequence > 0));
+        let written = numbers.filter(|number| self.of(*number).any(|entry| entry.sequence > 0));
         let rows = written.filter_map(|number| self.journal(number).cloned());
         if scan.is_backward {
             rows.rev().take(scan.limit).collect()

@@ -127,7 +127,7 @@ impl ReadAhead {
     pub(crate) fn new(upcoming: impl IntoIterator<Item = Span>) -> Self {
         let upcoming = upcoming
             .into_iter()
-            .filter(|it| it.first <= it.last)
+            .filter(|span| span.first <= span.last)
             .collect();
         Self {
             upcoming,
@@ -145,7 +145,7 @@ impl ReadAhead {
         bytes: usize,
     ) -> Result<Vec<Entry>, ReadError> {
         let mut entries = self.read_unverified(backend, span, bytes).await?;
-        if let Some(damaged) = entries.iter().position(|it| !it.is_intact()) {
+        if let Some(damaged) = entries.iter().position(|entry| !entry.is_intact()) {
             entries[0].verify(shared)?;
             entries.truncate(damaged);
         }
@@ -158,12 +158,16 @@ impl ReadAhead {
         mut span: Span,
         bytes: usize,
     ) -> Result<Vec<Entry>, StorageError> {
-        if let Some(skipped) = self.fetched.iter().position(|it| it.starts(&span)) {
+        if let Some(skipped) = self
+            .fetched
+            .iter()
+            .position(|fetched| fetched.starts(&span))
+        {
             self.fetched.drain(..skipped);
         } else {
-            let includes = |it: &Span| {
-                (it.journal, it.kind) == (span.journal, span.kind)
-                    && (it.first..=it.last).contains(&span.first)
+            let includes = |other: &Span| {
+                (other.journal, other.kind) == (span.journal, span.kind)
+                    && (other.first..=other.last).contains(&span.first)
             };
             let mut spans = vec![span];
             if let Some(passed) = self.upcoming.iter().position(includes) {
@@ -178,7 +182,12 @@ impl ReadAhead {
                 .into();
         }
         let mut entries = Vec::new();
-        while span.first <= span.last && self.fetched.front().is_some_and(|it| it.starts(&span)) {
+        while span.first <= span.last
+            && self
+                .fetched
+                .front()
+                .is_some_and(|fetched| fetched.starts(&span))
+        {
             entries.extend(self.fetched.pop_front());
             span.first += 1;
         }
@@ -222,7 +231,7 @@ impl Table {
         Some(
             states
                 .iter()
-                .find(|it| it.starts(&current))?
+                .find(|state| state.starts(&current))?
                 .clone()
                 .into_snapshot(),
         )
@@ -267,7 +276,7 @@ impl Table {
         let locate = |name: &Arc<str>| {
             let head = self.head(name)?;
             let lost = (!head.has_entries).then(|| Span::events(head.number, 1, 1));
-            head.values().chain(lost).find(|it| it.first <= up_to)
+            head.values().chain(lost).find(|span| span.first <= up_to)
         };
         let spans: Vec<_> = names.iter().map(locate).collect();
         let mut ahead = ReadAhead::new(spans.iter().flatten().copied());

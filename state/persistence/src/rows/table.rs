@@ -131,7 +131,10 @@ impl Table {
     ) -> Result<(), StorageError> {
         bindings.retain(|binding| !self.hold(shared, binding));
         for bindings in bindings.chunks(LOADED_MAX) {
-            let names = bindings.iter().map(|it| it.name.clone()).collect();
+            let names = bindings
+                .iter()
+                .map(|binding| binding.name.clone())
+                .collect();
             let found = heads(&*self.backend, Select::Named(names), END).await;
             let found = found.inspect_err(|error| {
                 if error.kind == StorageErrorKind::Fenced {
@@ -144,7 +147,7 @@ impl Table {
                 .collect();
             let mut heads = self.heads.locked();
             for Binding { name, .. } in bindings {
-                if let Some(held) = heads.held.get_mut(name).filter(|it| !it.is_loaded) {
+                if let Some(held) = heads.held.get_mut(name).filter(|held| !held.is_loaded) {
                     (held.is_loaded, held.head) = (true, found.get(name).copied().map(Box::new));
                 }
             }

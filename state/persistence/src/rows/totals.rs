@@ -29,7 +29,7 @@ impl Slot {
         match self {
             Self::Journals => 0,
             Self::EarlierLoss => 1,
-            Self::Range(range) => range.map_or(2, |it| usize::from(it) + 3),
+            Self::Range(range) => range.map_or(2, |range| usize::from(range) + 3),
         }
     }
 
@@ -37,7 +37,7 @@ impl Slot {
         match index {
             0 => Self::Journals,
             1 => Self::EarlierLoss,
-            _ => Self::Range(index.checked_sub(3).map(|it| it as u16)),
+            _ => Self::Range(index.checked_sub(3).map(|range| range as u16)),
         }
     }
 }
@@ -45,7 +45,7 @@ impl Slot {
 impl Head {
     /// Returns a number that rises with the journal, and that the sweep does not change.
     pub(crate) fn weight(&self) -> u64 {
-        let value = self.values().next().map_or(0, |it| it.first);
+        let value = self.values().next().map_or(0, |span| span.first);
         let events = self.last_event.max(self.deleted());
         if self.has_entries {
             [self.last, self.deleted(), events, value]
@@ -126,7 +126,7 @@ impl Totals {
                 let numbers = [index, run.len() as u64]
                     .into_iter()
                     .chain(run.iter().copied());
-                numbers.for_each(|it| varint::put(bytes, it));
+                numbers.for_each(|number| varint::put(bytes, number));
             }
             index += run.len() as u64 + 1;
         }

@@ -28,14 +28,18 @@ pub(super) async fn verify(
     while let Some(first) = next {
         let mut journals = Vec::new();
         next = pinned
-            .page(first, &mut |number, it| journals.push((number, it.clone())))
+            .page(first, &mut |number, journal| {
+                journals.push((number, journal.clone()))
+            })
             .await?;
-        journals.retain(|(_, it)| it.last > 0);
+        journals.retain(|(_, journal)| journal.last > 0);
         let rows = written(backend, first..next.unwrap_or(END)).await?;
         if !rows
             .iter()
             .map(|(row, _)| (row.number, &row.name))
-            .eq(journals.iter().map(|(number, it)| (*number, &it.name)))
+            .eq(journals
+                .iter()
+                .map(|(number, journal)| (*number, &journal.name)))
         {
             return Err(ConvertError::Rejected(
                 "the rows have other journals than the log".into(),
@@ -43,10 +47,10 @@ pub(super) async fn verify(
         }
         let upcoming: Vec<_> = journals
             .iter()
-            .map(|(number, it)| Upcoming {
+            .map(|(number, journal)| Upcoming {
                 journal: *number,
-                events: it.deleted + 1..u64::MAX,
-                snapshots: it.snapshots,
+                events: journal.deleted + 1..u64::MAX,
+                snapshots: journal.snapshots,
             })
             .collect();
         let mut sides = Sides {
@@ -135,7 +139,7 @@ impl Sides<'_> {
                 if rows.is_empty()
                     || !events
                         .events()
-                        .eq(rows.iter().map(|it| (it.sequence, it.record(&self.log))))
+                        .eq(rows.iter().map(|row| (row.sequence, row.record(&self.log))))
                 {
                     return Ok(false);
                 }
@@ -159,10 +163,11 @@ impl Sides<'_> {
                 .read(&self.log, self.backend, *span, RESPONSE_BYTES)
                 .await?
                 .pop();
-            let record = row.as_ref().map(|it| it.record(&self.log));
+            let record = row.as_ref().map(|row| row.record(&self.log));
             if (located.sequence, located.is_state) != (span.first, span.kind == EntryKind::State)
-                || record
-                    .is_none_or(|it| (it.kind, it.version, it.payload) != (kind, version, &payload))
+                || record.is_none_or(|record| {
+                    (record.kind, record.version, record.payload) != (kind, version, &payload)
+                })
             {
                 return Ok(false);
             }

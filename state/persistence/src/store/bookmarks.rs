@@ -76,7 +76,9 @@ impl Store {
     /// Returns the names of the followers for which `segment` is retained.
     pub(super) fn followers_that_need(&self, segment: u32) -> Vec<Arc<str>> {
         let named = self.inner.bookmarks.named();
-        let behind = named.iter().filter(|(_, it)| it.kept().segment <= segment);
+        let behind = named
+            .iter()
+            .filter(|(_, bookmark)| bookmark.kept().segment <= segment);
         let mut names: Vec<_> = behind.map(|(name, _)| name.clone()).collect();
         sort::ascending(&mut names);
         names

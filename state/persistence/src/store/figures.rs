@@ -98,7 +98,7 @@ impl Store {
         let stores: Vec<_> = stores.map(|inner| Self { inner }).collect();
         let component = format!("store/{}", group.name);
         let compaction = stores.iter().find_map(Self::compaction_error);
-        let compaction = compaction.map(|it| Self::compaction_problem(&component, &it));
+        let compaction = compaction.map(|error| Self::compaction_problem(&component, &error));
         let rows = Self::row_problem(&component, &stores);
         Some(compaction.into_iter().chain(rows).collect())
     }

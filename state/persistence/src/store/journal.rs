@@ -79,7 +79,7 @@ impl Store {
     /// [Loads](Journal::load) journals of this store, with one query if it has rows.
     pub(crate) async fn load_all(&self, journals: &[Journal]) -> Result<(), StorageError> {
         if let Some(table) = self.rows() {
-            let bindings = journals.iter().map(|it| &*it.binding).collect();
+            let bindings = journals.iter().map(|journal| &*journal.binding).collect();
             return Box::pin(table.load(&self.inner.shared, bindings)).await;
         }
         for journal in journals {
@@ -160,13 +160,13 @@ impl Journal {
         }
         if let Some(table) = self.store.rows() {
             let head = table.head(self.name())?;
-            let mut values = head.values().map(|it| it.first);
+            let mut values = head.values().map(|span| span.first);
             return Some(Numbers {
                 journal: head.number,
                 last: head.last,
                 deleted: head.deleted(),
                 snapshots: [values.next(), values.next()],
-                state: head.state().map(|it| it.first),
+                state: head.state().map(|span| span.first),
             });
         }
         let index = self.store.inner.shared.index();
@@ -176,10 +176,10 @@ impl Journal {
             journal: number,
             last: journal.last,
             deleted: journal.deleted,
-            snapshots: journal.snapshots.map(|it| Some(it?.sequence)),
+            snapshots: journal.snapshots.map(|snapshot| Some(snapshot?.sequence)),
             state: journal.snapshots[0]
-                .filter(|it| it.is_state)
-                .map(|it| it.sequence),
+                .filter(|snapshot| snapshot.is_state)
+                .map(|snapshot| snapshot.sequence),
         })
     }
 
@@ -187,15 +187,17 @@ impl Journal {
     /// one. [`delete_to`](Self::delete_to) does not change it.
     #[must_use]
     pub fn last_sequence(&self) -> u64 {
-        let numbers = self.numbers().inspect(|it| self.binding.see(it.journal));
-        numbers.map_or(0, |it| it.last)
+        let numbers = self
+            .numbers()
+            .inspect(|numbers| self.binding.see(numbers.journal));
+        numbers.map_or(0, |numbers| numbers.last)
     }
 
     /// Returns the sequence number of the first event that was not deleted. If there is none,
     /// returns the number that the next event will get.
     #[must_use]
     pub fn first_sequence(&self) -> u64 {
-        self.numbers().map_or(1, |it| it.deleted + 1)
+        self.numbers().map_or(1, |numbers| numbers.deleted + 1)
     }
 
     /// Appends events atomically. See [`Appending`] for cancel safety.
@@ -231,7 +233,7 @@ impl Journal {
             };
             let span = Span::events(number, sequence, sequence);
             let events = table.events(shared, journal.name(), span).await?;
-            Ok(events.first().map_or(0, |it| it.written_ms))
+            Ok(events.first().map_or(0, |event| event.written_ms))
         };
         let written_ms = self.store.run_read(read).await?;
         Ok((written_ms > 0).then(|| SystemTime::UNIX_EPOCH + Duration::from_millis(written_ms)))
@@ -318,7 +320,9 @@ impl Journal {
     /// error's `sequence` minus one.
     pub async fn snapshot(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
         if self.try_load()
-            && self.numbers().is_none_or(|it| it.snapshots[0].is_none())
+            && self
+                .numbers()
+                .is_none_or(|numbers| numbers.snapshots[0].is_none())
             && !self.is_lost()
         {
             return Ok(None);
@@ -410,12 +414,12 @@ impl Journal {
     /// Returns whether the journal has this event, or had it before a deletion.
     pub(super) fn has_event(&self, sequence: u64) -> bool {
         self.numbers()
-            .is_some_and(|it| it.last >= sequence.max(1) && it.state.is_none())
+            .is_some_and(|numbers| numbers.last >= sequence.max(1) && numbers.state.is_none())
     }
 
     /// Returns the journal's number in the log, if it has one.
     pub(super) fn find(&self) -> Option<u64> {
-        self.numbers().map(|it| it.journal)
+        self.numbers().map(|numbers| numbers.journal)
     }
 
     /// Fails if the name is too long for the journal to be written.

@@ -268,7 +268,7 @@ impl Store {
     /// backups detect.
     #[must_use]
     pub fn history(&self) -> u64 {
-        let mut ids = self.inner.shared.histories.iter().map(|it| it.id);
+        let mut ids = self.inner.shared.histories.iter().map(|history| history.id);
         ids.find(|id| history::is_same(*id, self.opening()))
             .unwrap_or(0)
     }

@@ -304,7 +304,10 @@ impl StoreOptions {
         }
         let queue = Arc::new(Queue::new(self.queue_bytes));
         let counters = Arc::new(Counters {
-            index_rebuilds: shared.disk.as_ref().map_or(0, |it| it.was_rebuilt.into()),
+            index_rebuilds: shared
+                .disk
+                .as_ref()
+                .map_or(0, |disk| disk.was_rebuilt.into()),
             ..Counters::default()
         });
         let (durable, watching) = watch::channel(log.position());
@@ -410,7 +413,7 @@ impl StoreOptions {
             // A storage logs a revocation once for all its stores.
             let is_revoked = reader
                 .revocable()
-                .is_some_and(|it| it.revocation().is_some());
+                .is_some_and(|revocable| revocable.revocation().is_some());
             drop(reader);
             if let Err(error) = &result
                 && !is_revoked

@@ -27,8 +27,8 @@ impl Journal {
     /// entry, and accepts only a state or a deletion.
     #[must_use]
     pub fn is_lost(&self) -> bool {
-        let head = self.store().rows().and_then(|it| it.head(self.name()));
-        head.is_some_and(|it| !it.has_entries)
+        let head = self.store().rows().and_then(|rows| rows.head(self.name()));
+        head.is_some_and(|head| !head.has_entries)
     }
 
     /// Visits the events in order, and continues after damaged ones while `visit` returns `true`.
@@ -51,7 +51,9 @@ impl Journal {
                     // A batch fails as a whole, so find the event with small reads.
                     Err(_) => break,
                 };
-                next += piece.as_ref().map_or(1, |it| it.iter().len() as u64);
+                next += piece
+                    .as_ref()
+                    .map_or(1, |events| events.iter().len() as u64);
                 if !visit(piece) {
                     return Ok(());
                 }
@@ -73,6 +75,6 @@ impl Journal {
         let mut reader = ReadAhead::default();
         let span = Span::events(number, sequence, sequence);
         let mut entries = reader.read_unverified(&*table.backend, span, 1).await?;
-        Ok(entries.pop().map(|it| it.payload.to_vec()))
+        Ok(entries.pop().map(|entry| entry.payload.to_vec()))
     }
 }

@@ -124,7 +124,7 @@ impl Store {
                 .collect();
             self.load_all(&journals).await?;
             let states = Box::pin(table.values(&self.inner.shared, &names, u64::MAX)).await;
-            return states.map_err(|it| it.error);
+            return states.map_err(|failure| failure.error);
         }
         let store = self.clone();
         self.run_read(async move { store.read_states(names).await })
@@ -182,7 +182,7 @@ impl Store {
                     // A handle follows a state that compaction has moved.
                     Err(error) if may_have_moved(&error, located.segment, &mut None) => {
                         let moved = self.journal(name).load_snapshot(u64::MAX).await;
-                        moved.map_err(|it| it.error)?
+                        moved.map_err(|failure| failure.error)?
                     }
                     Err(error) => return Err(error),
                 },

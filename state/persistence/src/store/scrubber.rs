@@ -46,7 +46,7 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>, mut pacer: Pacer) ->
                     if failures >= FAILURES_MIN {
                         crate::log_limited!(error, %error, "failed to verify the rows of a store");
                         let findings = &table.integrity.findings;
-                        findings.send_modify(|it| it.error = Some(error.to_string()));
+                        findings.send_modify(|findings| findings.error = Some(error.to_string()));
                     }
                     pool::sleep((RETRY * failures.max(1)).min(EVERY_WITH_DAMAGE)).await;
                 }
@@ -58,7 +58,11 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>, mut pacer: Pacer) ->
 async fn until_next_pass(table: &Table) {
     let mut findings = table.integrity.findings.subscribe();
     let ended = env::now();
-    pool::race(findings.wait_for(|it| it.has_damage()), pool::sleep(EVERY)).await;
+    pool::race(
+        findings.wait_for(|findings| findings.has_damage()),
+        pool::sleep(EVERY),
+    )
+    .await;
     let due = (env::now() + EVERY_WITH_DAMAGE).min(ended + EVERY);
     while env::now() < due {
         // The next pass reports a lasting error.
@@ -120,7 +124,7 @@ impl Store {
     pub async fn accept_loss(&self) -> Result<Option<String>, StorageError> {
         if self
             .rows()
-            .is_some_and(|it| it.integrity.findings.borrow().has_loss())
+            .is_some_and(|rows| rows.integrity.findings.borrow().has_loss())
         {
             self.scrub_rows(Purpose::AcceptLoss).await?;
         }
@@ -140,8 +144,12 @@ impl Store {
             return std::future::pending().await;
         };
         let mut findings = table.integrity.findings.subscribe();
-        let found = findings.wait_for(|it| it.journals().next().is_some()).await;
-        found.map(|it| it.journals().collect()).unwrap_or_default()
+        let found = findings
+            .wait_for(|findings| findings.journals().next().is_some())
+            .await;
+        found
+            .map(|findings| findings.journals().collect())
+            .unwrap_or_default()
     }
 
     /// Returns the health problem for the [damage in the rows](Self::row_damage) of some stores.

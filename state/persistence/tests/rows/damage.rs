@@ -131,7 +131,8 @@ async fn unreadable_journal_is_named_until_it_is_deleted() {
 
 #[tokio::test]
 async fn journal_without_rows_fails_alone_and_can_be_deleted() {
-    let (store, _) = damaged(|rows| (1..=3).for_each(|it| rows.lose("cart/12", Some(it)))).await;
+    let (store, _) =
+        damaged(|rows| (1..=3).for_each(|sequence| rows.lose("cart/12", Some(sequence)))).await;
     let journal = store.journal("cart/12");
     assert!(journal.replay(..).next().await.unwrap_err().is_damage());
     assert!(

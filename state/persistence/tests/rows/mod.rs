@@ -117,7 +117,7 @@ async fn recent_state_is_the_current_one_or_absent() {
     let store = open(&database).await;
     let journal = store.journal("job");
     let put = |payload: &[u8]| journal.put(Expected::Any, NewEvent::new("state", 1, payload));
-    let recent = || journal.recent_state().map(|it| it.payload);
+    let recent = || journal.recent_state().map(|state| state.payload);
     tokio::try_join!(put(b"first"), put(b"second")).unwrap();
     assert_eq!(recent().unwrap(), b"second");
     put(&[7; 1025]).await.unwrap();
@@ -196,8 +196,8 @@ async fn conversion_is_ready_to_switch_when_a_backup_ends() {
         waits_after(3).await;
         let state = NewEvent::new("state", 1, b"new");
         let journals = (0..500).map(|key| store.journal(format!("new/{key}")));
-        let writes = journals.fold(store.transaction(), |all, it| {
-            all.put(&it, Expected::Any, state)
+        let writes = journals.fold(store.transaction(), |all, journal| {
+            all.put(&journal, Expected::Any, state)
         });
         writes.commit().await.unwrap();
         waits_after(500).await;
@@ -330,8 +330,8 @@ async fn conversion_overtakes_a_writer_that_never_pauses() {
         let journals = (0..300).map(|key| store.journal(format!("key/{key}")));
         let state = NewEvent::new("state", 1, &[7; 2000]);
         journals
-            .fold(store.transaction(), |all, it| {
-                all.put(&it, Expected::Any, state)
+            .fold(store.transaction(), |all, journal| {
+                all.put(&journal, Expected::Any, state)
             })
             .commit()
     };

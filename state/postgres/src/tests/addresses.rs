@@ -5,7 +5,15 @@ use std::time::Duration;
 use crate::{Address, AddressError};
 
 fn parse(url: &str, variables: &[(&str, &str)]) -> Result<Address, AddressError> {
-    let variable = |name: &str| Some(variables.iter().find(|it| it.0 == name)?.1.to_owned());
+    let variable = |name: &str| {
+        Some(
+            variables
+                .iter()
+                .find(|variable| variable.0 == name)?
+                .1
+                .to_owned(),
+        )
+    };
     Address::parse_in(url, &variable, None)
 }
 

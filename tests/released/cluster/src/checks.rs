@@ -32,7 +32,10 @@ pub async fn all(
     heard: &Heard,
 ) -> Result<(), Failure> {
     let expected: BTreeSet<String> = members.iter().map(|&name| name.to_owned()).collect();
-    heard.lock().unwrap_or_else(|it| it.into_inner()).clear();
+    heard
+        .lock()
+        .unwrap_or_else(|poisoned| poisoned.into_inner())
+        .clear();
 
     until("members", &expected, || {
         let alive = node
@@ -61,7 +64,9 @@ pub async fn all(
         .await?;
     }
     until("notices", &expected, || {
-        let heard = heard.lock().unwrap_or_else(|it| it.into_inner());
+        let heard = heard
+            .lock()
+            .unwrap_or_else(|poisoned| poisoned.into_inner());
         heard.iter().cloned().chain([me.to_owned()]).collect()
     })
     .await?;

@@ -129,7 +129,7 @@ async fn hear(node: Arc<Node>, heard: Heard) {
             notice = notices.next() => match notice {
                 Some(notice) => {
                     let from = notice.origin.name.to_string();
-                    heard.lock().unwrap_or_else(|it| it.into_inner()).insert(from);
+                    heard.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).insert(from);
                 }
                 None => return,
             },

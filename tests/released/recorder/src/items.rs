@@ -394,7 +394,7 @@ impl<'c> Writer<'c> {
             let mut scope = owner.scope.clone();
             let borrows = input[1]
                 .get("borrowed_ref")
-                .is_some_and(|it| it["lifetime"].is_null());
+                .is_some_and(|reference| reference["lifetime"].is_null());
             if input[0] == "self" && borrows {
                 // What is returned borrows from it, whatever else is passed.
                 scope.elided = Some("'this");

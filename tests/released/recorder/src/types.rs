@@ -82,7 +82,10 @@ impl Scope<'_> {
         let id = path["id"].as_u64().ok_or("a path without an item")?;
         let krate = self.krate;
         let name = self.crates.name(Place { krate, id })?;
-        let Some((_, arguments)) = path["args"].as_object().and_then(|it| it.iter().next()) else {
+        let Some((_, arguments)) = path["args"]
+            .as_object()
+            .and_then(|arguments| arguments.iter().next())
+        else {
             return Ok(with_arguments(&name, more));
         };
         if !arguments["inputs"].is_null() {
@@ -244,7 +247,7 @@ fn higher(parameters: &Value) -> String {
 
 fn captured(parameters: &Value) -> String {
     let names = parameters.as_array().into_iter().flatten();
-    let names = names.filter_map(|it| it.as_object()?.values().next().map(text));
+    let names = names.filter_map(|name| name.as_object()?.values().next().map(text));
     names.collect::<Vec<_>>().join(", ")
 }
 

@@ -138,8 +138,10 @@ impl<'h> KeyHistory<'h> {
     fn new(operations: &[&'h Operation]) -> Self {
         let all = || operations.iter().copied();
         Self {
-            reads: all().filter(|it| it.is_read()).collect(),
-            writes: all().filter_map(|it| Some((it.written()?, it))).collect(),
+            reads: all().filter(|operation| operation.is_read()).collect(),
+            writes: all()
+                .filter_map(|operation| Some((operation.written()?, operation)))
+                .collect(),
         }
     }
 
@@ -239,7 +241,7 @@ fn check_real_time(order: &[&Operation], report: &mut impl FnMut(AnomalyKind, St
             };
             report(kind, format!("{operation} started after {successor}"));
         }
-        if first_completed.is_none_or(|it| operation.deadline_us() < it.deadline_us()) {
+        if first_completed.is_none_or(|first| operation.deadline_us() < first.deadline_us()) {
             first_completed = Some(operation);
         }
     }

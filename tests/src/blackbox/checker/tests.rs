@@ -145,7 +145,7 @@ fn a_write_without_a_later_read_does_not_pass() {
 
 /// Tries every order of the operations, as the definition of linearizability does.
 fn is_linearizable(rest: &[Operation], state: &[u64]) -> bool {
-    let is_optional = |it: &Operation| matches!(it.outcome, Outcome::Unknown(_));
+    let is_optional = |operation: &Operation| matches!(operation.outcome, Outcome::Unknown(_));
     if rest.iter().all(is_optional) {
         return true;
     }
@@ -154,7 +154,9 @@ fn is_linearizable(rest: &[Operation], state: &[u64]) -> bool {
         let next = others.remove(index);
         let mut state = state.to_vec();
         let outcome = apply(next.key, next.call, &mut state);
-        others.iter().all(|it| it.deadline_us() >= next.invoked_us)
+        others
+            .iter()
+            .all(|other| other.deadline_us() >= next.invoked_us)
             && (is_optional(&next) || outcome == next.outcome)
             && is_linearizable(&others, &state)
     })

@@ -46,7 +46,7 @@ pub(super) fn serve_if_replica() {
         let owners = async move || {
             let ranges = sharding.unwrap().report().ranges.into_iter();
             ranges
-                .map(|it| it.owner.unwrap_or_default())
+                .map(|range| range.owner.unwrap_or_default())
                 .collect::<Vec<_>>()
                 .join(" ")
         };
@@ -115,7 +115,7 @@ impl Process {
         assert_eq!(self.child.try_wait().unwrap(), None, "a process has exited");
         thread::sleep(Duration::from_millis(100));
         let response = http::request(("127.0.0.1", self.operate), "GET /readyz");
-        response.is_ok_and(|it| http::status(&it) == Some(200))
+        response.is_ok_and(|response| http::status(&response) == Some(200))
     }
 
     pub(super) fn ready(mut self) -> Self {
@@ -224,7 +224,7 @@ impl Load {
 
     /// Waits for the running requests, and sends the later ones to these processes.
     pub(super) fn route_to(&self, processes: &[Process]) {
-        *self.0.ports.write().unwrap() = processes.iter().map(|it| it.http).collect();
+        *self.0.ports.write().unwrap() = processes.iter().map(|process| process.http).collect();
     }
 
     /// Returns the number of requests, all of which have succeeded.

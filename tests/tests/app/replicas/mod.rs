@@ -78,7 +78,9 @@ fn replicas_outlast_an_outage_and_a_lossy_failover() {
     replicas[0].add_to_all(1);
     server.crash();
     until_blocking("the sessions expire", || {
-        replicas.iter().all(|it| it.log().contains("has expired"))
+        replicas
+            .iter()
+            .all(|replica| replica.log().contains("has expired"))
     });
     server.resume();
     assert_eq!(replicas[1].add_to_all(1), 2 * KEYS);
@@ -89,9 +91,11 @@ fn replicas_outlast_an_outage_and_a_lossy_failover() {
     replicas[2].add_to_all(100);
     server.fail_over_to_copy();
     until_blocking("all replicas have noticed", || {
-        replicas
-            .iter()
-            .all(|it| it.log().contains("continuing with the database's data"))
+        replicas.iter().all(|replica| {
+            replica
+                .log()
+                .contains("continuing with the database's data")
+        })
     });
     for (replica, total) in replicas.iter().zip(3..) {
         assert_eq!(replica.add_to_all(1), total * KEYS);
@@ -162,8 +166,9 @@ fn replica_with_other_secrets_gets_no_range() {
     let port = free_port();
     let mut other = start(port);
     until_blocking("both sides name the port", || {
-        [&first, &other].iter().all(|it| {
-            it.log()
+        [&first, &other].iter().all(|replica| {
+            replica
+                .log()
                 .lines()
                 .any(|line| line.contains("no contact") && line.contains(&format!(":{port}")))
         })

@@ -81,7 +81,10 @@ async fn error_and_latency_alerts_fire_until_the_rollback() {
             let mut now = (*reading).clone();
             now.requests = vec![requests.reading()];
             let text = metrics::text(&now);
-            let text: Vec<_> = text.lines().filter(|it| it.contains("request")).collect();
+            let text: Vec<_> = text
+                .lines()
+                .filter(|line| line.contains("request"))
+                .collect();
             watch.read(step, &[("", &text.join("\n"))]);
         }
         ["ErrorRate", "BurnFast", "BurnSlow", "BurnLong", "Slow"].map(|name| watch.fires(name))

@@ -27,7 +27,10 @@ async fn outage_and_lossy_failover_of_the_database_raise_alerts() {
     let firing_when_available = async |value: f64| {
         let sample = "treewarden_app_database_available{app=\"shop\"}";
         let mut watch = Watch::new();
-        watch.pass(2, &figures_when(&system, sample, |it| it == value).await);
+        watch.pass(
+            2,
+            &figures_when(&system, sample, |reading| reading == value).await,
+        );
         let mut alerts = vec![
             "DatabaseUnavailable",
             "DatabaseRolledBack",

@@ -61,7 +61,7 @@ async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
             "OutboxDeadLetters",
             "Degraded",
         ]
-        .map(|it| watch.fires(it))
+        .map(|alert| watch.fires(alert))
     };
 
     carts.of("alice").add().await.unwrap();
@@ -109,7 +109,7 @@ async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
     let mut watch = Watch::new();
     watch.pass(
         2,
-        &figures_when(app.system(0), series, |it| it == 1.0).await,
+        &figures_when(app.system(0), series, |value| value == 1.0).await,
     );
     assert!(watch.fires("WorkQuarantined"));
 
@@ -119,7 +119,7 @@ async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
     }
     watch.pass(
         1,
-        &figures_when(app.system(0), series, |it| it == 0.0).await,
+        &figures_when(app.system(0), series, |value| value == 0.0).await,
     );
     assert!(!watch.fires("WorkQuarantined"));
 }

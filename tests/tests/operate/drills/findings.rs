@@ -91,7 +91,12 @@ async fn open_dashboard_is_a_finding_until_it_is_moved_to_loopback() {
     expect(&system, "OpenDashboard", "dashboard").await;
     drop(public);
     let (server, ..) = serve(&Operate::attach(&system));
-    let is_known = || system.read_setups().iter().any(|it| it.kind == "dashboard");
+    let is_known = || {
+        system
+            .read_setups()
+            .iter()
+            .any(|setup| setup.kind == "dashboard")
+    };
     assert!(is_known());
     expect_nothing(&system).await;
     server.stop().await;

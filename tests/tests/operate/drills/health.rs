@@ -37,7 +37,7 @@ async fn verdict(system: &System) -> Vec<String> {
     let findings = Operate::attach(system).verdict().await.findings.into_iter();
     let findings = findings.filter(|finding| *finding.path != *"runtime");
     findings
-        .map(|it| format!("{} {}", it.path, it.what))
+        .map(|finding| format!("{} {}", finding.path, finding.what))
         .collect()
 }
 
@@ -109,14 +109,22 @@ async fn stuck_ranges_are_reported_until_they_have_an_owner() {
     watch.pass(3, &figures_when(&system, stuck, |count| count > 0.0).await);
     assert!(watch.fires("RangesStuck"));
     until_async("the verdict lists them", async || {
-        verdict(&system).await.iter().any(|it| it.contains("stuck"))
+        verdict(&system)
+            .await
+            .iter()
+            .any(|finding| finding.contains("stuck"))
     })
     .await;
 
     leases.set(None);
     watch.pass(1, &figures_when(&system, stuck, |count| count == 0.0).await);
     assert!(!watch.fires("RangesStuck"));
-    assert!(!verdict(&system).await.iter().any(|it| it.contains("stuck")));
+    assert!(
+        !verdict(&system)
+            .await
+            .iter()
+            .any(|finding| finding.contains("stuck"))
+    );
 }
 
 #[tokio::test]

@@ -165,7 +165,7 @@ async fn act(system: &System, path: &str, verb: &str, value: &str) -> Result<Str
     let action = system
         .actions_at(path)
         .into_iter()
-        .find(|it| it.verb == verb);
+        .find(|action| action.verb == verb);
     action
         .expect("it is offered")
         .act(ActionOrder::by("test").value(value))
@@ -183,7 +183,7 @@ async fn inspect(system: &System, key: &str) -> Value {
 /// Runs an action that a report offers for one of its items.
 async fn choose(system: &System, item: &Value, verb: &str) -> String {
     let mut actions = item["actions"].as_array().unwrap().iter();
-    let action = actions.find(|it| it["verb"] == verb).unwrap();
+    let action = actions.find(|action| action["verb"] == verb).unwrap();
     let [path, value] = ["path", "value"].map(|field| action[field].as_str().unwrap());
     act(system, path, verb, value).await.unwrap()
 }

@@ -86,7 +86,9 @@ fn any_node_reports_a_hung_entity_and_names_a_silent_node() {
 #[test]
 fn unreadable_entity_shows_its_error_and_its_latest_events() {
     simulate(async || {
-        let carts = TestCluster::start(1, |it| Ok((Some(app::build(it, Arc::default())?), None)));
+        let carts = TestCluster::start(1, |config| {
+            Ok((Some(app::build(config, Arc::default())?), None))
+        });
         let mut cluster = carts.await.unwrap();
         for _ in 0..12 {
             cluster
@@ -100,7 +102,9 @@ fn unreadable_entity_shows_its_error_and_its_latest_events() {
                 .unwrap();
         }
         cluster.stop(0).await;
-        let baskets = cluster.restart_with(0, |it| Ok((None, Some(build(it, Script::default())?))));
+        let baskets = cluster.restart_with(0, |config| {
+            Ok((None, Some(build(config, Script::default())?)))
+        });
         baskets.await.unwrap();
         for key in ["a", "unknown"] {
             let report = inspect(cluster.system(0), key).await;

@@ -22,9 +22,11 @@ pub(super) async fn request(baskets: Entities<Basket>, key: String, steps: Vec<S
 
 /// Returns whether each run was part of the request.
 pub(super) fn traced(script: &Script, text: &str) -> Vec<bool> {
-    let is_traced = |it: &MessageContext| {
-        it.request_id() == Some(NonZeroU64::MAX)
-            && it.trace_parent().is_some_and(|it| it.contains(TRACE))
+    let is_traced = |context: &MessageContext| {
+        context.request_id() == Some(NonZeroU64::MAX)
+            && context
+                .trace_parent()
+                .is_some_and(|parent| parent.contains(TRACE))
     };
     script.runs(text).iter().map(is_traced).collect()
 }
@@ -44,7 +46,12 @@ fn trace_ends_in_a_loop_and_after_the_first_tick() {
         until("the loop has ended", || script.runs("loop").len() == 70).await;
         assert_eq!(traced(&script, "tick")[..2], [true, false]);
         assert_eq!(traced(&script, "unrelated"), [false]);
-        assert_eq!(traced(&script, "loop").iter().position(|it| !it), Some(64));
+        assert_eq!(
+            traced(&script, "loop")
+                .iter()
+                .position(|is_traced| !is_traced),
+            Some(64)
+        );
     });
 }
 
@@ -107,7 +114,7 @@ async fn span_of_a_delivery_is_a_child_of_the_command_that_sent_it() {
     assert!(
         spans
             .windows(2)
-            .all(|it| it[1].parent == Some(it[0].context.span_id))
+            .all(|pair| pair[1].parent == Some(pair[0].context.span_id))
     );
     assert_eq!(
         script.runs("hello")[0].trace_parent(),

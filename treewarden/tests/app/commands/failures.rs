@@ -7,7 +7,7 @@ use super::*;
 #[test]
 fn panics_fail_only_their_own_commands_and_degrade_health() {
     simulate_small(async || {
-        let (app, _) = start(1, |it| it).await;
+        let (app, _) = start(1, |config| config).await;
         note(&app, "a", "first").await.unwrap();
         for text in ["panic", "panic in apply"].repeat(10) {
             let failed = note(&app, "a", text).await;
@@ -25,7 +25,7 @@ fn panics_fail_only_their_own_commands_and_degrade_health() {
 
 #[tokio::test]
 async fn unreadable_entity_is_reported_refuses_commands_and_can_be_deleted() {
-    let (mut app, script) = start(1, |it| it).await;
+    let (mut app, script) = start(1, |config| config).await;
     note(&app, "a", "old").await.unwrap();
     app.stop(0).await;
     let store = Store::open(Files::at(app.data_dir(0).join("store")))
@@ -70,7 +70,7 @@ async fn unreadable_entity_is_reported_refuses_commands_and_can_be_deleted() {
 #[test]
 fn commands_in_flight_at_a_stop_can_call_a_type_that_was_added_later() {
     simulate(async || {
-        let (mut app, script) = start(1, |it| it).await;
+        let (mut app, script) = start(1, |config| config).await;
         let keys = ["a", "a", "spawning"];
         let _calls = keys.map(|key| spawn(note(&app, key, "hang, then look up")));
         until("two run", || script.runs("hang, then look up") == 2).await;
@@ -81,7 +81,10 @@ fn commands_in_flight_at_a_stop_can_call_a_type_that_was_added_later() {
         app.restart(0).await.unwrap();
         let stored = [notes(&app, "a").await, notes(&app, "spawning").await].concat();
         assert_eq!(
-            stored.iter().filter(|it| it.starts_with("Ok")).count(),
+            stored
+                .iter()
+                .filter(|result| result.starts_with("Ok"))
+                .count(),
             3,
             "{stored:?}"
         );
@@ -91,7 +94,7 @@ fn commands_in_flight_at_a_stop_can_call_a_type_that_was_added_later() {
 #[test]
 fn handler_that_outlasts_its_caller_can_still_call_entities() {
     simulate(async || {
-        let (app, script) = start(1, |it| it).await;
+        let (app, script) = start(1, |config| config).await;
         note(&app, "a", "hang, then look up").await.unwrap_err();
         script.release();
         assert_eq!(notes(&app, "a").await[1], "Ok(1)");
@@ -101,7 +104,7 @@ fn handler_that_outlasts_its_caller_can_still_call_entities() {
 #[test]
 fn running_handler_can_call_into_its_own_range_while_its_node_stops() {
     simulate_small(async || {
-        let (mut app, script) = start(3, |it| it).await;
+        let (mut app, script) = start(3, |config| config).await;
         // A new cluster first moves its ranges to the leaders of their volumes.
         tokio::time::sleep(Duration::from_secs(8)).await;
         // Entities with equal keys are in one range.

@@ -9,7 +9,7 @@ fn is_cancelled(result: &Result<(), CallError>) -> bool {
 
 #[tokio::test]
 async fn hung_handler_is_reported_and_stores_nothing_once_cancelled() {
-    let (app, script) = start(1, |it| it.call_timeout(Duration::from_secs(2))).await;
+    let (app, script) = start(1, |config| config.call_timeout(Duration::from_secs(2))).await;
     // After a computation, a blocked handler does not keep its worker's other tasks.
     let long = Duration::from_secs(100);
     note(&app, "a", "compute").timeout(long).await.unwrap();
@@ -32,7 +32,10 @@ async fn hung_handler_is_reported_and_stores_nothing_once_cancelled() {
 #[test]
 fn handler_timeout_cancels_calls_and_retries_messages_and_timers() {
     simulate_small(async || {
-        let (app, script) = start(1, |it| it.handler_timeout(Duration::from_millis(50))).await;
+        let (app, script) = start(1, |config| {
+            config.handler_timeout(Duration::from_millis(50))
+        })
+        .await;
         assert!(is_cancelled(&note(&app, "a", "hang").await));
         let desks = &app.node(0).desks;
         let texts = ["hang in a message", "next"];
@@ -62,7 +65,7 @@ fn handler_timeout_cancels_calls_and_retries_messages_and_timers() {
 #[test]
 fn retries_share_the_outcome_of_the_attempt_in_progress() {
     simulate_small(async || {
-        let (app, script) = start(1, |it| it).await;
+        let (app, script) = start(1, |config| config).await;
         let attempt = || spawn(note(&app, "a", "hang").idempotency_key("k"));
         let first = attempt();
         until("it runs", || script.runs("hang") == 1).await;
@@ -81,7 +84,7 @@ fn retries_share_the_outcome_of_the_attempt_in_progress() {
 #[test]
 fn operator_cancels_a_command_from_another_node() {
     simulate_small(async || {
-        let (app, script) = start(3, |it| it).await;
+        let (app, script) = start(3, |config| config).await;
         let mut keys = (0..).map(|key: u32| key.to_string());
         let key = keys.find(|key| app.owner(key) == Some(1)).unwrap();
         let call = spawn(note(&app, &key, "hang"));
@@ -89,7 +92,7 @@ fn operator_cancels_a_command_from_another_node() {
         let actions = app.system(2).actions().all();
         let cancel = actions
             .iter()
-            .find(|it| (&*it.path, it.verb) == ("entities/desks", "cancel"));
+            .find(|action| (&*action.path, action.verb) == ("entities/desks", "cancel"));
         let done = cancel
             .unwrap()
             .act(ActionOrder::by("test").value(&key))
@@ -109,7 +112,7 @@ fn operator_cancels_a_command_from_another_node() {
 #[test]
 fn stop_refuses_a_hung_command_and_those_behind_it() {
     simulate(async || {
-        let (mut app, script) = start(1, |it| it).await;
+        let (mut app, script) = start(1, |config| config).await;
         let calls =
             ["hang", "behind"].map(|text| app.spawn(0, note(&app, "a", text).into_future()));
         until("it runs", || script.runs("hang") == 1).await;

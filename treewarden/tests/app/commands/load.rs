@@ -8,7 +8,8 @@ use super::*;
 #[test]
 fn queued_call_does_not_start_after_the_default_timeout() {
     simulate_small(async || {
-        let (app, script) = start(1, |it| it.call_timeout(Duration::from_millis(200))).await;
+        let (app, script) =
+            start(1, |config| config.call_timeout(Duration::from_millis(200))).await;
         let _first = spawn(note(&app, "a", "hang").timeout(Duration::from_secs(100)));
         until("it runs", || script.runs("hang") == 1).await;
         assert!(note(&app, "a", "late").await.is_err());
@@ -20,7 +21,7 @@ fn queued_call_does_not_start_after_the_default_timeout() {
 #[test]
 fn callers_that_give_up_before_the_timeout_degrade_health() {
     simulate(async || {
-        let (app, script) = start(1, |it| it).await;
+        let (app, script) = start(1, |config| config).await;
         for (seconds, is_reported) in [(1, false), (6, false), (6, true)] {
             let call = note(&app, "a", "hang");
             let timeout = Duration::from_secs(seconds);
@@ -37,7 +38,7 @@ fn callers_that_give_up_before_the_timeout_degrade_health() {
 #[test]
 fn more_critical_calls_are_served_first() {
     simulate_small(async || {
-        let (app, script) = start(1, |it| it).await;
+        let (app, script) = start(1, |config| config).await;
         let mut calls = vec![spawn(note(&app, "a", "hang"))];
         until("it runs", || script.runs("hang") == 1).await;
         for class in [
@@ -62,7 +63,7 @@ fn more_critical_calls_are_served_first() {
 #[test]
 fn overload_refuses_calls_without_an_effect_and_spares_messages() {
     simulate(async || {
-        let (app, script) = start(1, |it| it).await;
+        let (app, script) = start(1, |config| config).await;
         let texts: Vec<String> = (0..10).map(|n| n.to_string()).collect();
         let mut calls = Vec::new();
         // Five times the capacity of 50 calls per second, for six seconds.
@@ -80,12 +81,12 @@ fn overload_refuses_calls_without_an_effect_and_spares_messages() {
         assert!(reports(app.system(0), "because of overload"));
         let results = tokio::time::timeout(Duration::from_secs(2), try_join_all(calls)).await;
         let results = results.expect("the queue is gone").unwrap();
-        let mut errors = results.iter().filter_map(|it| it.clone().err());
+        let mut errors = results.iter().filter_map(|result| result.clone().err());
         assert!(errors.all(|error| error == AskError::Shed.into()));
         let (waits, received): (Vec<_>, Vec<_>) = notes(&app, "a")
             .await
             .into_iter()
-            .partition(|it| it == "wait");
+            .partition(|note| note == "wait");
         assert!(waits.len() >= 285, "{}", waits.len());
         assert_eq!(
             (waits.len(), received),
@@ -102,7 +103,7 @@ fn overload_refuses_calls_without_an_effect_and_spares_messages() {
 
 #[tokio::test]
 async fn computing_handlers_leave_the_runtime_to_other_tasks() {
-    let (app, script) = start(1, |it| it).await;
+    let (app, script) = start(1, |config| config).await;
     let on_all = |text| {
         (0..8)
             .map(|key| spawn(note(&app, &key.to_string(), text)))
@@ -128,7 +129,7 @@ async fn computing_handlers_leave_the_runtime_to_other_tasks() {
 
 #[tokio::test]
 async fn overloaded_host_refuses_calls_although_each_entity_has_only_one() {
-    let (app, _) = start(1, |it| it.call_timeout(Duration::from_secs(3600))).await;
+    let (app, _) = start(1, |config| config.call_timeout(Duration::from_secs(3600))).await;
     for key in keys_of_one_host().take(1000) {
         spawn(note(&app, &key, "compute"));
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -142,7 +143,7 @@ async fn overloaded_host_refuses_calls_although_each_entity_has_only_one() {
 #[test]
 fn burst_beyond_the_queues_capacity_succeeds() {
     simulate_small(async || {
-        let (app, _) = start(1, |it| it).await;
+        let (app, _) = start(1, |config| config).await;
         let tally = app.node(0).tallies.of("a");
         let totals = try_join_all((0..1000).map(|_| tally.add().into_future())).await;
         assert_eq!(totals.unwrap().into_iter().max(), Some(1000));
@@ -152,7 +153,7 @@ fn burst_beyond_the_queues_capacity_succeeds() {
 #[test]
 fn memory_budget_evicts_entities_without_data_first() {
     simulate_small(async || {
-        let (app, _) = start(1, |it| it.entity_memory_mib(1)).await;
+        let (app, _) = start(1, |config| config.entity_memory_mib(1)).await;
         let read = |name| metric(app.system(0), name, "desks");
         let is_within_budget = || read("entities_memory_bytes") <= 1 << 20;
         note(&app, "kept", "data").await.unwrap();
@@ -178,7 +179,7 @@ fn memory_budget_evicts_entities_without_data_first() {
 #[test]
 fn large_entities_of_one_host_stay_active_below_the_budget() {
     simulate(async || {
-        let (app, _) = start(1, |it| it.entity_memory_mib(1)).await;
+        let (app, _) = start(1, |config| config.entity_memory_mib(1)).await;
         let keys: Vec<_> = keys_of_one_host().take(2).collect();
         for key in keys.iter().cycle().take(6) {
             note(&app, key, &"x".repeat(40_000)).await.unwrap();

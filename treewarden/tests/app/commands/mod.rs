@@ -29,7 +29,7 @@ impl Script {
             .lock()
             .unwrap()
             .iter()
-            .filter(|it| *it == text)
+            .filter(|started| *started == text)
             .count()
     }
 
@@ -53,7 +53,11 @@ impl Desk {
         script.started.lock().unwrap().push(text.clone());
         cx.persist(Noted(text.clone()));
         if text.starts_with("hang") {
-            let _ = script.is_released.subscribe().wait_for(|it| *it).await;
+            let _ = script
+                .is_released
+                .subscribe()
+                .wait_for(|is_released| *is_released)
+                .await;
         }
         match &*text {
             "panic" => panic!("the handler is told to"),
@@ -153,9 +157,9 @@ fn metric(system: &System, name: &str, label: &str) -> usize {
     let families = system.metrics().read();
     let samples = families
         .iter()
-        .filter(|it| it.name == name)
-        .flat_map(|it| &it.samples);
-    let samples = samples.filter(|it| it.labels.iter().any(|it| it.1 == label));
+        .filter(|family| family.name == name)
+        .flat_map(|family| &family.samples);
+    let samples = samples.filter(|sample| sample.labels.iter().any(|pair| pair.1 == label));
     samples.map(|sample| sample.value as usize).sum()
 }
 
@@ -166,5 +170,7 @@ async fn until_queued(app: &Cluster, count: usize) {
 
 fn reports(system: &System, text: &str) -> bool {
     let problems = system.health().read();
-    problems.iter().any(|it| it.to_string().contains(text))
+    problems
+        .iter()
+        .any(|problem| problem.to_string().contains(text))
 }

@@ -70,14 +70,19 @@ impl Outside {
             attempts.len(),
             attempts
                 .iter()
-                .map(|it| &it.0)
+                .map(|attempt| &attempt.0)
                 .collect::<BTreeSet<_>>()
                 .len(),
         )
     }
 
     fn peak(&self) -> Option<usize> {
-        self.attempts.lock().unwrap().iter().map(|it| it.1).max()
+        self.attempts
+            .lock()
+            .unwrap()
+            .iter()
+            .map(|attempt| attempt.1)
+            .max()
     }
 }
 
@@ -112,7 +117,11 @@ pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, Acti
             outside.script.run("call").await;
             cx.of::<Probe>(&key).act(vec![note("called")]).await?;
         },
-        Task::Counts(_) if outside.script.with(|it| it.failing.contains("progress")) => {
+        Task::Counts(_)
+            if outside
+                .script
+                .with(|script| script.failing.contains("progress")) =>
+        {
             cx.progress::<String>()?;
         }
         Task::Counts(end) => {
@@ -208,7 +217,7 @@ pub(super) async fn until_outcomes(app: &Cluster, keys: usize) {
             .of(key.to_string())
             .notes()
             .await
-            .is_ok_and(|it| !it.is_empty())
+            .is_ok_and(|notes| !notes.is_empty())
         {
             sleep(SECOND).await;
         }
@@ -225,7 +234,9 @@ fn each_way_to_end_returns_exactly_one_outcome() {
                 .attempt_timeout(5 * SECOND),
         )
         .await;
-        outside.script.with(|it| it.failing.insert("x".into()));
+        outside
+            .script
+            .with(|script| script.failing.insert("x".into()));
         let tasks = [
             (Task::Takes(4), "Done(\"attempt 1\")", 1),
             (Task::Fails(2), "Done(\"attempt 3\")", 3),
@@ -444,7 +455,7 @@ fn release_without_the_function_reports_it_and_uses_no_attempt() {
             list.contains(r#"from "probes/k", content: {"Takes":5}"#),
             "{list}"
         );
-        let first = list.lines().nth(1).and_then(|it| it.split(' ').next());
+        let first = list.lines().nth(1).and_then(|line| line.split(' ').next());
         operate(&app, QUEUE, "discard", first.unwrap())
             .await
             .unwrap();
@@ -469,7 +480,9 @@ fn open_breaker_spares_the_outside_system_and_the_attempts() {
             .open_for(10 * SECOND);
         let options = ActivityOptions::new().breaker(Arc::new(breaker.build().unwrap()));
         let (app, outside) = start(1, options.attempts_max(2).concurrency(1)).await;
-        outside.script.with(|it| it.failing.insert("x".into()));
+        outside
+            .script
+            .with(|script| script.failing.insert("x".into()));
         act(&app, "k", vec![activity("a", Task::Runs("x".into())); 20]).await;
         sleep(35 * SECOND).await;
         assert!(
@@ -477,12 +490,12 @@ fn open_breaker_spares_the_outside_system_and_the_attempts() {
             "{:?}",
             outside.attempts()
         );
-        outside.script.with(|it| it.failing.clear());
+        outside.script.with(|script| script.failing.clear());
         assert_eq!(
             outcomes(&app, "k")
                 .await
                 .iter()
-                .filter(|it| it.contains("Done"))
+                .filter(|outcome| outcome.contains("Done"))
                 .count(),
             20
         );
@@ -645,7 +658,9 @@ fn unrelated_crashes_do_not_quarantine_a_long_activity() {
 fn activity_that_kills_its_process_late_is_quarantined_alone() {
     simulate_small(async || {
         let (mut app, outside) = start(1, ActivityOptions::new()).await;
-        outside.script.with(|it| it.held.insert("late".into()));
+        outside
+            .script
+            .with(|script| script.held.insert("late".into()));
         act(&app, "fatal", [activity("a", Task::Runs("late".into()))]).await;
         act(&app, "innocent", [activity("a", Task::Takes(50))]).await;
         let mut crashes = 0;
@@ -700,7 +715,9 @@ fn call_of_an_activity_does_not_bring_its_deleted_entity_back() {
 /// an entity that has moved there.
 async fn start_moved_caller() -> (Cluster, Outside, String) {
     let (mut app, outside) = start(3, ActivityOptions::new()).await;
-    outside.script.with(|it| it.held.insert("call".into()));
+    outside
+        .script
+        .with(|script| script.held.insert("call".into()));
     for key in 0..16 {
         let task = Task::Calls(format!("receiver {key}"));
         act(&app, &key.to_string(), [activity("a", task)]).await;
@@ -714,9 +731,11 @@ async fn start_moved_caller() -> (Cluster, Outside, String) {
 }
 
 async fn allow_calls_briefly(outside: &Outside) {
-    outside.script.with(|it| it.held.clear());
+    outside.script.with(|script| script.held.clear());
     sleep(SECOND / 20).await;
-    outside.script.with(|it| it.held.insert("call".into()));
+    outside
+        .script
+        .with(|script| script.held.insert("call".into()));
 }
 
 #[test]
@@ -739,7 +758,7 @@ fn cancelled_activity_on_an_earlier_owner_cannot_call_other_entities() {
         assert_eq!(outside.running(), 16);
         allow_calls_briefly(&outside).await;
         sleep(2 * SECOND).await;
-        for key in (0..16).map(|it| it.to_string()) {
+        for key in (0..16).map(|number| number.to_string()) {
             let calls = notes(&app, &format!("receiver {key}")).await;
             assert_eq!(calls.is_empty(), key == moved, "{key}");
         }
@@ -781,7 +800,7 @@ fn short_activity_takes_two_commits_and_waits_for_no_timer() {
             act(&app, "k", [activity("a", Task::Fails(0))]).await;
             let started_at = Instant::now();
             sleep(SECOND).await;
-            let waited = outside.script.with(|it| it.ended_at).unwrap() - started_at;
+            let waited = outside.script.with(|script| script.ended_at).unwrap() - started_at;
             if round > 0 {
                 assert_eq!((appends() - before, waited), (2.0, Duration::ZERO));
             }

@@ -18,7 +18,7 @@ async fn deploy(app: &mut Cluster) {
 fn requested_delay_survives_restarts_and_compaction_and_uses_no_attempt() {
     simulate_small(async || {
         let (mut app, outside) = start(1, ActivityOptions::new().attempts_max(2)).await;
-        let mails = ["100", "next"].map(|it| Step::DeliverInOrder(it.into()));
+        let mails = ["100", "next"].map(|text| Step::DeliverInOrder(text.into()));
         act(&app, "k", [activity("a", Task::Throttled(4, 100))]).await;
         act(&app, "k", mails).await;
         let counts = || (outside.attempts().0, outside.script.runs("100"));
@@ -30,7 +30,7 @@ fn requested_delay_survives_restarts_and_compaction_and_uses_no_attempt() {
             .actions()
             .all()
             .into_iter()
-            .find(|it| it.verb == "purge");
+            .find(|action| action.verb == "purge");
         purge.unwrap().act(ActionOrder::by("test")).await.unwrap();
         crash(&mut app).await;
         sleep(60 * SECOND).await;
@@ -84,7 +84,7 @@ fn progress_makes_a_failing_activity_healthy() {
                 sleep(SECOND).await;
             }
             sleep(SECOND).await;
-            let named = problem(app.system(0), QUEUE).map(|it| it.contains("probes/k"));
+            let named = problem(app.system(0), QUEUE).map(|detail| detail.contains("probes/k"));
             assert_eq!(named, is_failing.then_some(true));
         }
     });
@@ -98,11 +98,11 @@ fn undecodable_progress_waits_for_a_rollback() {
         sleep(SECOND * 9 / 2).await;
         outside
             .script
-            .with(|it| it.failing.insert("progress".into()));
+            .with(|script| script.failing.insert("progress".into()));
         crash(&mut app).await;
         sleep(10 * SECOND).await;
         assert!(problem(app.system(0), QUEUE).unwrap().contains("progress"));
-        outside.script.with(|it| it.failing.clear());
+        outside.script.with(|script| script.failing.clear());
         deploy(&mut app).await;
         sleep(10 * SECOND).await;
         assert_eq!(notes(&app, "k").await, ["a: Done(\"from 4\")"]);
@@ -167,7 +167,7 @@ fn progress_between_kills_prevents_a_quarantine_but_not_forever() {
 fn activities_continue_if_a_node_is_lost_just_after_a_deploy() {
     simulate_small(async || {
         let outside = Outside::default();
-        let builder = TestClusterBuilder::new(3).configure(|it| it.drain_timeout(SECOND));
+        let builder = TestClusterBuilder::new(3).configure(|config| config.drain_timeout(SECOND));
         let mut app = builder
             .start(build(&outside, ActivityOptions::new()))
             .await

@@ -12,9 +12,10 @@ const PENDING: &str = "app_queue_pending";
 #[test]
 fn hanging_receivers_do_not_starve_a_healthy_one() {
     simulate_small(async || {
-        let (app, script) = start_with(|it| it.call_timeout(Duration::from_millis(300))).await;
-        script.with(|it| it.held.insert("hang".into()));
-        script.with(|it| it.failing.insert("arrived".into()));
+        let (app, script) =
+            start_with(|config| config.call_timeout(Duration::from_millis(300))).await;
+        script.with(|script| script.held.insert("hang".into()));
+        script.with(|script| script.failing.insert("arrived".into()));
         let hanging = (0..70).map(|n| send(&n.to_string(), [run("hang")]));
         let steps = hanging.chain([send("healthy", [run("arrived")])]).collect();
         let sending = app.node(0).of("a").act(steps);
@@ -28,7 +29,7 @@ fn hanging_receivers_do_not_starve_a_healthy_one() {
 fn hanging_retries_of_an_outbox_leave_slots_for_first_attempts() {
     simulate_small(async || {
         let script = Script::default();
-        script.with(|it| it.held.insert("hang".into()));
+        script.with(|script| script.held.insert("hang".into()));
         let provided = script.clone();
         let app = TestCluster::start(1, move |app| {
             let backoff = BackoffConfig::default().first(Duration::from_millis(1));
@@ -37,12 +38,12 @@ fn hanging_retries_of_an_outbox_leave_slots_for_first_attempts() {
                 .backoff(backoff.build()?);
             let options = options.timeout(Duration::from_secs(3600));
             let outside = provided.clone();
-            app.outbox_with::<Text>("texts", options, async move |it| {
-                if it.message.0 == "hang" && it.attempt == 1 {
+            app.outbox_with::<Text>("texts", options, async move |delivery| {
+                if delivery.message.0 == "hang" && delivery.attempt == 1 {
                     outside.run("refused").await;
                     Err(std::io::Error::other("refused"))?;
                 }
-                outside.run(&it.message.0).await;
+                outside.run(&delivery.message.0).await;
                 Ok(())
             })?;
             probes(app, &provided)
@@ -65,7 +66,7 @@ fn hanging_retries_of_an_outbox_leave_slots_for_first_attempts() {
 fn stuck_second_step_pushes_back_only_on_its_senders() {
     simulate_small(async || {
         let (app, script) = start_with(|config| config.backlog_max(64)).await;
-        script.with(|it| it.held.insert("hang".into()));
+        script.with(|script| script.held.insert("hang".into()));
         let mut accepted = 0;
         let error = loop {
             let relay = accepted.to_string();
@@ -91,7 +92,7 @@ fn stuck_second_step_pushes_back_only_on_its_senders() {
         act(&app, "x", [send("y", [send("z", [note("unrelated")])])]).await;
         until_notes(&app, "z", 1).await;
 
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
         assert_eq!(until_notes(&app, "stuck", accepted).await.len(), accepted);
     });
 }

@@ -43,7 +43,7 @@ async fn start(nodes: usize, backups: &std::path::Path) -> (Cluster, Script) {
 fn change(app: &Cluster, part: &str, change: impl Fn(&mut MemoryRows, &str)) -> String {
     let mut changed = None;
     app.database().unwrap().damage(|rows| {
-        let name = rows.names().find(|it| it.contains(part)).cloned();
+        let name = rows.names().find(|name| name.contains(part)).cloned();
         if let Some(name) = name.filter(|_| changed.is_none()) {
             change(rows, &name);
             changed = Some(name.trim_start_matches("$range/").to_owned());
@@ -60,7 +60,7 @@ async fn run_action(app: &Cluster, verb: &str, value: &str) {
     let actions = app.system(0).actions().all();
     let action = actions
         .iter()
-        .find(|it| &*it.path == "app/test" && it.verb == verb);
+        .find(|action| &*action.path == "app/test" && action.verb == verb);
     action
         .unwrap()
         .act(ActionOrder::by("test").value(value))
@@ -77,8 +77,8 @@ fn health(app: &Cluster) -> String {
     let problems = app
         .running()
         .into_iter()
-        .flat_map(|it| app.system(it).health().read());
-    problems.filter_map(|it| it.detail).collect()
+        .flat_map(|node| app.system(node).health().read());
+    problems.filter_map(|problem| problem.detail).collect()
 }
 
 /// Checks that the database has no damage left.
@@ -138,7 +138,8 @@ fn derived_records_are_rebuilt_on_disk() {
         for key in 1..=520 {
             append(&app, "a", key).await.unwrap();
         }
-        let timers = (0..40).map(|it| Step::Timer(it.to_string(), 2 * 3_600_000, vec![note(it)]));
+        let timers = (0..40)
+            .map(|number| Step::Timer(number.to_string(), 2 * 3_600_000, vec![note(number)]));
         act(&app, "b", timers.collect::<Vec<_>>()).await;
         sleep(MINUTE).await;
         until_metric(&app, "app_timers_on_disk", "", 40).await;
@@ -185,7 +186,12 @@ fn damaged_dead_letter_stops_no_delivery_and_is_discarded_alone() {
     simulate_small(async || {
         let dir = temp_dir();
         let (mut app, script) = start(1, dir.path()).await;
-        act(&app, "a", ["dead"; 3].map(|it| Step::Deliver(it.into()))).await;
+        act(
+            &app,
+            "a",
+            ["dead"; 3].map(|text| Step::Deliver(text.into())),
+        )
+        .await;
         sleep(MINUTE).await;
         let journal = flip(&app, "/dead-letters/", 2..=2);
         crash(&mut app).await;
@@ -214,7 +220,7 @@ fn receipts_and_holds_are_repaired_from_memory_or_else_discarded() {
                 .await
                 .unwrap();
             // The first pass of the scrubber has not started yet.
-            let journals = ["/received", "/holds"].map(|it| flip(&app, it, ALL));
+            let journals = ["/received", "/holds"].map(|journal| flip(&app, journal, ALL));
             if is_in_memory {
                 sleep(MINUTE).await;
             } else {

@@ -41,7 +41,7 @@ async fn load(backends: &Backends) -> usize {
         sleep(millis(1..200)).await;
     }
     let results = futures_util::future::try_join_all(calls).await.unwrap();
-    assert_eq!(results.iter().find(|it| it.is_err()), None);
+    assert_eq!(results.iter().find(|result| result.is_err()), None);
     results.len()
 }
 
@@ -53,8 +53,8 @@ fn rolling_restart_fails_no_call_and_repeats_no_delivery() {
         let provided = script.clone();
         let starting = TestCluster::start(3, move |app| {
             let outside = provided.clone();
-            app.outbox::<Text>("texts", async move |it| {
-                outside.run(&it.message.0).await;
+            app.outbox::<Text>("texts", async move |delivery| {
+                outside.run(&delivery.message.0).await;
                 sleep(Duration::from_secs(3)).await;
                 Ok(())
             })?;
@@ -91,7 +91,7 @@ fn rolling_restart_fails_no_call_and_repeats_no_delivery() {
                         .health()
                         .read()
                         .iter()
-                        .any(|it| it.blocks_readiness)
+                        .any(|problem| problem.blocks_readiness)
                 })
                 .await;
                 add(&cluster, node);

@@ -21,7 +21,9 @@ fn timer(name: impl ToString, delay: Duration, step: Step) -> Step {
 
 /// Returns timers that note their numbers.
 fn timers(count: u32, delay: Duration) -> Vec<Step> {
-    (0..count).map(|it| timer(it, delay, note(it))).collect()
+    (0..count)
+        .map(|number| timer(number, delay, note(number)))
+        .collect()
 }
 
 /// Waits until this many timers are in memory and on disk.
@@ -36,7 +38,7 @@ async fn fired(app: &Cluster, key: &str) -> usize {
 
 async fn run_action(app: &Cluster, path: &str, verb: &str) -> String {
     let mut actions = app.system(0).actions().all().into_iter();
-    let action = actions.find(|it| *it.path == *path && it.verb == verb);
+    let action = actions.find(|action| *action.path == *path && action.verb == verb);
     action.unwrap().act(ActionOrder::by("test")).await.unwrap()
 }
 
@@ -44,7 +46,13 @@ async fn run_action(app: &Cluster, path: &str, verb: &str) -> String {
 fn distant_timers_stay_on_disk_until_they_fire_on_time() {
     simulate_small(async || {
         let (mut app, _) = start().await;
-        let set = (0..40).map(|it| timer(format!("/\0é{it}"), (2 + it % 4) * HOUR, Step::NoteTime));
+        let set = (0..40).map(|number| {
+            timer(
+                format!("/\0é{number}"),
+                (2 + number % 4) * HOUR,
+                Step::NoteTime,
+            )
+        });
         act(&app, "k", set.collect::<Vec<_>>()).await;
         until_placed(&app, 0, 40).await;
         crash(&mut app).await;
@@ -89,7 +97,7 @@ fn timers_on_disk_are_replaced_cancelled_and_limited() {
             &app,
             "k",
             (3..1000)
-                .map(|it| Step::Cancel(it.to_string()))
+                .map(|number| Step::Cancel(number.to_string()))
                 .collect::<Vec<_>>(),
         )
         .await;
@@ -124,7 +132,7 @@ fn timers_that_change_while_they_move_fire_once_or_never() {
         sleep(60 * SECOND).await;
         let mut notes = notes(&app, "k").await;
         notes.sort();
-        assert_eq!(notes, (30..60).map(|it| it.to_string()).collect::<Vec<_>>());
+        assert_eq!(notes, (30..60).map(|number| number.to_string()).collect::<Vec<_>>());
         until_placed(&app, 0, 0).await;
     });
 }
@@ -134,8 +142,8 @@ fn overdue_timers_return_only_as_fast_as_they_fire() {
     simulate_small(async || {
         let (mut app, _) = start().await;
         let keys = (0..)
-            .map(|it: u32| it.to_string())
-            .filter(|it| treewarden::sharding::range_of(it) == 0);
+            .map(|number: u32| number.to_string())
+            .filter(|key| treewarden::sharding::range_of(key) == 0);
         let keys = app
             .spawn(0, async { keys.take(800).collect::<Vec<_>>() })
             .await
@@ -191,7 +199,8 @@ fn delays_on_disk_ignore_a_clock_that_is_set() {
     simulate_small(async || {
         let (mut app, _) = start().await;
         for jump in [YEAR, -2 * YEAR, 0] {
-            let set = (0..40).map(|it| timer(format!("{jump} {it}"), 2 * HOUR, note(it)));
+            let set =
+                (0..40).map(|number| timer(format!("{jump} {number}"), 2 * HOUR, note(number)));
             act(&app, "k", set.collect::<Vec<_>>()).await;
             app.inject(0, NodeFault::ClockJump(jump));
         }
@@ -217,8 +226,8 @@ fn timers_on_disk_recover_from_a_clock_that_was_ahead() {
             .parse()
             .unwrap();
         let daily = Schedule::cron(&format!("0 {} * * *", (now / 3600 + 4) % 24), "UTC").unwrap();
-        let schedules =
-            (0..40).map(|it| Step::Schedule(it.to_string(), daily.clone(), vec![note(it)]));
+        let schedules = (0..40)
+            .map(|number| Step::Schedule(number.to_string(), daily.clone(), vec![note(number)]));
         let at = UNIX_EPOCH + Duration::from_secs(now) + 2 * HOUR;
         act(&app, "delays", timers(40, 2 * HOUR)).await;
         act(&app, "schedules", schedules.collect::<Vec<_>>()).await;
@@ -226,7 +235,7 @@ fn timers_on_disk_recover_from_a_clock_that_was_ahead() {
             &app,
             "absolute",
             (0..40)
-                .map(|it| Step::TimerAt(it.to_string(), at))
+                .map(|number| Step::TimerAt(number.to_string(), at))
                 .collect::<Vec<_>>(),
         )
         .await;
@@ -253,7 +262,7 @@ fn timers_on_disk_recover_from_a_clock_that_was_ahead() {
 #[test]
 fn timers_move_to_disk_only_after_the_upgrade_and_despite_kills() {
     simulate_small(async || {
-        let (mut app, _) = start_with(|it| it.format_level(1)).await;
+        let (mut app, _) = start_with(|config| config.format_level(1)).await;
         act(&app, "k", timers(600, 2 * HOUR)).await;
         sleep(10 * SECOND).await;
         until_placed(&app, 600, 0).await;
@@ -282,7 +291,7 @@ fn backup_with_timers_on_disk_restores_into_a_cluster_and_upgrades_it() {
         let backups = temp_dir();
         let build = |app: &mut App| probes(app, &Script::default());
         let dir = backups.path().to_owned();
-        let app = TestClusterBuilder::new(1).configure(move |it| it.backup_dir(&dir));
+        let app = TestClusterBuilder::new(1).configure(move |config| config.backup_dir(&dir));
         let app = app.start(build).await.unwrap();
         act(&app, "k", timers(40, 2 * HOUR)).await;
         until_placed(&app, 0, 40).await;
@@ -291,7 +300,7 @@ fn backup_with_timers_on_disk_restores_into_a_cluster_and_upgrades_it() {
         drop(app);
 
         let app = TestClusterBuilder::new(3)
-            .configure(move |it| it.restore_from(backups.path()).format_level(1));
+            .configure(move |config| config.restore_from(backups.path()).format_level(1));
         let app = app.start(build).await.unwrap();
         until_metric(&app, "app_format_level", "", 2).await;
         app.advance(2 * HOUR + 10 * SECOND).await;
@@ -325,7 +334,7 @@ fn unreadable_timer_is_reported_and_holds_back_no_other() {
             let row = store
                 .journals("$range/")
                 .into_iter()
-                .find(|it| it.contains("/timer/due/"));
+                .find(|name| name.contains("/timer/due/"));
             store
                 .journal(row.unwrap())
                 .put(Expected::Any, NewEvent::new("timer", 1, b"\xff"))

@@ -23,7 +23,7 @@ pub(super) fn trip(text: &str) {
     fn recurse(depth: u64) -> u64 {
         depth
             .checked_add(1)
-            .map_or(0, |it| std::hint::black_box(recurse(it)) + 1)
+            .map_or(0, |deeper| std::hint::black_box(recurse(deeper)) + 1)
     }
     match FATAL.get().filter(|fatal| fatal.0 == text) {
         Some((_, true)) => drop(recurse(0)),
@@ -106,11 +106,15 @@ async fn serve(config: AppConfig) -> Service {
     let mut app = App::open(&system, config).await.unwrap();
     let probes = probes(&mut app, &script).unwrap();
     let outside = script.clone();
-    let added = app.outbox::<Text>("texts", async move |it| {
+    let added = app.outbox::<Text>("texts", async move |delivery| {
         // An innocent call is in flight during the first crashes.
-        let millis = if it.message.0 == "innocent" { 300 } else { 0 };
+        let millis = if delivery.message.0 == "innocent" {
+            300
+        } else {
+            0
+        };
         tokio::time::sleep(Duration::from_millis(millis)).await;
-        outside.run(&it.message.0).await;
+        outside.run(&delivery.message.0).await;
         Ok(())
     });
     added.unwrap();
@@ -155,7 +159,7 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
     }
     if life == "fixed" {
         let mut suspects = app.admin.suspects().await.unwrap().into_iter();
-        let id = suspects.find(|it| it.is_quarantined).unwrap().id;
+        let id = suspects.find(|suspect| suspect.is_quarantined).unwrap().id;
         operate_on(&app.system, "quarantine", "release", &id)
             .await
             .unwrap();
@@ -215,7 +219,7 @@ async fn expect_quarantined(app: &Service, kind: &str) {
         .unwrap();
     let lines: Vec<_> = list
         .lines()
-        .filter(|it| it.contains("quarantined"))
+        .filter(|line| line.contains("quarantined"))
         .collect();
     assert!(lines.len() == 1 && lines[0].contains(target), "{list}");
     assert!(problem(&app.system, "quarantine").unwrap().contains(target));
@@ -300,8 +304,9 @@ async fn stack_overflow_is_recorded_by_the_aborting_process() {
 
 #[tokio::test]
 async fn timeout_does_not_clear_a_suspect_whose_handler_still_runs() {
-    let (mut app, script) = start_with(|it| it.call_timeout(Duration::from_millis(200))).await;
-    script.with(|it| it.held.insert("slow".into()));
+    let (mut app, script) =
+        start_with(|config| config.call_timeout(Duration::from_millis(200))).await;
+    script.with(|script| script.held.insert("slow".into()));
     let sending = app.node(0).of("a").act(vec![send("b", [run("slow")])]);
     sending.timeout(Duration::from_secs(60)).await.unwrap();
     let is_quarantined = |app: &Cluster| problem(app.system(0), "quarantine").is_some();
@@ -320,7 +325,7 @@ async fn timeout_does_not_clear_a_suspect_whose_handler_still_runs() {
 fn slow_death_does_not_quarantine_other_work_that_has_more_crashes() {
     simulate_small(async || {
         let (mut app, script) = start().await;
-        script.with(|it| it.held.extend(["innocent".into(), "culprit".into()]));
+        script.with(|script| script.held.extend(["innocent".into(), "culprit".into()]));
         let started = async |text, runs| until(text, || script.runs(text) == runs).await;
         let switch_innocent = async |app: &Cluster, verb| {
             operate(app, "deliveries", verb, "entities/probes/b")
@@ -345,7 +350,7 @@ fn slow_death_does_not_quarantine_other_work_that_has_more_crashes() {
         switch_innocent(&app, "resume").await;
         tokio::time::sleep(Duration::from_secs(10)).await;
         app.kill(0);
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
         app.restart(0).await.unwrap();
         tokio::time::sleep(Duration::from_secs(60)).await;
         assert_eq!(problem(app.system(0), "quarantine"), None);

@@ -69,7 +69,7 @@ fn old_key_returns_its_reply_after_a_crash_and_a_restore() {
         let dir = backups.path().to_owned();
         let build = |app: &mut App| probes(app, &Script::default());
         let app = TestClusterBuilder::new(1)
-            .configure(move |it| it.backup_dir(&dir).backup_every(minute));
+            .configure(move |config| config.backup_dir(&dir).backup_every(minute));
         let mut app = app.start(build).await.unwrap();
         let first = append_many(&app).await;
         crash(&mut app).await;
@@ -78,7 +78,8 @@ fn old_key_returns_its_reply_after_a_crash_and_a_restore() {
         tokio::time::sleep(3 * minute).await;
         drop(app);
 
-        let app = TestClusterBuilder::new(1).configure(move |it| it.restore_from(backups.path()));
+        let app =
+            TestClusterBuilder::new(1).configure(move |config| config.restore_from(backups.path()));
         let app = app.start(build).await.unwrap();
         assert_eq!(append_many(&app).await, first);
         assert_eq!(metric(app.system(0), KEYS, ""), 600.0);
@@ -110,7 +111,7 @@ fn call_without_an_effect_does_not_use_up_its_key() {
     simulate_small(async || {
         let (app, script) = start().await;
         let call = async |steps| app.node(0).of("a").act(steps).idempotency_key("1").await;
-        script.with(|it| it.failing.insert("x".into()));
+        script.with(|script| script.failing.insert("x".into()));
         let failed = call(vec![run("x"), note(1)]).await;
         assert_eq!(failed, Err(AskError::CrashedWhileHandling.into()));
         assert_eq!(script.runs("x"), 1);
@@ -121,7 +122,7 @@ fn call_without_an_effect_does_not_use_up_its_key() {
             Err(CallError::Ask(AskError::TooLarge { .. }))
         ));
 
-        script.with(|it| it.failing.clear());
+        script.with(|script| script.failing.clear());
         assert_eq!(call(vec![run("x"), note(1)]).await, Ok(()));
         assert_eq!(notes(&app, "a").await, ["1"]);
     });

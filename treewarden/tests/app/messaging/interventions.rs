@@ -70,7 +70,9 @@ fn retry_and_discard_interrupt_a_running_attempt_of_each_kind() {
                 Step::Timer("t".into(), 1, vec![run("timers")]),
             ),
         ] {
-            outside.script.with(|it| it.held.insert(queue.into()));
+            outside
+                .script
+                .with(|script| script.held.insert(queue.into()));
             act(&app, "k", [step]).await;
             sleep(2 * SECOND).await;
             let id = first_id(&app, "k", part).await;
@@ -86,7 +88,7 @@ fn retry_and_discard_interrupt_a_running_attempt_of_each_kind() {
 #[test]
 fn discarding_all_failing_timers_frees_an_entity_that_is_reported_as_hung() {
     simulate_small(async || {
-        let (app, _) = start_with(|it| it.call_timeout(5 * SECOND)).await;
+        let (app, _) = start_with(|config| config.call_timeout(5 * SECOND)).await;
         act(
             &app,
             "k",

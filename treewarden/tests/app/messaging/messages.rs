@@ -36,8 +36,9 @@ fn messages_take_effect_once_and_in_order_across_crashes() {
 #[test]
 fn repeated_message_is_ignored_by_a_receiver_without_events() {
     simulate_small(async || {
-        let (app, script) = start_with(|it| it.call_timeout(Duration::from_millis(100))).await;
-        script.with(|it| it.held.insert("slow".into()));
+        let (app, script) =
+            start_with(|config| config.call_timeout(Duration::from_millis(100))).await;
+        script.with(|script| script.held.insert("slow".into()));
         let sending = app
             .node(0)
             .of("a")
@@ -46,7 +47,7 @@ fn repeated_message_is_ignored_by_a_receiver_without_events() {
         until("the handler runs", || script.runs("slow") == 1).await;
         // The first attempt times out in the meantime, so the sender makes another.
         tokio::time::sleep(Duration::from_millis(300)).await;
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
         until("the next message", || script.runs("next") == 1).await;
         assert_eq!(script.runs("slow"), 1);
     });
@@ -85,8 +86,8 @@ fn invalid_effect_rejects_the_whole_command() {
 fn failing_message_is_visible_and_blocks_only_its_receiver() {
     simulate_small(async || {
         let (app, script) = start().await;
-        script.with(|it| it.failing.extend(["one".into(), "two".into()]));
-        script.with(|it| it.held.insert("hang".into()));
+        script.with(|script| script.failing.extend(["one".into(), "two".into()]));
+        script.with(|script| script.held.insert("hang".into()));
         let hanging = (0..100).map(|_| send("hung", [run("hang")]));
         let mut steps: Vec<_> = hanging.collect();
         steps.extend([
@@ -122,7 +123,7 @@ fn failing_message_is_visible_and_blocks_only_its_receiver() {
         let discarded = operate(&app, "messages", "discard", id).await.unwrap();
         assert_eq!(discarded, "discarded: 1");
         until("the second message", || script.runs("two") > 0).await;
-        script.with(|it| (it.failing.clear(), it.held.clear()));
+        script.with(|script| (script.failing.clear(), script.held.clear()));
         assert_eq!(until_notes(&app, "b", 2).await, ["2", "3"]);
         until_metric(&app, PENDING, "messages", 0).await;
         assert_eq!(app.system(0).health().read(), []);
@@ -170,7 +171,7 @@ fn message_waits_for_a_version_that_knows_its_type_and_command() {
 fn full_backlog_refuses_only_commands_for_the_stuck_receiver() {
     simulate_small(async || {
         let (app, script) = start_with(|config| config.backlog_max(10)).await;
-        script.with(|it| it.held.insert("hang".into()));
+        script.with(|script| script.held.insert("hang".into()));
         for count in 1..=5 {
             act(&app, "a", [send("hung", [run("hang")])]).await;
             until_metric(&app, PENDING, "messages", count).await;
@@ -181,7 +182,7 @@ fn full_backlog_refuses_only_commands_for_the_stuck_receiver() {
         act(&app, "a", [send("a", [note("kept")])]).await;
         assert_eq!(until_notes(&app, "a", 1).await, ["kept"]);
 
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
         until_metric(&app, PENDING, "messages", 0).await;
         act(&app, "a", [send("hung", [])]).await;
     });
@@ -212,7 +213,7 @@ fn command_that_does_not_decode_is_not_sent() {
 #[tokio::test]
 async fn journals_stay_short_while_one_message_is_stuck() {
     let (mut app, script) = start().await;
-    script.with(|it| it.failing.insert("stuck".into()));
+    script.with(|script| script.failing.insert("stuck".into()));
     act(&app, "a", [send("stuck", [run("stuck"), note("at last")])]).await;
     // All receivers are in one range, which therefore gets all receipts.
     let range = |key: &String| treewarden::entities::ShardId::of(key).get() / 16;
@@ -230,7 +231,7 @@ async fn journals_stay_short_while_one_message_is_stuck() {
 
     assert!(stored_events(&mut app, "/messages").await < 4200);
     assert!(stored_events(&mut app, "/received").await < 2100);
-    script.with(|it| it.failing.clear());
+    script.with(|script| script.failing.clear());
     assert_eq!(until_notes(&app, "stuck", 1).await, ["at last"]);
     assert_eq!(script.runs("tick"), 3000);
 }

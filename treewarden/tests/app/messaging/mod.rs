@@ -54,16 +54,16 @@ impl Script {
     }
 
     fn runs(&self, text: &str) -> usize {
-        self.with(|it| it.runs.iter().filter(|run| *run == text).count())
+        self.with(|script| script.runs.iter().filter(|run| *run == text).count())
     }
 
     async fn run(&self, text: &str) {
         fatal::trip(text);
-        self.with(|it| it.runs.push(text.into()));
-        while self.with(|it| it.held.contains(text)) {
+        self.with(|script| script.runs.push(text.into()));
+        while self.with(|script| script.held.contains(text)) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        let fails = self.with(|it| it.failing.contains(text));
+        let fails = self.with(|script| script.failing.contains(text));
         assert!(!fails, "{text} is scripted to fail");
     }
 }
@@ -179,7 +179,7 @@ impl Probe {
 
     pub fn ended(&self, outcome: Outcome<String>, name: String, cx: &mut Context<Self>) {
         cx.resource::<Script>()
-            .with(|it| it.ended_at = Some(tokio::time::Instant::now()));
+            .with(|script| script.ended_at = Some(tokio::time::Instant::now()));
         cx.persist(Text(format!("{name}: {outcome:?}")));
     }
 
@@ -261,7 +261,8 @@ fn metric(system: &System, name: &str, queue: &str) -> f64 {
     let families = system.metrics().read();
     let family = families.iter().find(|family| family.name == name).unwrap();
     let samples = family.samples.iter();
-    let samples = samples.filter(|it| queue.is_empty() || it.labels.iter().any(|it| it.1 == queue));
+    let samples = samples
+        .filter(|sample| queue.is_empty() || sample.labels.iter().any(|label| label.1 == queue));
     samples.map(|sample| sample.value).sum()
 }
 
@@ -287,8 +288,13 @@ async fn operate(app: &Cluster, queue: &str, verb: &str, value: &str) -> Result<
 /// Returns the details of the health problems of a part of the app.
 fn problem(system: &System, part: &str) -> Option<String> {
     let mut problems = system.health().read();
-    problems.retain(|it| it.component == format!("app/test/{part}"));
-    (!problems.is_empty()).then(|| problems.into_iter().filter_map(|it| it.detail).collect())
+    problems.retain(|problem| problem.component == format!("app/test/{part}"));
+    (!problems.is_empty()).then(|| {
+        problems
+            .into_iter()
+            .filter_map(|problem| problem.detail)
+            .collect()
+    })
 }
 
 async fn operate_on(
@@ -301,7 +307,7 @@ async fn operate_on(
     let path = format!("app/test/{queue}");
     let action = actions
         .iter()
-        .find(|it| *it.path == path && it.verb == verb);
+        .find(|action| *action.path == path && action.verb == verb);
     let order = ActionOrder::by("test").value(value);
     action.expect("the action is offered").act(order).await
 }
@@ -311,7 +317,7 @@ async fn report(app: &Cluster, key: &str) -> serde_json::Value {
     let actions = app.system(0).actions().all();
     let action = actions
         .iter()
-        .find(|it| &*it.path == "entities/probes" && it.verb == "status");
+        .find(|action| &*action.path == "entities/probes" && action.verb == "status");
     let report = action
         .unwrap()
         .act(ActionOrder::by("test").value(key))
@@ -329,7 +335,7 @@ async fn stored_events(app: &mut Cluster, name: &str) -> u64 {
     let journals: Vec<_> = journals.map(|name| store.journal(name)).collect();
     assert!(!journals.is_empty(), "no journal is named {name}");
     let events = journals.iter();
-    let events = events.map(|it| it.last_sequence() + 1 - it.first_sequence());
+    let events = events.map(|journal| journal.last_sequence() + 1 - journal.first_sequence());
     let events = events.sum();
     store.close().await.unwrap();
     app.restart(0).await.unwrap();

@@ -28,7 +28,7 @@ impl Remote {
         self.attempts.lock().unwrap().push(attempt);
         if self
             .script
-            .with(|it| it.failing.contains(&delivery.message.0))
+            .with(|script| script.failing.contains(&delivery.message.0))
         {
             return Err(NotDelivered::transient("the remote is down"));
         }
@@ -51,8 +51,8 @@ fn build(remote: Arc<Remote>) -> impl Fn(&mut App) -> Result<Entities<Probe>, Fa
             remote.call(delivery).await?;
             Ok(())
         })?;
-        let second = app.outbox::<Text>("other", async |it| {
-            Err(NotDelivered::permanent(it.message.0))
+        let second = app.outbox::<Text>("other", async |delivery| {
+            Err(NotDelivered::permanent(delivery.message.0))
         });
         assert!(second.unwrap_err().to_string().contains("already takes"));
         probes(app, &script)
@@ -69,19 +69,19 @@ async fn start() -> (Cluster, Arc<Remote>) {
 fn delivery_is_repeated_after_a_crash_with_its_key_and_order() {
     simulate_small(async || {
         let (mut app, remote) = start().await;
-        remote.script.with(|it| it.held.insert("2".into()));
+        remote.script.with(|script| script.held.insert("2".into()));
         act(
             &app,
             "a",
-            ["1", "2", "3"].map(|it| Step::DeliverInOrder(it.into())),
+            ["1", "2", "3"].map(|text| Step::DeliverInOrder(text.into())),
         )
         .await;
         until("the second is in flight", || remote.keys("2").len() == 1).await;
         crash(&mut app).await;
-        remote.script.with(|it| it.held.clear());
+        remote.script.with(|script| script.held.clear());
         until("the third", || remote.script.runs("3") == 1).await;
         assert_eq!(
-            remote.script.with(|it| it.runs.clone()),
+            remote.script.with(|script| script.runs.clone()),
             ["1", "2", "2", "3"]
         );
         let keys = remote.keys("2");
@@ -93,12 +93,12 @@ fn delivery_is_repeated_after_a_crash_with_its_key_and_order() {
 fn concurrency_is_limited_across_ranges() {
     simulate_small(async || {
         let (app, remote) = start().await;
-        remote.script.with(|it| it.held.insert("x".into()));
+        remote.script.with(|script| script.held.insert("x".into()));
         for entity in 0..20 {
             act(&app, &entity.to_string(), [Step::Deliver("x".into())]).await;
         }
         until("the limit", || remote.script.runs("x") >= 3).await;
-        remote.script.with(|it| it.held.clear());
+        remote.script.with(|script| script.held.clear());
         until("all deliveries", || remote.script.runs("x") == 20).await;
         assert_eq!(remote.in_flight_max.load(Ordering::Relaxed), 3);
     });
@@ -111,8 +111,8 @@ fn dead_letters_survive_a_restart_until_retried_or_discarded() {
         let (mut app, remote) = start().await;
         remote
             .script
-            .with(|it| it.failing.extend(["x".into(), "y".into()]));
-        act(&app, "a", ["x", "y"].map(|it| Step::Deliver(it.into()))).await;
+            .with(|script| script.failing.extend(["x".into(), "y".into()]));
+        act(&app, "a", ["x", "y"].map(|text| Step::Deliver(text.into()))).await;
         until_metric(&app, DEAD, "outbox/texts", 2).await;
         until_metric(&app, "app_queue_pending", "outbox/texts", 0).await;
         crash(&mut app).await;
@@ -127,7 +127,7 @@ fn dead_letters_survive_a_restart_until_retried_or_discarded() {
 
         assert!(list.contains(r#"content: "y""#), "{list}");
 
-        remote.script.with(|it| it.failing.clear());
+        remote.script.with(|script| script.failing.clear());
         operate(&app, "outbox/texts", "discard", &key)
             .await
             .unwrap();
@@ -143,7 +143,7 @@ fn dead_letters_survive_a_restart_until_retried_or_discarded() {
 fn messages_of_a_removed_outbox_are_kept_and_reported() {
     simulate_small(async || {
         let (mut app, remote) = start().await;
-        remote.script.with(|it| it.held.insert("x".into()));
+        remote.script.with(|script| script.held.insert("x".into()));
         act(&app, "a", [Step::Deliver("x".into())]).await;
         until("the attempt", || remote.script.runs("x") == 1).await;
         app.kill(0);

@@ -12,8 +12,8 @@ async fn start(nodes: usize, configure: fn(AppConfig) -> AppConfig) -> (Cluster,
     let starting = builder.configure(configure).start(move |app| {
         let outside = provided.clone();
         let options = treewarden::app::SenderOptions::new().timeout(Duration::from_secs(600));
-        app.outbox_with::<Text>("texts", options, async move |it| {
-            outside.run(&it.message.0).await;
+        app.outbox_with::<Text>("texts", options, async move |delivery| {
+            outside.run(&delivery.message.0).await;
             Ok(())
         })?;
         probes(app, &provided)
@@ -34,7 +34,7 @@ async fn linger() {
 fn pause_survives_a_crash_and_keeps_the_order() {
     simulate_small(async || {
         for scope in ["entities/probes/b", "entities/probes"] {
-            let (mut app, script) = start(1, |it| it).await;
+            let (mut app, script) = start(1, |config| config).await;
             deliveries(&app, "pause", scope).await;
             act(&app, "a", [1, 2, 3].map(|n| send("b", [note(n)]))).await;
             let timer = |(name, delay): (&str, _)| Step::Timer(name.into(), delay, vec![run(name)]);
@@ -45,7 +45,9 @@ fn pause_survives_a_crash_and_keeps_the_order() {
                 until_notes(&app, "c", 1).await;
             }
             linger().await;
-            assert!(notes(&app, "b").await.is_empty() && script.with(|it| it.runs.is_empty()));
+            assert!(
+                notes(&app, "b").await.is_empty() && script.with(|script| script.runs.is_empty())
+            );
             assert_eq!(
                 deliveries(&app, "list", "").await,
                 format!("paused: 1\n{scope}")
@@ -61,7 +63,7 @@ fn pause_survives_a_crash_and_keeps_the_order() {
             deliveries(&app, "resume", scope).await;
             assert_eq!(until_notes(&app, "b", 4).await, ["1", "2", "3", "4"]);
             until_metric(&app, PENDING, "", 0).await;
-            assert_eq!(script.with(|it| it.runs.clone()), ["z", "y", "x"]);
+            assert_eq!(script.with(|script| script.runs.clone()), ["z", "y", "x"]);
             assert_eq!(app.system(0).health().read(), []);
         }
     });
@@ -70,31 +72,31 @@ fn pause_survives_a_crash_and_keeps_the_order() {
 #[test]
 fn paused_outbox_finishes_its_call_and_starts_no_other() {
     simulate_small(async || {
-        let (mut app, script) = start(1, |it| it).await;
-        script.with(|it| it.held.insert("1".into()));
+        let (mut app, script) = start(1, |config| config).await;
+        script.with(|script| script.held.insert("1".into()));
         act(
             &app,
             "a",
-            ["1", "2", "3"].map(|it| Step::DeliverInOrder(it.into())),
+            ["1", "2", "3"].map(|text| Step::DeliverInOrder(text.into())),
         )
         .await;
         until("the first call", || script.runs("1") == 1).await;
         deliveries(&app, "pause", "outbox/texts").await;
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
         until_metric(&app, PENDING, "outbox/texts", 2).await;
         crash(&mut app).await;
         linger().await;
         assert_eq!(script.runs("2"), 0);
         deliveries(&app, "resume", "outbox/texts").await;
         until("the last call", || script.runs("3") == 1).await;
-        assert_eq!(script.with(|it| it.runs.clone()), ["1", "2", "3"]);
+        assert_eq!(script.with(|script| script.runs.clone()), ["1", "2", "3"]);
     });
 }
 
 #[test]
 fn unknown_deliveries_cannot_be_paused_or_resumed() {
     simulate_small(async || {
-        let (app, _) = start(1, |it| it).await;
+        let (app, _) = start(1, |config| config).await;
         for scope in [
             "",
             "probes",
@@ -112,7 +114,7 @@ fn unknown_deliveries_cannot_be_paused_or_resumed() {
 #[test]
 fn all_messages_to_a_paused_entity_can_be_discarded() {
     simulate_small(async || {
-        let (app, _) = start(1, |it| it).await;
+        let (app, _) = start(1, |config| config).await;
         deliveries(&app, "pause", "entities/probes").await;
         act(&app, "a", ["b", "b", "c"].map(|to| send(to, [note(1)]))).await;
         until_metric(&app, PENDING, "messages", 3).await;
@@ -133,19 +135,19 @@ async fn stop_during_calls(app: &mut Cluster, node: usize, script: &Script) {
         for key in 0..24 {
             probes.of(key.to_string()).act(vec![note(1)]).await.unwrap();
         }
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
     };
     tokio::join!(app.stop(node), finishing);
 }
 
 /// Starts 24 outside calls that do not finish yet, each with another one behind it.
 async fn start_calls(app: &Cluster, script: &Script) {
-    script.with(|it| it.held.insert("slow".into()));
+    script.with(|script| script.held.insert("slow".into()));
     for key in 0..24 {
         act(
             app,
             &key.to_string(),
-            ["slow", "next"].map(|it| Step::DeliverInOrder(it.into())),
+            ["slow", "next"].map(|text| Step::DeliverInOrder(text.into())),
         )
         .await;
     }
@@ -171,8 +173,9 @@ fn orderly_stop_finishes_outside_calls_and_serves_meanwhile() {
 #[test]
 fn stop_cancels_a_hanging_call_and_never_counts_as_a_crash() {
     simulate_small(async || {
-        let (mut app, script) = start(1, |it| it.drain_timeout(Duration::from_millis(10))).await;
-        script.with(|it| it.held.insert("hang".into()));
+        let (mut app, script) =
+            start(1, |config| config.drain_timeout(Duration::from_millis(10))).await;
+        script.with(|script| script.held.insert("hang".into()));
         act(&app, "a", [Step::Deliver("hang".into())]).await;
         for count in 1..=6 {
             until("the call", || script.runs("hang") == count).await;
@@ -184,7 +187,7 @@ fn stop_cancels_a_hanging_call_and_never_counts_as_a_crash() {
 
 #[tokio::test]
 async fn normal_deliveries_and_restarts_record_no_suspect() {
-    let (mut app, script) = start(1, |it| it).await;
+    let (mut app, script) = start(1, |config| config).await;
     for round in 1..=2 {
         let timer = Step::Timer("t".into(), 1, vec![Step::Deliver("x".into())]);
         act(&app, "a", [send("b", [timer])]).await;
@@ -197,7 +200,7 @@ async fn normal_deliveries_and_restarts_record_no_suspect() {
             !store
                 .journals("$range/")
                 .iter()
-                .any(|it| it.ends_with("/holds"))
+                .any(|name| name.ends_with("/holds"))
         );
         store.close().await.unwrap();
         app.restart(0).await.unwrap();
@@ -218,15 +221,15 @@ fn moves_repeat_no_outside_call_and_keep_pauses() {
         app.add().await.unwrap();
         until("a range with a call moves", || owners(&app) != before).await;
         app.ready().await;
-        assert_eq!(["slow", "next"].map(|it| script.runs(it)), [24, 0]);
+        assert_eq!(["slow", "next"].map(|text| script.runs(text)), [24, 0]);
         stop_during_calls(&mut app, 1, &script).await;
         until("the next calls", || script.runs("next") >= 24).await;
         assert_eq!(
-            ["slow", "next", "paused"].map(|it| script.runs(it)),
+            ["slow", "next", "paused"].map(|text| script.runs(text)),
             [24, 24, 0]
         );
 
-        script.with(|it| it.failing.insert("paused".into()));
+        script.with(|script| script.failing.insert("paused".into()));
         operate_on(app.system(3), "deliveries", "resume", "entities/probes")
             .await
             .unwrap();
@@ -245,8 +248,8 @@ fn moves_repeat_no_outside_call_and_keep_pauses() {
 #[test]
 fn suspects_wait_holds_interrupted_calls_until_the_node_is_back() {
     simulate_small(async || {
-        let (mut app, script) = start(3, |it| it.suspects_wait(true)).await;
-        script.with(|it| it.held.insert("x".into()));
+        let (mut app, script) = start(3, |config| config.suspects_wait(true)).await;
+        script.with(|script| script.held.insert("x".into()));
         act(&app, "a", [Step::Deliver("x".into())]).await;
         until("the call", || script.runs("x") == 1).await;
         let killed = app.owner("a").unwrap();

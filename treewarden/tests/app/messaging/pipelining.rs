@@ -59,7 +59,7 @@ fn messages_to_one_receiver_share_their_commits() {
 fn failing_message_holds_back_those_that_were_sent_ahead() {
     simulate_small(async || {
         let (app, script, to) = start_slow(1).await;
-        script.with(|it| it.failing.extend(["30".into(), "45".into()]));
+        script.with(|script| script.failing.extend(["30".into(), "45".into()]));
         act(&app, "a", stream(&to, 0..60)).await;
         sleep(SETTLED).await;
         assert_eq!(notes(&app, &to).await, texts(30));
@@ -69,7 +69,7 @@ fn failing_message_holds_back_those_that_were_sent_ahead() {
         let discarded = operate(&app, "messages", "discard", "all").await;
         assert_eq!(discarded.unwrap(), "discarded: 1");
         until("the next failure", || script.runs("45") > 0).await;
-        script.with(|it| it.failing.clear());
+        script.with(|script| script.failing.clear());
         let mut expected = texts(60);
         expected.remove(30);
         assert_eq!(until_notes(&app, &to, 59).await, expected);
@@ -80,7 +80,7 @@ fn failing_message_holds_back_those_that_were_sent_ahead() {
 fn pause_stops_the_messages_that_were_sent_ahead() {
     simulate_small(async || {
         let (app, script, to) = start_slow(1).await;
-        script.with(|it| it.held.insert("30".into()));
+        script.with(|script| script.held.insert("30".into()));
         act(&app, "a", stream(&to, 0..60)).await;
         sleep(SETTLED).await;
         // The messages before the hanging one are finished.
@@ -88,12 +88,12 @@ fn pause_stops_the_messages_that_were_sent_ahead() {
 
         let scope = format!("entities/probes/{to}");
         operate(&app, "deliveries", "pause", &scope).await.unwrap();
-        script.with(|it| it.held.clear());
+        script.with(|script| script.held.clear());
         sleep(SETTLED).await;
         assert_eq!(notes(&app, &to).await, texts(31));
         operate(&app, "deliveries", "resume", &scope).await.unwrap();
         assert_eq!(until_notes(&app, &to, 60).await, texts(60));
-        assert_eq!(script.with(|it| it.runs.clone()), texts(60));
+        assert_eq!(script.with(|script| script.runs.clone()), texts(60));
     });
 }
 
@@ -102,7 +102,7 @@ fn messages_that_were_sent_ahead_do_not_overrun_the_backlog() {
     simulate_small(async || {
         let (mut app, script) = start_with(|config| config.backlog_max(400)).await;
         app.inject(0, NodeFault::DiskSlow(SYNC));
-        script.with(|it| it.held.insert("hang".into()));
+        script.with(|script| script.held.insert("hang".into()));
         let relayed = send("b", vec![send("stuck", [run("hang")]); 20]);
         act(&app, "a", [stream("b", 0..21), vec![relayed; 40]].concat()).await;
         sleep(SETTLED).await;
@@ -123,7 +123,7 @@ fn stream_takes_effect_once_and_in_order_across_faults() {
             ];
             for (first, (key, fault)) in (0..).step_by(60).zip(faults) {
                 let middle = (first + 30).to_string();
-                script.with(|it| it.held.insert(middle.clone()));
+                script.with(|script| script.held.insert(middle.clone()));
                 treewarden_test_support::until_async("the sender", async || {
                     let sending = app.node(0).of("a").act(stream(&to, first..first + 60));
                     sending.idempotency_key(&middle).await.is_ok()
@@ -132,13 +132,13 @@ fn stream_takes_effect_once_and_in_order_across_faults() {
                 until("the middle", || script.runs(&middle) > 0).await;
                 let node = app.owner(key).unwrap_or(0);
                 app.inject(node, fault);
-                script.with(|it| it.held.clear());
+                script.with(|script| script.held.clear());
                 sleep(Duration::from_secs(1)).await;
                 app.repair(node).await.unwrap();
                 let notes = treewarden_test_support::until_some("all messages", async || {
                     sleep(Duration::from_millis(200)).await;
                     let notes = app.node(0).of(&to).notes().await.ok();
-                    notes.filter(|it| it.last() == Some(&(first + 59).to_string()))
+                    notes.filter(|notes| notes.last() == Some(&(first + 59).to_string()))
                 });
                 assert_eq!(notes.await, texts(first + 60));
             }

@@ -33,7 +33,11 @@ async fn runs(app: &Cluster, key: &str, start: i64) -> Vec<(i64, i64)> {
 }
 
 async fn due(app: &Cluster, start: i64) -> Vec<i64> {
-    runs(app, "k", start).await.iter().map(|it| it.0).collect()
+    runs(app, "k", start)
+        .await
+        .iter()
+        .map(|run| run.0)
+        .collect()
 }
 
 fn cron(expression: &str) -> Schedule {
@@ -215,7 +219,7 @@ fn schedule_of_an_app_runs_once_in_a_cluster_across_a_failover() {
         app.ready().await;
         let due = due(&app, 0).await;
         assert!(
-            due.len() >= 3 && due.windows(2).all(|it| it[1] == it[0] + 20),
+            due.len() >= 3 && due.windows(2).all(|pair| pair[1] == pair[0] + 20),
             "{due:?}"
         );
     });

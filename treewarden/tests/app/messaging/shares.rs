@@ -30,7 +30,7 @@ fn busy_entities_do_not_delay_the_work_of_others() {
         }
         sleep(20 * SECOND).await;
         assert_eq!(
-            ["quick", "other"].map(|it| outside.script.runs(it)),
+            ["quick", "other"].map(|text| outside.script.runs(text)),
             [16, 16]
         );
     });

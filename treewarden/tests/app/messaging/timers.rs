@@ -39,17 +39,17 @@ fn timer_in_flight_has_no_effect_once_cancelled_or_replaced() {
             (timer("t", 0, [note("new")]), &["new", "end"]),
         ] {
             let (app, script) = start().await;
-            script.with(|it| it.held.extend(["set".into(), "busy".into()]));
+            script.with(|script| script.held.extend(["set".into(), "busy".into()]));
             // The timer becomes due and is queued while the entity handles the second command.
             let entity = app.node(0).of("a");
             let set = entity.act(vec![run("set"), timer("t", 100, [note("old")])]);
             let change = entity.act(vec![run("busy"), change]);
             let release = async {
                 // Both commands are queued now, so the timer cannot overtake the second one.
-                script.with(|it| it.held.remove("set"));
+                script.with(|script| script.held.remove("set"));
                 let overdue = || metric(app.system(0), "app_queue_oldest_seconds", "timers");
                 until("the timer is in flight", || overdue() > 0.05).await;
-                script.with(|it| it.held.clear());
+                script.with(|script| script.held.clear());
             };
             let (set, changed, ()) =
                 tokio::join!(biased; set.into_future(), change.into_future(), release);
@@ -105,7 +105,7 @@ fn periodic_timer_fires_until_it_is_cancelled() {
 fn failing_timer_is_retried_and_can_be_discarded() {
     simulate_small(async || {
         let (mut app, script) = start().await;
-        script.with(|it| it.failing.insert("bad".into()));
+        script.with(|script| script.failing.insert("bad".into()));
         act(
             &app,
             "a",
@@ -122,7 +122,7 @@ fn failing_timer_is_retried_and_can_be_discarded() {
         operate(&app, "timers", "discard", "all").await.unwrap();
         until_metric(&app, PENDING, "timers", 0).await;
 
-        script.with(|it| (it.failing.clear(), it.runs.clear()));
+        script.with(|script| (script.failing.clear(), script.runs.clear()));
         crash(&mut app).await;
         act(&app, "a", [timer("end", 0, [note("end")])]).await;
         until_notes(&app, "a", 2).await;

@@ -4,8 +4,15 @@ use super::*;
 
 fn commits(app: &Cluster) -> f64 {
     let families = app.system(0).metrics().read();
-    let family = families.iter().find(|it| it.name == "store_commits_total");
-    family.unwrap().samples.iter().map(|it| it.value).sum()
+    let family = families
+        .iter()
+        .find(|family| family.name == "store_commits_total");
+    family
+        .unwrap()
+        .samples
+        .iter()
+        .map(|sample| sample.value)
+        .sum()
 }
 
 fn started<T>() -> Option<Broadcast<T>> {

@@ -108,7 +108,10 @@ fn bulk_and_requests_take_effect_once_under_random_faults() {
             assert_eq!(notes(&office.desks.of(2), 1).await.len(), 1);
             let mut totals = totals(office).await;
             totals.sort_unstable();
-            assert_eq!(totals, (1..=100).map(|it| 100 * it).collect::<Vec<_>>());
+            assert_eq!(
+                totals,
+                (1..=100).map(|number| 100 * number).collect::<Vec<_>>()
+            );
         });
     }
 }
@@ -118,7 +121,7 @@ fn bulk_continues_after_a_restore_into_a_cluster_and_a_rolling_restart() {
     simulate_small(async || {
         let dir = temp_dir();
         let path = dir.path().to_owned();
-        let builder = TestClusterBuilder::new(1).configure(move |it| it.backup_dir(&path));
+        let builder = TestClusterBuilder::new(1).configure(move |config| config.backup_dir(&path));
         let app = builder.start(build).await.unwrap();
         create(app.node(0), 0..80, 0).await;
         app.node(0)
@@ -133,7 +136,7 @@ fn bulk_continues_after_a_restore_into_a_cluster_and_a_rolling_restart() {
 
         let restore = from(dir.path());
         let builder = TestClusterBuilder::new(3)
-            .configure(move |it| restore(it).database_url("postgres://db"));
+            .configure(move |config| restore(config).database_url("postgres://db"));
         let mut cluster = builder.start(build).await.unwrap();
         assert!(totals(cluster.node(0)).await.contains(&0));
         cluster.rolling_restart().await.unwrap();

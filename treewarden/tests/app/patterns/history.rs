@@ -17,7 +17,7 @@ async fn pages(desk: &DeskClient, is_backward: bool, limit: usize) -> Vec<Vec<u6
                 .iter()
                 .all(|(at, note)| note.0.starts_with(&at.to_string()))
         );
-        pages.push(page.events.iter().map(|it| it.0).collect());
+        pages.push(page.events.iter().map(|event| event.0).collect());
         next = page.next;
     }
     pages

@@ -80,7 +80,7 @@ impl Desk {
 
     pub fn ask_all(&self, cx: &mut Context<Self>, count: u64) {
         let calls: Vec<_> = (0..count)
-            .map(|it| cx.of::<Item>(it.to_string()).add(100 * it))
+            .map(|number| cx.of::<Item>(number.to_string()).add(100 * number))
             .collect();
         cx.request_all(calls, DeskClient::gathered);
     }
@@ -90,7 +90,7 @@ impl Desk {
     }
 
     pub fn raise(&self, cx: &mut Context<Self>, items: Selection<Item>) {
-        cx.bulk("visit", items, |it| it.add(100), DeskClient::visited);
+        cx.bulk("visit", items, |item| item.add(100), DeskClient::visited);
     }
 
     pub fn erase(&self, cx: &mut Context<Self>, items: Selection<Item>) {
@@ -98,9 +98,14 @@ impl Desk {
     }
 
     pub fn visited(&self, cx: &mut Context<Self>, outcome: Outcome<BulkCounts>) {
-        let counts = outcome
-            .into_result()
-            .map(|it| [it.handled, it.declined, it.skipped, it.discarded]);
+        let counts = outcome.into_result().map(|summary| {
+            [
+                summary.handled,
+                summary.declined,
+                summary.skipped,
+                summary.discarded,
+            ]
+        });
         self.note(cx, format!("{counts:?}"));
     }
 
@@ -155,8 +160,10 @@ type Cluster = TestCluster<Office>;
 fn build(app: &mut App) -> Result<Office, Failure> {
     let items = app.entities::<Item>()?;
     let desks = app.entities()?;
-    let view = app.view(&items, "items", |row, _, it: &Item| *row = Some(it.clone()))?;
-    let by_total = app.index_many(&view, "total", |it| [it.0, it.0 + 1])?;
+    let view = app.view(&items, "items", |row, _, item: &Item| {
+        *row = Some(item.clone())
+    })?;
+    let by_total = app.index_many(&view, "total", |item| [item.0, item.0 + 1])?;
     app.activity("count", count_aloud)?;
     app.bulk("visit", 10)?;
     let admin = app.admin();
@@ -179,7 +186,7 @@ async fn start(nodes: usize) -> (Cluster, Office, DeskClient) {
 
 /// Waits for this number of notes, and gives a duplicate the time to follow.
 async fn notes(desk: &DeskClient, count: usize) -> Vec<String> {
-    desk.wait_until(|it| it.0.len() >= count).await.unwrap();
+    desk.wait_until(|desk| desk.0.len() >= count).await.unwrap();
     sleep(2 * SECOND).await;
     desk.notes().await.unwrap()
 }
@@ -188,7 +195,7 @@ async fn operate(cluster: &Cluster, path: &str, verb: &str, value: &str) -> Stri
     let actions = cluster.system(0).actions().all();
     let action = actions
         .iter()
-        .find(|it| it.path.ends_with(path) && it.verb == verb);
+        .find(|action| action.path.ends_with(path) && action.verb == verb);
     action
         .unwrap()
         .act(ActionOrder::by("test").value(value))
@@ -201,7 +208,7 @@ async fn discard_stuck(cluster: &Cluster) {
     let list = operate(cluster, "test/messages", "list", "").await;
     let is_id = |word: &&str| {
         word.split_once(':')
-            .is_some_and(|it| it.1.parse::<u64>().is_ok())
+            .is_some_and(|parts| parts.1.parse::<u64>().is_ok())
     };
     let id = list.split_whitespace().find(is_id).expect(&list);
     operate(cluster, "test/messages", "discard", id).await;

@@ -29,7 +29,7 @@ fn late_reply_is_dropped_after_a_timeout_a_cancellation_or_a_deletion() {
         office
             .items
             .of("a")
-            .wait_until(|it| it.0 == 3)
+            .wait_until(|item| item.0 == 3)
             .await
             .unwrap();
         assert_eq!(notes(&desk, 2).await, ["TimedOut", "Cancelled"]);

@@ -80,7 +80,7 @@ impl Market {
 
 fn numbered_tags(count: usize) -> String {
     (0..count)
-        .map(|it| format!("#{it}"))
+        .map(|number| format!("#{number}"))
         .collect::<Vec<_>>()
         .join(" ")
 }
@@ -131,28 +131,28 @@ fn queries_agree_with_a_sorted_list_through_changes_and_a_failover() {
         let tagged = |tag| {
             let lots = model
                 .iter()
-                .filter(|it| it.1.1.split(' ').any(|it| it == tag));
-            lots.map(|it| it.0.clone()).collect::<Vec<_>>()
+                .filter(|lot| lot.1.1.split(' ').any(|word| word == tag));
+            lots.map(|lot| lot.0.clone()).collect::<Vec<_>>()
         };
         let found = keys(&|| market.by_tag.find("a").including(&token), 4).await;
         assert_eq!(found, tagged("a"));
         let mut families = app.system(1).metrics().read();
-        families.retain(|it| it.name == "app_index_rows_read_total");
+        families.retain(|family| family.name == "app_index_rows_read_total");
         let read = families
             .iter()
-            .flat_map(|it| &it.samples)
-            .map(|it| it.value);
+            .flat_map(|family| &family.samples)
+            .map(|sample| sample.value);
         assert_eq!(read.sum::<f64>() as usize, 2 * found.len());
         let found = keys(&|| market.by_tag.prefix("a"), 9).await;
         assert_eq!(found, [tagged("a"), tagged("ab")].concat());
 
         let mut sorted: Vec<_> = model.iter().collect();
-        sorted.sort_by_key(|it| it.1);
+        sorted.sort_by_key(|lot| lot.1);
         let priced = |has: &dyn Fn(&(i64, String)) -> bool| {
             sorted
                 .iter()
-                .filter(|it| has(it.1))
-                .map(|it| it.0.clone())
+                .filter(|lot| has(lot.1))
+                .map(|lot| lot.0.clone())
                 .collect::<Vec<_>>()
         };
         let found = keys(&|| market.by_price.prefix(&-1), 3).await;
@@ -373,7 +373,7 @@ async fn index_is_built_again_after_release_0_1_2_has_updated_the_view() {
     let mut bytes = Vec::new();
     cbor::encode(&released.unwrap(), &mut bytes).unwrap();
     let mut names = store.journals("$range/").into_iter();
-    let row = store.journal(names.find(|it| it.ends_with("/offers/1")).unwrap());
+    let row = store.journal(names.find(|name| name.ends_with("/offers/1")).unwrap());
     let transaction = (store.transaction())
         .put(&row, Expected::Any, NewEvent::new("view-row", 1, &[]))
         .put(
@@ -421,10 +421,12 @@ fn cursor_stays_valid_when_a_bound_moves_past_it() {
 fn row_that_an_index_cannot_take_is_set_aside_until_it_is_corrected() {
     simulate_small(async || {
         // The function panics for a tag with one letter.
-        let mut app =
-            TestCluster::start(1, market_with("price", |it| [&it[..2], &it[2..]].concat()))
-                .await
-                .unwrap();
+        let mut app = TestCluster::start(
+            1,
+            market_with("price", |text| [&text[..2], &text[2..]].concat()),
+        )
+        .await
+        .unwrap();
         for bad in [numbered_tags(1001), "x".into()] {
             app.node(0).set("bad", &bad, 1).await;
             for _ in 0..2 {

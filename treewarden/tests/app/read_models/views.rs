@@ -231,7 +231,9 @@ async fn log_is_retained_only_for_current_read_models() {
         app.stop(0).await;
         let store = open_store(&app).await;
         let retained = store.followers().into_iter();
-        let retained: Vec<_> = retained.map(|it| (it.follower, it.bytes_max)).collect();
+        let retained: Vec<_> = retained
+            .map(|retained| (retained.follower, retained.bytes_max))
+            .collect();
         let name = format!("read-model/balances/{version}");
         assert_eq!(retained, [(name.into(), 1 << 30)]);
         store.close().await.unwrap();

@@ -90,7 +90,7 @@ async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
     let survives = |node: &usize| *node != victim || matches!(fault, NodeFault::CannotSendTo(_));
     let nodes: Vec<_> = (0..3)
         .filter(survives)
-        .map(|it| cluster.node(it).clone())
+        .map(|node| cluster.node(node).clone())
         .collect();
     let call = |round: u64, key: u64| {
         let counter = nodes[(round / 2 + key) as usize % nodes.len()].of(key);
@@ -102,7 +102,7 @@ async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
         })
     };
     let calls: Vec<_> = (0..keys)
-        .map(|key| join_all((0..ROUNDS).map(|it| call(it, key))))
+        .map(|key| join_all((0..ROUNDS).map(|round| call(round, key))))
         .collect();
     sleep(Duration::from_millis(Simulation::random(1000..2000))).await;
     cluster.inject(victim, fault);
@@ -245,8 +245,8 @@ fn queries_outlive_the_owner_of_a_range() {
     simulate_small(async || {
         let starting = TestCluster::start(3, |app| {
             let counters = app.entities::<Counter>()?;
-            let copies = app.view(&counters, "copies", |row, _, it: &Counter| {
-                *row = Some(it.clone())
+            let copies = app.view(&counters, "copies", |row, _, counter: &Counter| {
+                *row = Some(counter.clone())
             })?;
             Ok((counters, copies))
         });

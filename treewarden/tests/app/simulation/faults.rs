@@ -18,7 +18,7 @@ const SECOND: Duration = Duration::from_secs(1);
 type Cluster = TestCluster<Option<SocketAddr>>;
 
 async fn start(nodes: usize) -> Cluster {
-    let starting = TestCluster::start(nodes, |app| Ok(app.node().map(|it| it.local_addr())));
+    let starting = TestCluster::start(nodes, |app| Ok(app.node().map(|node| node.local_addr())));
     starting.await.unwrap()
 }
 
@@ -84,11 +84,11 @@ fn disk_faults_affect_writes_and_health_until_they_are_repaired() {
         ] {
             app.inject(0, fault);
             let written = timeout(5 * SECOND, with_file(&app, write)).await;
-            assert_eq!(written.ok().map(|it| it.unwrap_err().kind()), error);
+            assert_eq!(written.ok().map(|result| result.unwrap_err().kind()), error);
             sleep(2 * SECOND).await;
             let problems = app.system(0).health().read();
             assert!(
-                problems.iter().any(|it| it.reason == reason),
+                problems.iter().any(|problem| problem.reason == reason),
                 "{problems:?}"
             );
             app.repair(0).await.unwrap();
@@ -134,7 +134,7 @@ fn network_faults_decide_whether_a_connection_opens() {
                 .ok()?
                 .unwrap()
                 .map(drop)
-                .map_err(|it| it.kind()),
+                .map_err(|error| error.kind()),
         )
     }
 

@@ -91,7 +91,7 @@ async fn keep_serving(cluster: &Cluster, nodes: &[usize], seconds: u32) {
 
 fn uses_relay(cluster: &Cluster, node: usize) -> bool {
     let problems = cluster.system(node).health().read();
-    problems.iter().any(|it| it.component == "links")
+    problems.iter().any(|problem| problem.component == "links")
 }
 
 #[test]
@@ -128,7 +128,13 @@ fn voters_stay_ready_and_forget_the_killed_nodes() {
         serve_within(&cluster, &[0, 1, 2], 15).await;
         keep_serving(&cluster, &[0, 1, 2], 30).await;
         let members = cluster.node(0).node.members();
-        assert_eq!(members.iter().filter(|it| it.state.is_down()).count(), 4);
+        assert_eq!(
+            members
+                .iter()
+                .filter(|member| member.state.is_down())
+                .count(),
+            4
+        );
     });
 }
 
@@ -217,7 +223,7 @@ async fn set_capacity(cluster: &Cluster, node: usize, percent: u8) {
     let agent = cluster.node(node).node.agent().clone();
     let setting = async move {
         agent
-            .change_metadata(|it| it.health_percent = percent)
+            .change_metadata(|metadata| metadata.health_percent = percent)
             .await
     };
     cluster.spawn(node, setting).await.unwrap().unwrap();

@@ -14,7 +14,7 @@ const KEYS: u64 = 16;
 pub(super) fn raft_leader<T: Send + 'static>(cluster: &TestCluster<T>) -> Option<usize> {
     cluster.running().into_iter().find(|&node| {
         let mut families = cluster.system(node).metrics().read().into_iter();
-        families.any(|it| it.name == "consensus_leading" && it.samples[0].value == 1.0)
+        families.any(|family| family.name == "consensus_leading" && family.samples[0].value == 1.0)
     })
 }
 
@@ -47,7 +47,8 @@ fn leader_with_a_lossy_network_hands_over() {
 #[test]
 fn node_that_returns_does_not_log_each_fenced_store() {
     let runs = Simulation::new().ranges(&[128]).run(async || {
-        let builder = TestClusterBuilder::new(3).configure(|it| it.database_url("postgres://db"));
+        let builder =
+            TestClusterBuilder::new(3).configure(|config| config.database_url("postgres://db"));
         let mut cluster = builder.start(build).await.unwrap();
         cluster.inject(2, NodeFault::Pause);
         cluster.ready().await;
@@ -80,7 +81,8 @@ fn corrupt_replica_is_repaired_before_another_node_is_lost() {
 #[test]
 fn database_loses_only_the_commits_that_its_standby_lacks() {
     simulate_small(async || {
-        let builder = TestClusterBuilder::new(1).configure(|it| it.database_url("postgres://db"));
+        let builder =
+            TestClusterBuilder::new(1).configure(|config| config.database_url("postgres://db"));
         let app = builder.start(build).await.unwrap();
         let mut database = app.database().unwrap();
         assert_eq!(add(app.node(0), 1, 5).await, Ok(5));
@@ -108,7 +110,9 @@ fn failed_store_is_not_reported_after_it_was_opened_again() {
         app.repair(0).await.unwrap();
         sleep(5 * SECOND).await;
         let mut families = app.system(0).metrics().read().into_iter();
-        let writable = families.find(|it| it.name == "store_writable").unwrap();
+        let writable = families
+            .find(|family| family.name == "store_writable")
+            .unwrap();
         assert_eq!(writable.samples[0].value, 1.0);
     });
 }

@@ -124,7 +124,9 @@ fn faults_beside_draws(pause: Duration) -> Vec<String> {
             panic!("print the timeline");
         });
     });
-    let timeline = report.split("\n\n").find(|it| it.starts_with("timeline"));
+    let timeline = report
+        .split("\n\n")
+        .find(|section| section.starts_with("timeline"));
     let events = timeline.expect(&report).lines();
     let events = events.filter_map(|line| line.split_once("s node 0: "));
     events.map(|(_, event)| event.to_owned()).collect()

@@ -74,7 +74,7 @@ fn problems(system: &System) -> String {
         .health()
         .read()
         .iter()
-        .map(|it| format!("{it}\n"))
+        .map(|problem| format!("{problem}\n"))
         .collect()
 }
 
@@ -82,13 +82,17 @@ fn control_messages(cluster: &Cluster) -> u64 {
     let actors = cluster
         .running()
         .into_iter()
-        .flat_map(|it| cluster.system(it).snapshot().roots);
-    let servers = actors.filter(|it| it.path.contains("sharding/test/control"));
-    servers.filter_map(|it| it.handled).sum()
+        .flat_map(|node| cluster.system(node).snapshot().roots);
+    let servers = actors.filter(|actor| actor.path.contains("sharding/test/control"));
+    servers.filter_map(|server| server.handled).sum()
 }
 
 fn is_ready(system: &System) -> bool {
-    !system.health().read().iter().any(|it| it.blocks_readiness)
+    !system
+        .health()
+        .read()
+        .iter()
+        .any(|problem| problem.blocks_readiness)
 }
 
 #[test]
@@ -369,7 +373,7 @@ fn idle_replicas_close_their_links_and_still_fail_over_promptly() {
         }
         let links = || {
             (0..replicas)
-                .map(|it| cluster.node(it).1.links().incoming())
+                .map(|node| cluster.node(node).1.links().incoming())
                 .sum::<usize>()
         };
         let busy = links();
@@ -386,7 +390,9 @@ fn idle_replicas_close_their_links_and_still_fail_over_promptly() {
         let caller = (owner + 1) % replicas;
         cluster.inject(owner, NodeFault::PowerLoss);
         let others = (0..KEYS).filter_map(|key| cluster.owner(key));
-        let other = others.filter(|it| ![owner, caller].contains(it)).max();
+        let other = others
+            .filter(|other| ![owner, caller].contains(other))
+            .max();
         cluster.inject(caller, NodeFault::CannotSendTo(other.unwrap()));
         count_all(&cluster.node(caller).0, 1 + replicas as u64).await;
         println!("the failover took {:?}", lost.elapsed());
@@ -420,7 +426,8 @@ fn replicas_serve_under_harsh_faults() {
 async fn backup_of(builder: TestClusterBuilder) -> TempDir {
     let backups = temp_dir();
     let dir = backups.path().to_owned();
-    let builder = builder.configure(move |it| it.backup_dir(&dir).backup_every(10 * SECOND));
+    let builder =
+        builder.configure(move |config| config.backup_dir(&dir).backup_every(10 * SECOND));
     let cluster = builder.start(build).await.unwrap();
     count_all(cluster.node(0), 1).await;
     sleep(30 * SECOND).await;
@@ -432,7 +439,7 @@ fn single_process_becomes_replicas_by_a_restore() {
     simulate_small(async || {
         let backups = backup_of(TestClusterBuilder::new(1)).await;
         let builder = TestClusterBuilder::new(2).cluster_on_postgres(URL);
-        let builder = builder.configure(move |it| it.restore_from(backups.path()));
+        let builder = builder.configure(move |config| config.restore_from(backups.path()));
         count_all(builder.start(build).await.unwrap().node(1), 2).await;
     });
 }
@@ -453,7 +460,7 @@ fn restore_selects_the_volumes_and_an_outgrown_cluster_warns() {
     simulate_small(async || {
         let backups = backup_of(TestClusterBuilder::new(1).cluster_on_postgres(URL)).await;
         let builder = TestClusterBuilder::new(3)
-            .configure(move |it| it.volumes(1).restore_from(backups.path()));
+            .configure(move |config| config.volumes(1).restore_from(backups.path()));
         let mut cluster = builder.start(build).await.unwrap();
         count_all(cluster.node(1), 2).await;
         let warnings = Arc::new(Outgrown::default());
@@ -473,8 +480,8 @@ fn restore_selects_the_volumes_and_an_outgrown_cluster_warns() {
 #[test]
 fn replica_renews_its_own_certificate() {
     simulate_small(async || {
-        let builder =
-            TestClusterBuilder::new(1).configure(|it| it.database_url(URL).cluster_on_postgres());
+        let builder = TestClusterBuilder::new(1)
+            .configure(|config| config.database_url(URL).cluster_on_postgres());
         let mut cluster = builder.start(build).await.unwrap();
         cluster.inject(0, NodeFault::ClockJump(400 * 24 * 3600));
         assert!(problems(cluster.system(0)).contains("certificate has expired"));

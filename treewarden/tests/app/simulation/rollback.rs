@@ -60,7 +60,8 @@ fn moved_activity_runs_again_if_a_failover_has_lost_its_outcome() {
         cluster.repair(added).await.unwrap();
         sleep(2 * SECOND).await;
         for key in 0..JOBS {
-            let finished = timeout(8 * WORK, jobs.of(key).wait_until(|it| !it.0.is_empty())).await;
+            let finished =
+                timeout(8 * WORK, jobs.of(key).wait_until(|job| !job.0.is_empty())).await;
             let job = finished.unwrap_or_else(|_| panic!("job {key} is lost"));
             assert_eq!(job.unwrap().0, [Outcome::Done(())]);
         }

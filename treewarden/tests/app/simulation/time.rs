@@ -83,8 +83,14 @@ fn advance_expires_keys_and_passivates_entities() {
         };
         let active = || {
             let mut families = app.system(0).metrics().read().into_iter();
-            let family = families.find(|it| it.name == "entities_awake").unwrap();
-            family.samples.iter().map(|it| it.value).sum::<f64>()
+            let family = families
+                .find(|family| family.name == "entities_awake")
+                .unwrap();
+            family
+                .samples
+                .iter()
+                .map(|sample| sample.value)
+                .sum::<f64>()
         };
         let first = set().await;
         app.advance(DAY / 2).await;

@@ -36,7 +36,9 @@ fn subscriber_gets_stored_and_new_events_after_its_position() {
 fn subscribers_of_a_node_share_one_stream() {
     simulate_small(async || {
         let app = start(3).await;
-        let mut all: Vec<_> = (0..90).map(|it| lot(&app, it % 3).subscribe(0)).collect();
+        let mut all: Vec<_> = (0..90)
+            .map(|number| lot(&app, number % 3).subscribe(0))
+            .collect();
         assert_quiet(&mut all).await;
         lot(&app, 0).bid(5, 0).await.unwrap();
         for bids in &mut all {
@@ -129,7 +131,7 @@ fn limits_and_a_stop_are_typed_errors() {
         assert_eq!(text.parse::<Position>(), Err(InvalidPosition), "{text}");
     }
     simulate_small(async || {
-        let app = TestClusterBuilder::new(1).configure(|it| it.subscriptions_max(1));
+        let app = TestClusterBuilder::new(1).configure(|config| config.subscriptions_max(1));
         let mut app = app.start(market).await.unwrap();
         let lot = lot(&app, 0);
         let long = app.node(0).auctions.of("k".repeat(1016));

@@ -53,7 +53,7 @@ fn outage_is_reported_until_the_subscription_continues() {
         let system = app.system(node).clone();
         let reported = || {
             let mut problems = system.health().read().into_iter();
-            let is_degraded = problems.any(|it| it.component.ends_with("/subscriptions"));
+            let is_degraded = problems.any(|problem| problem.component.ends_with("/subscriptions"));
             let interrupted = metric(&system, "app_subscriptions_interrupted", "auctions");
             (interrupted, is_degraded)
         };
@@ -86,8 +86,8 @@ fn event_is_not_sent_before_it_is_durable() {
 #[test]
 fn commits_that_the_database_has_lost_are_reported() {
     simulate_small(async || {
-        let app =
-            TestClusterBuilder::new(1).configure(|it| it.database_url("postgres://simulated"));
+        let app = TestClusterBuilder::new(1)
+            .configure(|config| config.database_url("postgres://simulated"));
         let app = app.start(market).await.unwrap();
         let lot = lot(&app, 0);
         let mut database = app.database().unwrap();
@@ -112,14 +112,15 @@ fn restore_keeps_the_events_and_invalidates_positions() {
         let backups = temp_dir();
         let dir = backups.path().to_owned();
         let app = TestClusterBuilder::new(1)
-            .configure(move |it| it.backup_dir(&dir).backup_every(10 * SECOND));
+            .configure(move |config| config.backup_dir(&dir).backup_every(10 * SECOND));
         let app = app.start(market).await.unwrap();
         lot(&app, 0).bid(2, 0).await.unwrap();
         sleep(35 * SECOND).await;
         let position = lot(&app, 0).current_position().await.unwrap();
         drop(app);
 
-        let app = TestClusterBuilder::new(1).configure(move |it| it.restore_from(backups.path()));
+        let app =
+            TestClusterBuilder::new(1).configure(move |config| config.restore_from(backups.path()));
         let app = app.start(market).await.unwrap();
         lot(&app, 0).bid(2, 0).await.unwrap();
         let resumed = lot(&app, 0).subscribe(position).recv().await;

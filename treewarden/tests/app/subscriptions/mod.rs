@@ -131,7 +131,7 @@ async fn assert_quiet<'a, T: std::fmt::Debug + 'a>(
 ) {
     let waits = subscriptions
         .into_iter()
-        .map(|it| timeout(SECOND, it.recv()));
+        .map(|subscription| timeout(SECOND, subscription.recv()));
     for waited in join_all(waits).await {
         waited.unwrap_err();
     }
@@ -140,9 +140,11 @@ async fn assert_quiet<'a, T: std::fmt::Debug + 'a>(
 fn metric(system: &System, name: &str, label: &str) -> usize {
     let families = system.metrics().read().into_iter();
     let samples = families
-        .filter(|it| it.name == name)
-        .flat_map(|it| it.samples);
-    let samples = samples.filter(|it| it.labels.iter().any(|it| it.1 == label));
-    let sum = samples.map(|it| it.value as usize).reduce(|a, b| a + b);
+        .filter(|family| family.name == name)
+        .flat_map(|family| family.samples);
+    let samples = samples.filter(|sample| sample.labels.iter().any(|pair| pair.1 == label));
+    let sum = samples
+        .map(|sample| sample.value as usize)
+        .reduce(|a, b| a + b);
     sum.expect(name)
 }

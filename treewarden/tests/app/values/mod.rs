@@ -27,9 +27,9 @@ impl Service {
     fn sum(&self, metric: &str, label: &str) -> f64 {
         let families = self.system.metrics().read().into_iter();
         let samples = families
-            .filter(|it| it.name == metric)
-            .flat_map(|it| it.samples);
-        let samples = samples.filter(|it| it.labels.iter().any(|it| it.1 == label));
+            .filter(|family| family.name == metric)
+            .flat_map(|family| family.samples);
+        let samples = samples.filter(|sample| sample.labels.iter().any(|pair| pair.1 == label));
         samples.map(|sample| sample.value).sum()
     }
 }

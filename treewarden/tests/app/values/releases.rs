@@ -186,7 +186,7 @@ fn unknown_field_is_reported_at_any_depth_unless_it_is_declared() {
         let lines = warnings(&log, "");
         let fields = lines
             .iter()
-            .filter_map(|it| it.split_once("field=")?.1.split(' ').next());
+            .filter_map(|line| line.split_once("field=")?.1.split(' ').next());
         assert_eq!(fields.collect::<Vec<_>>(), expected.as_slice(), "{stored}");
     }
 }
@@ -222,8 +222,8 @@ async fn stored_type_without_code_is_reported_until_it_is_retired() {
         let components = || -> Vec<_> {
             let problems = service.system.health().read().into_iter();
             problems
-                .map(|it| it.component)
-                .filter(|it| it.contains("/entities/"))
+                .map(|problem| problem.component)
+                .filter(|component| component.contains("/entities/"))
                 .collect()
         };
         until("the type is reported", || !components().is_empty()).await;
@@ -323,7 +323,8 @@ async fn operator_commands_parse_keys_with_the_key_type() {
     let (service, users) = start::<OldUser>(&dir).await;
     let act = async |verb: &str, key: &str| {
         let mut actions = service.system.actions().all().into_iter();
-        let action = actions.find(|it| &*it.path == "entities/users" && it.verb == verb);
+        let action =
+            actions.find(|action| &*action.path == "entities/users" && action.verb == verb);
         action
             .unwrap()
             .act(ActionOrder::by("test").value(key))

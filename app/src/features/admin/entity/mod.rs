@@ -152,7 +152,7 @@ async fn key(admin: &Admin, entity_type: &str, input: String) -> Result<String, 
         Err(_) | Ok(Err(AdminError::Unavailable(_))) => {
             let requests = requests_of(&admin.shared, entity_type);
             Ok(requests
-                .and_then(|it| it.parse_key(&input))
+                .and_then(|requests| requests.parse_key(&input))
                 .unwrap_or(input))
         }
         Ok(key) => Ok(key?),

@@ -76,8 +76,8 @@ async fn read(
         within(state.timers_of(&entity, has_content)),
         within(state.sent_by(&entity, has_content, &mut outgoing)),
     );
-    let running = entity_type.and_then(|it| it.running(key));
-    let recovery_error = entity_type.and_then(|it| it.recovery_error(key));
+    let running = entity_type.and_then(|entity_type| entity_type.running(key));
+    let recovery_error = entity_type.and_then(|entity_type| entity_type.recovery_error(key));
     let mut gaps = Vec::new();
     Ok(Owned {
         activity: or_gap(activity, "its activity", &mut gaps),
@@ -101,13 +101,17 @@ async fn held(state: &RangeState, query: &Query) -> Result<Holding, Failure> {
     state.holds.load().await?;
     let scopes = [&query.entity(), &query.entity_type].map(|name| format!("{ENTITIES}{name}"));
     Ok(state.holds.read(|holds| {
-        let pauses = scopes.iter().filter(|it| holds.stored.paused.contains(*it));
-        let suspects = holds.suspects().filter(|it| it.subject.target == scopes[0]);
-        let suspects = suspects.map(|it| {
+        let pauses = scopes
+            .iter()
+            .filter(|scope| holds.stored.paused.contains(*scope));
+        let suspects = holds
+            .suspects()
+            .filter(|suspect| suspect.subject.target == scopes[0]);
+        let suspects = suspects.map(|suspect| {
             (
-                it.subject.id(state.range),
-                it.subject.work.clone(),
-                it.is_quarantined(),
+                suspect.subject.id(state.range),
+                suspect.subject.work.clone(),
+                suspect.is_quarantined(),
             )
         });
         Holding {
@@ -135,21 +139,40 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
     let mut replay = journal.replay(first..=last);
     while let Some(batch) = replay.next().await? {
         let batch = batch.iter();
-        events.extend(
-            batch.map(|it| record(it.sequence, it.name, it.version, it.payload, TEXT_BYTES)),
-        );
+        events.extend(batch.map(|event| {
+            record(
+                event.sequence,
+                event.name,
+                event.version,
+                event.payload,
+                TEXT_BYTES,
+            )
+        }));
     }
     events.reverse();
-    let times = join_all(events.iter().map(|it| journal.written_at(it.sequence))).await;
+    let times = join_all(
+        events
+            .iter()
+            .map(|event| journal.written_at(event.sequence)),
+    )
+    .await;
     for (event, time) in events.iter_mut().zip(times) {
         // A compaction or a deletion can interfere. The event is then shown without its time.
         let age = time
             .ok()
             .flatten()
-            .and_then(|it| it.duration_since(UNIX_EPOCH).ok());
-        event.at = age.map(|it| it.as_millis() as u64);
+            .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+        event.at = age.map(|age| age.as_millis() as u64);
     }
     let state = journal.snapshot(u64::MAX).await?;
-    let state = state.map(|it| record(it.sequence, &it.name, it.version, &it.payload, STATE_BYTES));
+    let state = state.map(|state| {
+        record(
+            state.sequence,
+            &state.name,
+            state.version,
+            &state.payload,
+            STATE_BYTES,
+        )
+    });
     Ok(History { state, events })
 }

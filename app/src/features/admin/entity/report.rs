@@ -34,7 +34,7 @@ pub(super) fn of(
     if owned
         .held
         .as_ref()
-        .is_some_and(|it| !it.pauses.contains(&scope))
+        .is_some_and(|held| !held.pauses.contains(&scope))
     {
         actions.insert(0, action(&format!("app/{app}/deliveries"), "pause", &scope));
     }
@@ -52,8 +52,8 @@ pub(super) fn of(
         "gaps": owned.gaps.iter().chain(&gaps).collect::<Vec<_>>(),
         "running": running,
         "incoming": listed_incoming,
-        "outgoing": owned.outgoing.as_ref().map(|it| listing(app, it)),
-        "timers": owned.timers.as_ref().map(|it| listing(app, it)),
+        "outgoing": owned.outgoing.as_ref().map(|listed| listing(app, listed)),
+        "timers": owned.timers.as_ref().map(|listed| listing(app, listed)),
         "stored": owned.stored,
         "actions": actions,
     })
@@ -100,7 +100,11 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             None,
         );
     }
-    if let Some(running) = owned.running.as_ref().filter(|it| it.elapsed_ms >= SLOW_MS) {
+    if let Some(running) = owned
+        .running
+        .as_ref()
+        .filter(|running| running.elapsed_ms >= SLOW_MS)
+    {
         let command = &running.command;
         let seconds = running.elapsed_ms / 1000;
         add(
@@ -108,14 +112,14 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             None,
         );
     }
-    for pause in owned.held.iter().flat_map(|it| &it.pauses) {
+    for pause in owned.held.iter().flat_map(|held| &held.pauses) {
         let resume = action(&format!("app/{app}/deliveries"), "resume", pause);
         add(
             format!("An operator has paused the messages and timers of {pause}."),
             Some(resume),
         );
     }
-    for (id, work, is_quarantined) in owned.held.iter().flat_map(|it| &it.suspects) {
+    for (id, work, is_quarantined) in owned.held.iter().flat_map(|held| &held.suspects) {
         let text = if *is_quarantined {
             format!("Its {work} kept killing the process, and is quarantined.")
         } else {
@@ -138,23 +142,28 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             (Stage::Paused, "is paused"),
             (Stage::Retrying, "has failed, and will be retried"),
         ] {
-            if listing.is_some_and(|it| it.listed.iter().any(|it| it.stage == stage)) {
+            if listing
+                .is_some_and(|listing| listing.listed.iter().any(|entry| entry.stage == stage))
+            {
                 add(format!("{subject} {problem}."), None);
             }
         }
-        let listed = listing.iter().flat_map(|it| &it.listed);
-        let mut running = listed.clone().filter(|it| it.stage == Stage::Running);
-        if let Some((name, error)) = running.find_map(|it| Some((&it.name, it.error.as_ref()?))) {
+        let listed = listing.iter().flat_map(|listing| &listing.listed);
+        let mut running = listed.clone().filter(|entry| entry.stage == Stage::Running);
+        if let Some((name, error)) =
+            running.find_map(|entry| Some((&entry.name, entry.error.as_ref()?)))
+        {
             add(
                 format!("The activity {name:?} has failed, and is running again: {error}"),
                 None,
             );
         }
-        let pending = listed.filter(|it| {
-            it.stage == Stage::Waiting
-                || (it.stage == Stage::Running && !QueueKind::Activity.has(&it.queue))
+        let pending = listed.filter(|entry| {
+            entry.stage == Stage::Waiting
+                || (entry.stage == Stage::Running && !QueueKind::Activity.has(&entry.queue))
         });
-        if let Some(late @ LATE_MS..) = pending.map(|it| now_ms().saturating_sub(it.at)).max() {
+        if let Some(late @ LATE_MS..) = pending.map(|entry| now_ms().saturating_sub(entry.at)).max()
+        {
             let cause = "Its receiver is slow, or an earlier delivery holds it up.";
             add(
                 format!("{subject} is {} s late. {cause}", late / 1000),

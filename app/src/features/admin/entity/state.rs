@@ -30,8 +30,11 @@ pub(super) fn may_compute(owned: &Owned) -> bool {
     owned
         .stored
         .as_ref()
-        .is_some_and(|it| !it.events.is_empty())
-        && owned.held.as_ref().is_some_and(|it| it.suspects.is_empty())
+        .is_some_and(|stored| !stored.events.is_empty())
+        && owned
+            .held
+            .as_ref()
+            .is_some_and(|held| held.suspects.is_empty())
         && owned.recovery_error.is_none()
 }
 
@@ -42,7 +45,7 @@ pub(super) async fn first(
         Ok(Ok(Ok(state))) => {
             return Ok(CurrentState {
                 sequence: state.position.sequence(),
-                content: state.value.map(|it| abbreviated(&it, STATE_BYTES)),
+                content: state.value.map(|value| abbreviated(&value, STATE_BYTES)),
             });
         }
         Ok(Ok(Err(error))) => error.to_string(),

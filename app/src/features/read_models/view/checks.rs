@@ -42,7 +42,7 @@ impl Journals {
                 .await?
             {
                 let places = row.map(|row| index.places(&row, |_| true)).transpose()?;
-                if !places.is_some_and(|it| it.contains(&place)) {
+                if !places.is_some_and(|places| places.contains(&place)) {
                     return Ok(false);
                 }
             }

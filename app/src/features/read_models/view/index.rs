@@ -56,7 +56,7 @@ fn add_index(
     };
     if !Arc::ptr_eq(&view.shared, app) {
         return refused("the view belongs to another app");
-    } else if indexes.iter().any(|it| it.name == *name) {
+    } else if indexes.iter().any(|index| index.name == *name) {
         return refused("the name is taken; clone the index's handle instead");
     } else if indexes.len() >= INDEXES_MAX {
         return refused(&format!("a view can have {INDEXES_MAX} indexes"));
@@ -122,7 +122,8 @@ impl<E, Row, K: IndexKey> Index<E, Row, K> {
     /// Selects the rows whose keys are in a range, such as `100..=500` or `..`. A row appears once
     /// for each of its keys in the range.
     pub fn range(&self, keys: impl RangeBounds<K>) -> IndexQuery<E, Row> {
-        let bounds = [keys.start_bound(), keys.end_bound()].map(|it| it.map(|key| encoded(key)));
+        let bounds =
+            [keys.start_bound(), keys.end_bound()].map(|bound| bound.map(|key| encoded(key)));
         IndexQuery::new(self.untyped.clone(), bounds)
     }
 

@@ -58,7 +58,7 @@ impl RowChange {
         self.added
             .iter()
             .chain(&self.removed)
-            .any(|it| it.contains(ASIDE))
+            .any(|name| name.contains(ASIDE))
     }
 
     pub(super) fn size(&self) -> usize {
@@ -106,7 +106,7 @@ impl Journals {
     pub(super) async fn has_entries(&self, entries: &BTreeSet<String>) -> Result<bool, Failure> {
         let names: Vec<_> = entries
             .iter()
-            .map(|it| Arc::from(format!("{}{it}", self.entry_prefix)))
+            .map(|entry| Arc::from(format!("{}{entry}", self.entry_prefix)))
             .collect();
         Ok(self.store.states(names).await?.iter().all(Option::is_some))
     }
@@ -143,7 +143,9 @@ impl Journals {
         }
         let state = NewEvent::new(ENTRY.0, ENTRY.1, &payload);
         let journals = entries.iter().map(|entry| self.entry(entry));
-        Ok(journals.fold(transaction, |all, it| all.put(&it, Expected::Any, state)))
+        Ok(journals.fold(transaction, |all, journal| {
+            all.put(&journal, Expected::Any, state)
+        }))
     }
 
     /// Deletes all rows and entries.
@@ -251,7 +253,7 @@ impl Journals {
         let mut entries = Vec::new();
         for name in self.store.scan(scan).await? {
             let place = &name[prefix.len()..];
-            let key = place.split_once('.').map_or("", |it| it.1);
+            let key = place.split_once('.').map_or("", |parts| parts.1);
             let whole = if key.len() > ENTITY_BYTES_MAX {
                 read::<String>(&self.store.journal(name.clone()), ENTRY).await?
             } else {

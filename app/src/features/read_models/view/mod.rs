@@ -102,9 +102,12 @@ impl ReadModels {
         self.index_checks.0.push((name.clone(), check));
         self.indexes.0.insert(name.clone(), indexes.clone());
         add_check(&wiring.shared.system, &parts, move |parts| {
-            let aside = parts.all().iter().find_map(|it| it.target.table.aside());
+            let aside = parts
+                .all()
+                .iter()
+                .find_map(|part| part.target.table.aside());
             aside
-                .map(|it| checks::problem(&name, &it))
+                .map(|aside| checks::problem(&name, &aside))
                 .into_iter()
                 .collect::<Vec<_>>()
         });
@@ -201,7 +204,7 @@ async fn decode_page<E: DurableEntity, Row: Stored>(
     let decode = |row: &RowData| Ok::<_, Failure>((parse_key::<E>(row.key())?, row.decode()?));
     let (row, error) = match rows
         .iter()
-        .map(|row| decode(row).map_err(|it| (row, it)))
+        .map(|row| decode(row).map_err(|error| (row, error)))
         .collect()
     {
         Ok(rows) => return Ok(Page { rows, next }),

@@ -92,7 +92,7 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
         }
         let ids: Vec<_> = entities
             .iter()
-            .map(|it| RowId::of(key_text::<E>(&it.1)))
+            .map(|entity| RowId::of(key_text::<E>(&entity.1)))
             .collect();
         let mut rows = self.0.table.current(ids.clone());
         let mut changes = Vec::new();

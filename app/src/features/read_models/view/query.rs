@@ -52,7 +52,8 @@ impl<S: Sync> FromRequestParts<S> for PageRequest {
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Response> {
         let token = WriteToken::from_request_parts(parts, state).await;
         let token = token.map_err(IntoResponse::into_response)?;
-        let Query(request) = Query::try_from_uri(&parts.uri).map_err(|it| it.into_response())?;
+        let Query(request) =
+            Query::try_from_uri(&parts.uri).map_err(|rejection| rejection.into_response())?;
         Ok(Self { token, ..request })
     }
 }
@@ -207,7 +208,7 @@ impl Plan {
         let found = fetch_all(view, ids).await.map_err(failed)?;
         index.rows.fetch_add(hits.len() as u64, Relaxed);
         // A row may have changed since its entry was read.
-        let wanted: BTreeSet<_> = hits.iter().map(|it| &it.place).collect();
+        let wanted: BTreeSet<_> = hits.iter().map(|hit| &hit.place).collect();
         let mut current = BTreeMap::new();
         for row in found.values() {
             let places = match index
@@ -217,7 +218,11 @@ impl Plan {
                 Ok(places) => places,
                 Err(error) => return Err(bad_row(view, row, error).await),
             };
-            current.extend(places.iter().filter_map(|it| Some((*wanted.get(it)?, row))));
+            current.extend(
+                places
+                    .iter()
+                    .filter_map(|place| Some((*wanted.get(place)?, row))),
+            );
         }
         let mut rows = Vec::new();
         let mut bytes = 0;

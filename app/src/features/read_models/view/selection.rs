@@ -39,8 +39,13 @@ pub(crate) async fn keys_in_range(
     after: Option<String>,
 ) -> Result<(Vec<String>, Option<String>), Failure> {
     let indexes = shared.get::<AllIndexes>().0.get(view);
-    let definition =
-        indexes.and_then(|it| it.locked().iter().find(|it| it.name == *index).cloned());
+    let definition = indexes.and_then(|indexes| {
+        indexes
+            .locked()
+            .iter()
+            .find(|definition| definition.name == *index)
+            .cloned()
+    });
     let definition = definition.ok_or_else(|| no_index(view, index))?;
     let view = ReadModel::new(shared.clone(), view.as_str().into(), shared.profile.layout);
     if after.is_none() {

@@ -75,7 +75,10 @@ impl Table {
     }
 
     fn index_names(&self) -> Vec<String> {
-        self.indexes.iter().map(|it| it.name.clone()).collect()
+        self.indexes
+            .iter()
+            .map(|index| index.name.clone())
+            .collect()
     }
 
     pub(super) async fn resume(&self) -> Result<Cursor, Failure> {
@@ -86,10 +89,16 @@ impl Table {
         let mut checkpoint = read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await?;
         // A reset may have been interrupted.
         let start = Cursor::start().to_string();
-        if checkpoint.as_ref().is_some_and(|it| it.cursor == start) {
+        if checkpoint
+            .as_ref()
+            .is_some_and(|checkpoint| checkpoint.cursor == start)
+        {
             self.journals.clear().await?;
         }
-        if let Some(checkpoint) = checkpoint.as_mut().filter(|it| it.version == self.version) {
+        if let Some(checkpoint) = checkpoint
+            .as_mut()
+            .filter(|checkpoint| checkpoint.version == self.version)
+        {
             Box::pin(self.drop_changed_indexes(checkpoint)).await;
         }
         let cursor = self.adopt(checkpoint.as_ref())?;
@@ -255,7 +264,9 @@ impl Table {
         index: Option<&String>,
         wait: Duration,
     ) -> Result<u64, Failure> {
-        if let Some(name) = index.filter(|name| !self.indexes.iter().any(|it| it.name == **name)) {
+        if let Some(name) =
+            index.filter(|name| !self.indexes.iter().any(|index| index.name == **name))
+        {
             let error = format!("the owner's version does not have the index {name}");
             return Err(Failure::msg(error));
         }

@@ -106,11 +106,11 @@ async fn report(plan: &Plan) -> io::Result<()> {
     }
     let medians: [_; LOADS.len()] = std::array::from_fn(|load| {
         let of = |value: fn(&Cost) -> f64| {
-            median(rounds.iter().map(|it| value(&it[load]))).expect("there is a round")
+            median(rounds.iter().map(|round| value(&round[load]))).expect("there is a round")
         };
         Cost {
-            per_second: of(|it| it.per_second),
-            cpu_micros: of(|it| it.cpu_micros),
+            per_second: of(|result| result.per_second),
+            cpu_micros: of(|result| result.cpu_micros),
         }
     });
     println!("| load | per second | CPU of each, µs |\n|---|---|---|");
@@ -184,7 +184,10 @@ async fn apply(load: Load, port: u16, seconds: u64) -> io::Result<u64> {
         Load::Inside(name) => {
             let mut connection = Connection::open(port).await?;
             let path = format!("/load/{name}/{seconds}");
-            let count = connection.post(&path).await?.and_then(|it| it.parse().ok());
+            let count = connection
+                .post(&path)
+                .await?
+                .and_then(|body| body.parse().ok());
             count.ok_or_else(|| failed(&path))
         }
         Load::Http { has_keys } => {

@@ -92,10 +92,10 @@ impl<'a> Deployment<'a> {
         }
         if self.nodes > 1 {
             let seeds: Vec<_> = (0..self.nodes)
-                .filter(|it| *it != node)
-                .map(|it| address(it, 3))
+                .filter(|other| *other != node)
+                .map(|other| address(other, 3))
                 .collect();
-            let voters: Vec<_> = (0..self.nodes).map(|it| format!("n{it}")).collect();
+            let voters: Vec<_> = (0..self.nodes).map(|other| format!("n{other}")).collect();
             let text = format!(
                 "cluster = 'storage'\nnode = 'n{node}'\nlisten = '{}'\nseeds = {seeds:?}\n\
                  key_file = 'gossip.key'\nplaintext_links_on_loopback = true\n\
@@ -121,7 +121,7 @@ impl<'a> Deployment<'a> {
             let found = connection
                 .post(&path)
                 .await?
-                .and_then(|it| it.parse::<u64>().ok());
+                .and_then(|body| body.parse::<u64>().ok());
             sum += found.ok_or_else(|| self.failed(&path))?;
         }
         Ok(sum)
@@ -140,7 +140,7 @@ impl<'a> Deployment<'a> {
     }
 
     fn failed(&self, request: &str) -> io::Error {
-        let log = fs::read_to_string(self.path("log", 0)).unwrap_or_else(|it| it.to_string());
+        let log = fs::read_to_string(self.path("log", 0)).unwrap_or_else(|error| error.to_string());
         io::Error::other(format!(
             "the request {request} has failed; the log is:\n{log}"
         ))

@@ -166,8 +166,10 @@ fn megabytes(count: u64, bytes: usize) -> f64 {
 /// Returns the megabytes that have crossed loopback in both directions, with their headers.
 fn traffic() -> io::Result<f64> {
     let devices = fs::read_to_string("/proc/net/dev")?;
-    let counters = devices.lines().find_map(|it| it.trim().strip_prefix("lo:"));
-    let bytes = counters.and_then(|it| it.split_whitespace().next()?.parse().ok());
+    let counters = devices
+        .lines()
+        .find_map(|line| line.trim().strip_prefix("lo:"));
+    let bytes = counters.and_then(|counters| counters.split_whitespace().next()?.parse().ok());
     bytes
         .map(|bytes| megabytes(bytes, 1))
         .ok_or_else(|| io::Error::other("/proc/net/dev has no loopback device"))

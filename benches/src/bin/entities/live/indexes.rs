@@ -76,7 +76,7 @@ impl Filled {
         let begun = Instant::now();
         let page = self.index.find(&bidder).limit(PAGE as usize).await?;
         let time = begun.elapsed();
-        if page.rows.len() as u64 != PAGE || page.rows.iter().any(|it| it.1.bidder != bidder) {
+        if page.rows.len() as u64 != PAGE || page.rows.iter().any(|row| row.1.bidder != bidder) {
             return Err(Failure::msg(format!("bidder {bidder} has the wrong rows")));
         }
         Ok(time)

@@ -85,9 +85,9 @@ impl Audience {
 fn per_node(nodes: &[Node], name: &str) -> f64 {
     let families = nodes.iter().flat_map(|node| node.system.metrics().read());
     let samples = families
-        .filter(|it| it.name == name)
-        .flat_map(|it| it.samples);
-    samples.map(|it| it.value).sum::<f64>() / nodes.len() as f64
+        .filter(|family| family.name == name)
+        .flat_map(|family| family.samples);
+    samples.map(|sample| sample.value).sum::<f64>() / nodes.len() as f64
 }
 
 /// Returns a key that a node owns.
@@ -100,7 +100,7 @@ fn key_on(node: &Node) -> Result<u64, Failure> {
         sharding
             .locate(&key.to_string())
             .owner
-            .map(|it| it.to_string())
+            .map(|owner| owner.to_string())
             == own
     };
     let key = (0..1000).find(is_own);

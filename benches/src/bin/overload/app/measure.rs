@@ -125,7 +125,7 @@ async fn capacity(client: &Client, load: Load) -> f64 {
 }
 
 fn median<'a>(samples: impl Iterator<Item = &'a Sample>) -> Duration {
-    let mut latencies: Vec<_> = samples.map(|it| it.latency).collect();
+    let mut latencies: Vec<_> = samples.map(|sample| sample.latency).collect();
     latencies.sort();
     latencies
         .get(latencies.len() / 2)
@@ -170,20 +170,21 @@ pub(super) async fn run(service: &Service, load: Load) -> Result<Row, Failure> {
             (start, load.duration)
         ),
     );
-    let is_useful = |it: &&Sample| it.status == Status::Ok && it.latency <= USEFUL_WITHIN;
+    let is_useful =
+        |sample: &&Sample| sample.status == Status::Ok && sample.latency <= USEFUL_WITHIN;
     let good = during
         .iter()
         .filter(is_useful)
-        .filter(|it| it.sent + it.latency <= load.duration);
+        .filter(|sample| sample.sent + sample.latency <= load.duration);
     let is_abnormal = |second: &u32| {
         let samples = || {
             after
                 .iter()
-                .filter(|it| it.sent.as_secs() == u64::from(*second))
+                .filter(|sample| sample.sent.as_secs() == u64::from(*second))
         };
-        !samples().all(|it| is_useful(&it)) || median(samples()) > 2 * normal
+        !samples().all(|sample| is_useful(&sample)) || median(samples()) > 2 * normal
     };
-    let with = |status| during.iter().filter(move |it| it.status == status);
+    let with = |status| during.iter().filter(move |sample| sample.status == status);
     Ok(Row {
         load,
         capacity,
@@ -194,7 +195,7 @@ pub(super) async fn run(service: &Service, load: Load) -> Result<Row, Failure> {
             .rfind(is_abnormal)
             .map_or(0, |last| last + 1),
         neighbor_failures: (load.work == Work::Wait)
-            .then(|| beside.iter().filter(|it| !is_useful(it)).count()),
+            .then(|| beside.iter().filter(|sample| !is_useful(sample)).count()),
         expired_sessions: service.sessions()? - sessions,
     })
 }
@@ -221,7 +222,7 @@ impl fmt::Display for Row {
             self.errors,
             self.recovery_seconds,
             self.neighbor_failures
-                .map_or("-".into(), |it| it.to_string()),
+                .map_or("-".into(), |count| count.to_string()),
             self.expired_sessions,
             if self.passes() { "hold" } else { "EXCEEDED" },
         )

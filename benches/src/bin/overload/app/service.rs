@@ -70,7 +70,7 @@ pub(super) async fn serve() -> ExitCode {
             let is_settled = sharding.is_none_or(|sharding| {
                 let owners = sharding.report().nodes.into_values();
                 owners
-                    .filter(|it| it.ranges > 64 && it.arriving == 0)
+                    .filter(|owner| owner.ranges > 64 && owner.arriving == 0)
                     .count()
                     == 3
             });

@@ -59,7 +59,7 @@ pub(crate) fn register(consensus: &Consensus) {
             ready(
                 polled
                     .upgrade()
-                    .and_then(|it| progress(&it, order.value.trim())),
+                    .and_then(|inner| progress(&inner, order.value.trim())),
             )
         });
         Some(vec![

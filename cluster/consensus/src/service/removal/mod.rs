@@ -142,7 +142,7 @@ impl Removing<'_> {
             _ if self.is_leaving() => match node.cordon("being removed").await {
                 Ok(()) => {
                     node.agent()
-                        .change_metadata(|it| it.health_percent = 0)
+                        .change_metadata(|metadata| metadata.health_percent = 0)
                         .await
                 }
                 failed => failed,

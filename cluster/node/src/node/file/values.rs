@@ -44,7 +44,9 @@ where
         let (number, shift) =
             units.find_map(|(unit, shift)| Some((text.trim().strip_suffix(unit)?, shift)))?;
         let bytes = i128::from(number.trim().parse::<u32>().ok()?) << shift;
-        T::try_from(bytes).ok().filter(|it| bounds.contains(it))
+        T::try_from(bytes)
+            .ok()
+            .filter(|value| bounds.contains(value))
     })
 }
 

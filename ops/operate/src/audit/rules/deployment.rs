@@ -21,7 +21,7 @@ pub(super) fn strict_liveness(picture: &Picture) -> Found {
 }
 
 pub(super) fn short_grace(picture: &Picture) -> Found {
-    let Some(grace) = picture.deployment.and_then(|it| it.grace) else {
+    let Some(grace) = picture.deployment.and_then(|deployment| deployment.grace) else {
         return Found::new();
     };
     let late = picture.children.iter().filter_map(|child| {

@@ -40,7 +40,7 @@ pub(super) fn span(span: FinishedSpan, scope: InstrumentationScope) -> SpanData 
     let mut links = SpanLinks::default();
     let follows = span
         .follows
-        .map(|it| Link::new(context(it, true), Vec::new(), 0));
+        .map(|followed| Link::new(context(followed, true), Vec::new(), 0));
     links.links.extend(follows);
     let mut events = SpanEvents::default();
     events.dropped_count = span.events_dropped;

@@ -36,17 +36,17 @@ type Wrap = fn(Value) -> Value;
 
 /// Each way to nest a value, with the levels that it adds.
 const SHAPES: [(usize, Wrap); 11] = [
-    (1, |it| Value::Newtype(it.into())),
-    (1, |it| Value::Tuple(0, it.into())),
-    (1, |it| Value::Struct { next: it.into() }),
-    (2, |it| Value::InOption(Some(it.into()))),
-    (2, |it| Value::InSeq(vec![it])),
-    (2, |it| Value::InTuple((0, it.into()))),
-    (2, |it| Value::InKey([(it, 0)].into())),
-    (2, |it| Value::InMap([(0, it)].into())),
-    (2, |it| Value::InNewtype(Newtype(it.into()))),
-    (2, |it| Value::InTupleStruct(Pair(0, it.into()))),
-    (2, |it| Value::InStruct(Named { next: it.into() })),
+    (1, |inner| Value::Newtype(inner.into())),
+    (1, |inner| Value::Tuple(0, inner.into())),
+    (1, |inner| Value::Struct { next: inner.into() }),
+    (2, |inner| Value::InOption(Some(inner.into()))),
+    (2, |inner| Value::InSeq(vec![inner])),
+    (2, |inner| Value::InTuple((0, inner.into()))),
+    (2, |inner| Value::InKey([(inner, 0)].into())),
+    (2, |inner| Value::InMap([(0, inner)].into())),
+    (2, |inner| Value::InNewtype(Newtype(inner.into()))),
+    (2, |inner| Value::InTupleStruct(Pair(0, inner.into()))),
+    (2, |inner| Value::InStruct(Named { next: inner.into() })),
 ];
 
 /// Runs `test` with the stack size of a tokio worker.

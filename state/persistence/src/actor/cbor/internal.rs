@@ -43,7 +43,9 @@ fn varies<T: Serialize + DeserializeOwned>(decoded: &T, bytes: &[u8]) -> bool {
 
 fn changed(before: &Trace, after: &Trace) -> CodecError {
     let place = before.difference(after);
-    let place = place.map_or("the value".into(), |it| format!("`{}`", Abbreviated(&it)));
+    let place = place.map_or("the value".into(), |place| {
+        format!("`{}`", Abbreviated(&place))
+    });
     format!(
         "{place} would decode as another value; use a tagged enum instead of a nested option or \
          overlapping untagged variants"
@@ -57,7 +59,7 @@ fn undecodable(cause: &str, value: &Trace) -> CodecError {
     let paths = value.unbufferable.iter().filter(|path| !path.is_empty());
     let paths: Vec<_> = paths
         .take(4)
-        .map(|it| format!("`{}`", Abbreviated(it)))
+        .map(|path| format!("`{}`", Abbreviated(path)))
         .collect();
     if !paths.is_empty() && !cause.contains("missing field") {
         error += "; serde's `tag`, `untagged` and `flatten` do not support the type of ";

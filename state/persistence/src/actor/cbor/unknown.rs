@@ -40,7 +40,10 @@ pub(super) fn report(name: &'static str, path: &[&str]) {
         if counts.len() >= COUNTED_MAX && !counts.contains_key(&key) {
             key.1 = "*".into();
         }
-        *counts.entry(key).and_modify(|it| *it += 1).or_insert(1)
+        *counts
+            .entry(key)
+            .and_modify(|count| *count += 1)
+            .or_insert(1)
     };
     if count.is_power_of_two() {
         tracing::warn!(
@@ -57,7 +60,7 @@ pub(super) fn report(name: &'static str, path: &[&str]) {
 pub(super) fn is_declared(path: &[&str], drops: &[&str]) -> bool {
     drops.iter().any(|declared| {
         let mut names = path.iter().rev().copied();
-        path.last() == Some(declared) || declared.rsplit('.').all(|it| names.next() == Some(it))
+        path.last() == Some(declared) || declared.rsplit('.').all(|part| names.next() == Some(part))
     })
 }
 
@@ -85,7 +88,9 @@ pub(super) fn check(
         let probed = digest_of(&[&stored[..start], PROBE, &stored[end..]].concat());
         // A default such as the current time makes each decoded value differ from the others.
         let stable = || digest_of(stored).filter(|digest| digest_of(stored) == Some(*digest));
-        if probed.is_some_and(|it| expected.get_or_insert_with(stable).unwrap_or(it) == it) {
+        if probed
+            .is_some_and(|digest| expected.get_or_insert_with(stable).unwrap_or(digest) == digest)
+        {
             report(name, &suspect.path);
         } else {
             search.path = suspect.path;
@@ -138,9 +143,9 @@ impl<'a> Search<'a> {
 
     fn suspect(&mut self, value: Item<'a>, added: &BTreeMap<Item<'a>, Item<'a>>) {
         let suspects = &mut self.suspects;
-        if suspects.len() < PROBES_MAX && suspects.iter().all(|it| it.path != self.path) {
+        if suspects.len() < PROBES_MAX && suspects.iter().all(|suspect| suspect.path != self.path) {
             let added = added.values().copied();
-            let renamed = added.min_by_key(|it| it.0.len().abs_diff(value.0.len()));
+            let renamed = added.min_by_key(|candidate| candidate.0.len().abs_diff(value.0.len()));
             suspects.push_back(Suspect {
                 path: self.path.clone(),
                 value,

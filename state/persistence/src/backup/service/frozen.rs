@@ -190,9 +190,9 @@ impl Listed {
             last,
             snapshots: located
                 .clone()
-                .map(|it| (it.sequence, it.segment))
+                .map(|located| (located.sequence, located.segment))
                 .collect(),
-            oldest_segment: runs.chain(located.map(|it| it.segment)).min(),
+            oldest_segment: runs.chain(located.map(|located| located.segment)).min(),
         }
     }
 }
@@ -348,7 +348,7 @@ async fn copy(
     let mut has_snapshots = false;
     if is_complete {
         let values = contents.snapshots(&want.journal, *spent).await?;
-        *spent += values.iter().map(|(_, it)| it.size()).sum::<usize>();
+        *spent += values.iter().map(|(_, value)| value.size()).sum::<usize>();
         let sums = values.iter().map(|(at, value)| (*at, value.add_to(0)));
         let sums: Vec<_> = sums.collect();
         has_snapshots = sums != summary.snapshots;
@@ -403,7 +403,7 @@ impl Excerpt {
         Self {
             upcoming: wants
                 .iter()
-                .map(|it| upcoming(it).unwrap_or_default())
+                .map(|want| upcoming(want).unwrap_or_default())
                 .collect(),
             shared,
             opened: 0,
@@ -461,9 +461,13 @@ impl Contents for Excerpt {
             .read(&self.shared, &mut batch, BLOCK_BYTES / 4, left)
             .await?;
         batch.truncate_at(span.last + 1);
-        let events = batch
-            .events()
-            .map(|(_, it)| self.value(it.kind, it.version, Bytes::copy_from_slice(it.payload)));
+        let events = batch.events().map(|(_, record)| {
+            self.value(
+                record.kind,
+                record.version,
+                Bytes::copy_from_slice(record.payload),
+            )
+        });
         Ok(events.collect())
     }
 

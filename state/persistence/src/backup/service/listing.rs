@@ -64,7 +64,10 @@ impl Listings {
     /// Returns up to [`PAGE`] journals of a range, from `offset` on.
     pub(super) async fn page(&self, range: u16, offset: usize) -> Result<Journals, StorageError> {
         let mut listed = self.listed.lock().await;
-        if listed.get(&range).is_none_or(|it| it.dropped > offset) {
+        if listed
+            .get(&range)
+            .is_none_or(|listing| listing.dropped > offset)
+        {
             self.list(&mut listed, range).await?;
         }
         let listing = listed.get_mut(&range).expect("it was listed");
@@ -87,14 +90,14 @@ impl Listings {
         let find = |listing: &Listing| {
             wants
                 .iter()
-                .filter_map(|it| listing.journals.find(&it.journal))
+                .filter_map(|want| listing.journals.find(&want.journal))
                 .collect::<Journals>()
         };
         let mut listed = self.listed.lock().await;
         if let Some(found) = listed
             .get(&range)
             .map(find)
-            .filter(|it| it.len() == wants.len())
+            .filter(|found| found.len() == wants.len())
         {
             return Ok(found);
         }
@@ -132,7 +135,7 @@ impl Listings {
             let read = async move {
                 let mut page = Vec::new();
                 let next = pinned
-                    .page(first, &mut |at, it| page.push((at, it.clone())))
+                    .page(first, &mut |at, journal| page.push((at, journal.clone())))
                     .await?;
                 for (number, journal) in page {
                     // These describe the store itself, and mean nothing in another one.
@@ -153,7 +156,7 @@ impl Listings {
         let sort = move || {
             listed
                 .values_mut()
-                .for_each(|it| it.journals.sort_by_name());
+                .for_each(|listing| listing.journals.sort_by_name());
             listed
         };
         Ok(store::blocking(&self.store, sort).await)

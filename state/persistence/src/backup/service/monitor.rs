@@ -171,7 +171,8 @@ fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
                 parts_done,
                 bytes,
             } = &run.progress;
-            let [done, all, bytes] = [parts_done, parts, bytes].map(|it| it.load(Relaxed));
+            let [done, all, bytes] =
+                [parts_done, parts, bytes].map(|counter| counter.load(Relaxed));
             Ok(format!("running {done} {all} {bytes}"))
         }
         Some(Ok(backup)) => {

@@ -337,7 +337,7 @@ impl ServiceBackup {
             is_whole &= handles
                 .iter()
                 .map(Journal::last_sequence)
-                .eq(page.iter().map(|(_, it)| it.summary.end()));
+                .eq(page.iter().map(|(_, journal)| journal.summary.end()));
             tokio::task::coop::consume_budget().await;
         }
         if !is_whole {

@@ -117,7 +117,7 @@ impl FrozenRows {
         weights.retain(|(number, _)| end.is_none_or(|end| *number < end));
         weight = weights
             .iter()
-            .fold(weight, |sum, it| sum.wrapping_add(it.1));
+            .fold(weight, |sum, weight| sum.wrapping_add(weight.1));
         if end.is_none() {
             self.check_total(range, weight)?;
         }
@@ -141,17 +141,17 @@ impl FrozenRows {
         if integrity
             .current()
             .1
-            .is_some_and(|it| it.get(Slot::EarlierLoss) > 0)
+            .is_some_and(|totals| totals.get(Slot::EarlierLoss) > 0)
         {
             return Err(integrity.found_loss(Slot::EarlierLoss));
         }
         let is_of_part =
             |slot| matches!(slot, Slot::Range(Some(it)) if it == range || !self.is_divided);
         let expected = self.totals.as_ref().map(|totals| {
-            let sums = totals.iter().filter(|it| is_of_part(it.0));
-            sums.fold(0_u64, |sum, it| sum.wrapping_add(it.1))
+            let sums = totals.iter().filter(|total| is_of_part(total.0));
+            sums.fold(0_u64, |sum, total| sum.wrapping_add(total.1))
         });
-        if expected.is_none_or(|it| it == weight) {
+        if expected.is_none_or(|expected| expected == weight) {
             Ok(())
         } else {
             Err(integrity.found_loss(Slot::Range(Some(range))))
@@ -230,7 +230,7 @@ fn listed(row: &JournalRow, head: &Head) -> Listed {
         last,
         snapshots: head
             .values()
-            .map(|it| (it.first, it.position.map_or(u32::MAX, age_class)))
+            .map(|span| (span.first, span.position.map_or(u32::MAX, age_class)))
             .collect(),
         oldest_segment: Some(age_class(row.created)),
     }
@@ -256,10 +256,10 @@ impl Excerpt<'_> {
         if entries.is_empty() {
             table.integrity.confirm(&*table.backend, span).await?;
         }
-        let value = |it: Entry| Value {
-            name: it.name.to_string(),
-            version: it.version,
-            payload: Bytes::copy_from_slice(&it.payload),
+        let value = |entry: Entry| Value {
+            name: entry.name.to_string(),
+            version: entry.version,
+            payload: Bytes::copy_from_slice(&entry.payload),
         };
         Ok(entries.into_iter().map(value).collect())
     }

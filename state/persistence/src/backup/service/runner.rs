@@ -254,7 +254,7 @@ impl Inner {
             && status
                 .failure
                 .as_ref()
-                .is_some_and(|it| it.1 < status.newest)
+                .is_some_and(|failure| failure.1 < status.newest)
         {
             status.failure = None;
         }

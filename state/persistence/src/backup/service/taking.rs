@@ -235,7 +235,7 @@ async fn doubt(cut: &dyn Cut, part: &PartId, earlier: Mark) -> Result<Option<&'s
     let response = cut
         .call(part, format::encode(&Request::Continues(earlier)))
         .await;
-    match response.map(|it| format::decode(&it)) {
+    match response.map(|response| format::decode(&response)) {
         Ok(Some(true)) => Ok(None),
         Ok(_) => Ok(Some(
             "the store cannot prove that it continues the last backup: it was rolled back, has \

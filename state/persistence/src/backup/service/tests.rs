@@ -80,7 +80,7 @@ impl Service {
     async fn append(&self, journal: &str, payloads: &[&[u8]]) {
         let events: Vec<_> = payloads
             .iter()
-            .map(|it| NewEvent::new("added", 1, it))
+            .map(|payload| NewEvent::new("added", 1, payload))
             .collect();
         let journal = self.store().journal(journal);
         journal.append(Expected::Any, &events).await.unwrap();
@@ -120,9 +120,14 @@ async fn dump(store: &Store) -> Dump {
         let mut replay = journal.replay(journal.first_sequence()..);
         while let Some(batch) = replay.next().await.unwrap() {
             let batch = batch.iter();
-            events.extend(
-                batch.map(|it| (it.sequence, it.name.into(), it.version, it.payload.into())),
-            );
+            events.extend(batch.map(|event| {
+                (
+                    event.sequence,
+                    event.name.into(),
+                    event.version,
+                    event.payload.into(),
+                )
+            }));
         }
         for at_most in [Some(u64::MAX), journal.older_snapshot()]
             .into_iter()
@@ -269,7 +274,10 @@ async fn damage_in_any_file_is_found_and_never_restored() {
     assert!(archive.drilled_at().await.is_some() && !scratch.exists());
 
     let mut packs = files(service.dir.path());
-    packs.retain(|file| file.extension().is_some_and(|it| it == "pack"));
+    packs.retain(|file| {
+        file.extension()
+            .is_some_and(|extension| extension == "pack")
+    });
     fs::remove_file(&packs[0]).unwrap();
     assert!(backups.take().await.unwrap().is_full);
     assert!(restored(&archive, None).await.unwrap() == dump(&service.store()).await);

@@ -24,7 +24,7 @@ async fn marker(store: &Store) -> Result<Option<Snapshot>> {
 pub async fn is_upgraded(store: &Store) -> Result<bool> {
     Ok(marker(store)
         .await?
-        .is_some_and(|it| it.version >= UPGRADED))
+        .is_some_and(|marker| marker.version >= UPGRADED))
 }
 
 /// Makes release 0.1.2 refuse the store. A restore must have finished.

@@ -42,7 +42,10 @@ impl Log {
             let bytes = (index.len() * JOURNAL_BYTES).max(index.paging.changed_bytes);
             let is_large =
                 bytes > indexer.disk.cache.small_bytes() || index.finished.len() > SEGMENTS_MAX;
-            let saved = indexer.manifest.as_ref().map_or(0, |(_, it)| it.position);
+            let saved = indexer
+                .manifest
+                .as_ref()
+                .map_or(0, |(_, manifest)| manifest.position);
             (is_large || index.has_files()) && saved < self.position
         })
     }
@@ -87,11 +90,11 @@ impl Log {
         let covered = indexer
             .manifest
             .as_ref()
-            .map_or(&[][..], |(_, it)| &it.segments);
+            .map_or(&[][..], |(_, manifest)| &manifest.segments);
         lengths.extend(
             covered
                 .iter()
-                .map(|it| (u64::from(it.segment), it.file_length)),
+                .map(|covered| (u64::from(covered.segment), covered.file_length)),
         );
         let checkpoint = self
             .shared
@@ -148,7 +151,7 @@ impl Log {
         }
         if let Some(mut indexer) = self
             .indexer
-            .take_if(|it| it.disk.is_distrusted.load(Relaxed))
+            .take_if(|indexer| indexer.disk.is_distrusted.load(Relaxed))
             && indexer.manifest.is_some()
         {
             indexer.discard_manifest();
@@ -162,7 +165,8 @@ impl Log {
     /// Runs a step. The `sequence` of its outcome is the number of obsolete files that remain.
     pub(in crate::log) async fn run_step(&mut self, step: &Step) -> Outcome {
         let (None, Some(indexer)) = (&self.ended, &mut self.indexer) else {
-            return (self.ended.as_ref()).map_or(Ok(Committed::NOTHING), |it| Err(it.refusal()));
+            return (self.ended.as_ref())
+                .map_or(Ok(Committed::NOTHING), |ended| Err(ended.refusal()));
         };
         match indexer
             .run(&mut *self.storage, &self.shared.index, step)
@@ -182,9 +186,13 @@ impl Shared {
     /// Replaces long lists of offsets with their place in the table of a scanned segment.
     async fn adopt_table(&self, segment: u32) -> Result<(), StorageError> {
         let mut long = Vec::new();
-        self.mentions(segment, &mut |it| {
-            if it.events.end - it.events.start > OFFSETS_MAX as u64 {
-                long.extend(it.offsets_at.map(|at| (it.journal, it.events, at)));
+        self.mentions(segment, &mut |mention| {
+            if mention.events.end - mention.events.start > OFFSETS_MAX as u64 {
+                long.extend(
+                    mention
+                        .offsets_at
+                        .map(|at| (mention.journal, mention.events, at)),
+                );
             }
         })
         .await?;
@@ -193,7 +201,7 @@ impl Shared {
             for run in index
                 .journal_mut(number)
                 .into_iter()
-                .flat_map(|it| &mut it.runs)
+                .flat_map(|journal| &mut journal.runs)
             {
                 let is_long = matches!(&run.entries, Entries::Here(all) if all.len() > OFFSETS_MAX);
                 if is_long && run.segment == segment && (run.first..run.end) == events {

@@ -88,7 +88,7 @@ impl Disk {
         let unreadable = self.unreadable.locked().take();
         if let Some((file, offset, length)) = unreadable
             && let Ok(files) = storage.io().list().await
-            && files.iter().any(|it| it.name == file)
+            && files.iter().any(|info| info.name == file)
             && let Err(error) = self.read(&file, offset, length).await
         {
             self.damaged(error);

@@ -190,7 +190,7 @@ impl Shared {
     ) -> Result<(), StorageError> {
         let mut goes_on = true;
         loop {
-            let mut visit = |number, it: &Journal| goes_on = goes_on && visit(number, it);
+            let mut visit = |number, journal: &Journal| goes_on = goes_on && visit(number, journal);
             match self.page(first, &mut visit).await? {
                 Some(next) if goes_on => first = next,
                 _ => return Ok(()),
@@ -354,7 +354,10 @@ impl<'j> Page<'j> {
         filed: &'j [(u64, Journal)],
         is_erased: impl Fn(u64) -> bool,
     ) {
-        self.add(filed.iter().map(|(number, it)| (*number, it)), is_erased);
+        self.add(
+            filed.iter().map(|(number, journal)| (*number, journal)),
+            is_erased,
+        );
     }
 
     pub(super) fn visit(mut self, visit: &mut dyn FnMut(u64, &Journal)) -> Option<u64> {

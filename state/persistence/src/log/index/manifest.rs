@@ -56,7 +56,12 @@ pub(super) struct Covered {
 
 /// Returns the ID of the history that has the entry before `position`.
 pub(super) fn history_before(histories: &[History], position: u64) -> Option<u64> {
-    Some(histories.iter().rfind(|it| it.first < position)?.id)
+    Some(
+        histories
+            .iter()
+            .rfind(|history| history.first < position)?
+            .id,
+    )
 }
 
 fn put_all<const N: usize>(into: &mut Vec<u8>, numbers: [u64; N]) {

@@ -22,8 +22,8 @@ const STEP_BLOCKS: usize = 64;
 /// Returns the first of the files that should be merged with all newer ones.
 fn first_due(trees: &[Arc<Tree>]) -> Option<usize> {
     let sum =
-        |trees: &[Arc<Tree>], of: fn(&Tree) -> u64| trees.iter().map(|it| of(it)).sum::<u64>();
-    if 4 * sum(trees, |it| it.tombstones) > sum(trees, |it| it.entries) {
+        |trees: &[Arc<Tree>], of: fn(&Tree) -> u64| trees.iter().map(|tree| of(tree)).sum::<u64>();
+    if 4 * sum(trees, |tree| tree.tombstones) > sum(trees, |tree| tree.entries) {
         return Some(0);
     }
     let is_outweighed = |at: &usize| trees[*at].length() <= sum(&trees[at + 1..], Tree::length);

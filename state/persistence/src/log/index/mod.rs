@@ -307,7 +307,8 @@ impl Index {
     /// Returns a page of the names of the journals that have been written to.
     pub(crate) fn scan(&self, scan: &Scan) -> Vec<Arc<str>> {
         let names = self.numbers.range::<str, _>(scan.bounds());
-        let names = names.filter(|(_, at)| self.journal(**at).is_some_and(|it| it.last > 0));
+        let names =
+            names.filter(|(_, at)| self.journal(**at).is_some_and(|journal| journal.last > 0));
         let names = names.map(|(name, _)| name.clone());
         if scan.is_backward {
             names.rev().take(scan.limit).collect()

@@ -136,7 +136,8 @@ impl Index {
     /// Returns the exact usage of all journals.
     pub(crate) fn usage(&self) -> Usage {
         let mut usage = self.paging.usage.clone();
-        self.journals().for_each(|it| usage.count(Sign::Plus, it));
+        self.journals()
+            .for_each(|journal| usage.count(Sign::Plus, journal));
         usage
     }
 
@@ -246,7 +247,7 @@ impl Index {
     fn changed(&self) -> impl Iterator<Item = (u64, &Journal, Filed)> {
         let changed = self
             .journals_from(0)
-            .filter(|(_, it)| it.change != Change::None);
+            .filter(|(_, journal)| journal.change != Change::None);
         changed.map(|(number, journal)| {
             let is_named = journal.home != 0 || self.find(&journal.name) == Some(number);
             let filed = match (is_named, journal.last) {

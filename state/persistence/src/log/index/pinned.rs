@@ -108,7 +108,9 @@ impl Pinned {
         let pin = &index.pins.0[&self.id];
         page.end = pin.end;
         page.add(
-            pin.journals.range(first..).map(|(at, it)| (*at, it)),
+            pin.journals
+                .range(first..)
+                .map(|(at, journal)| (*at, journal)),
             |_| false,
         );
         if pin.erased.is_none() {
@@ -251,7 +253,7 @@ mod tests {
             let mut journals = Vec::new();
             let mut next = Some(0);
             while let Some(first) = next {
-                let mut add = |number, it: &Journal| journals.push((number, it.clone()));
+                let mut add = |number, journal: &Journal| journals.push((number, journal.clone()));
                 next = pinned.page(first, &mut add).await.unwrap();
                 (0..64).for_each(|_| change());
             }

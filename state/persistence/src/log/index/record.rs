@@ -172,7 +172,7 @@ impl Files {
         let journal = self.journal(number).await?;
         Ok((
             number,
-            self.require(journal.filter(|it| *it.name == *name))?,
+            self.require(journal.filter(|journal| *journal.name == *name))?,
         ))
     }
 
@@ -184,7 +184,11 @@ impl Files {
     pub(super) async fn resident(self) -> Result<Vec<(u64, Journal)>, StorageError> {
         let mut walk = self.seek(&[RESIDENT], false).await?;
         let mut journals = Vec::new();
-        while let Some(found) = walk.next().await?.filter(|it| it.key()[0] == RESIDENT) {
+        while let Some(found) = walk
+            .next()
+            .await?
+            .filter(|entry| entry.key()[0] == RESIDENT)
+        {
             if !found.value().is_empty() {
                 journals.push(walk.files.journal_of(&found).await?);
             }
@@ -202,7 +206,7 @@ impl Files {
         let mut walk = files.seek(&journal_key(first), false).await?;
         let mut journals = Vec::new();
         while journals.len() < limit
-            && let Some(found) = walk.next().await?.filter(|it| it.key()[0] == JOURNAL)
+            && let Some(found) = walk.next().await?.filter(|entry| entry.key()[0] == JOURNAL)
         {
             if !found.value().is_empty() {
                 let digits = found.key().iter().skip(2);

@@ -109,7 +109,10 @@ impl Survey {
 
     async fn resume(&mut self, files: &[FileInfo], spill: Spill<'_>) -> Result<Segments, Unusable> {
         let (checkpoint, index_files) = spill.writer.read_manifest(files).await?;
-        let last = checkpoint.segments.last().map_or(0, |it| it.segment.into());
+        let last = checkpoint
+            .segments
+            .last()
+            .map_or(0, |covered| covered.segment.into());
         let mut later = files.to_vec();
         later.retain(|file| segment_of(&file.name) >= Some(last));
         let mut members = self.members(&later).await?;
@@ -207,8 +210,9 @@ impl Survey {
         let mut changes = Vec::new();
         let end = self.index.paging.end;
         if self.index.has_files() {
-            table::mentions(0, table, &mut |it| {
-                changes.extend((it.journal < end).then_some((it.journal, it.events)));
+            table::mentions(0, table, &mut |mention| {
+                changes
+                    .extend((mention.journal < end).then_some((mention.journal, mention.events)));
             });
         }
         Box::pin(self.prepare(changes)).await
@@ -254,7 +258,7 @@ impl Survey {
         for it in self
             .untabled
             .iter_mut()
-            .filter(|it| it.touched.table.is_none())
+            .filter(|segment| segment.touched.table.is_none())
         {
             let mut body = Vec::new();
             table::encode(
@@ -309,8 +313,9 @@ impl IndexWriter {
                 .collect();
             if needed.iter().all(|file| files.contains(file)) {
                 let checkpoint = Arc::new(checkpoint);
-                self.obsolete
-                    .retain(|(it, _)| it != name && needed.iter().all(|file| file.name != *it));
+                self.obsolete.retain(|(obsolete, _)| {
+                    obsolete != name && needed.iter().all(|file| file.name != *obsolete)
+                });
                 self.manifest = Some((name.clone(), checkpoint.clone()));
                 return Ok((checkpoint, Files::new(&self.disk, trees)));
             }

@@ -81,11 +81,22 @@ async fn content(store: &Store, name: &str) -> Result<Content, ReadError> {
     let last = journal.load().await?;
     let mut replay = journal.replay(journal.first_sequence()..);
     while let Some(batch) = replay.next().await? {
-        assert!(batch.iter().all(|it| it.name == event(it.payload).name));
-        events.extend(batch.iter().map(|it| (it.sequence, it.payload[0])));
+        assert!(
+            batch
+                .iter()
+                .all(|record| record.name == event(record.payload).name)
+        );
+        events.extend(
+            batch
+                .iter()
+                .map(|record| (record.sequence, record.payload[0])),
+        );
     }
-    let snapshot = journal.snapshot(u64::MAX).await.map_err(|it| it.error)?;
-    let snapshot = snapshot.map(|it| (it.sequence, it.payload[0]));
+    let snapshot = journal
+        .snapshot(u64::MAX)
+        .await
+        .map_err(|failure| failure.error)?;
+    let snapshot = snapshot.map(|snapshot| (snapshot.sequence, snapshot.payload[0]));
     Ok(Content {
         last,
         events,
@@ -179,7 +190,7 @@ impl Model {
         assert_eq!(states.len(), self.journals.len());
         for ((name, expected), state) in self.journals.iter().zip(states) {
             assert_eq!(content(store, name).await.unwrap(), *expected, "{name}");
-            let state = state.map(|it| (it.sequence, it.payload[0]));
+            let state = state.map(|state| (state.sequence, state.payload[0]));
             assert_eq!(state, expected.snapshot, "{name}");
         }
         let mut scan = Scan::prefix("", 1 + random.below(9) as usize);
@@ -189,8 +200,8 @@ impl Model {
             let page = store.scan(scan.clone()).await.unwrap();
             names.extend(
                 page.iter()
-                    .filter(|it| it.ends_with(suffix))
-                    .map(|it| it.to_string()),
+                    .filter(|name| name.ends_with(suffix))
+                    .map(|name| name.to_string()),
             );
             scan = match page.get(scan.limit - 1) {
                 Some(last) if scan.is_backward => scan.before(last),
@@ -201,7 +212,7 @@ impl Model {
         if scan.is_backward {
             names.reverse();
         }
-        let existing = self.journals.iter().filter(|(_, it)| it.last > 0);
+        let existing = self.journals.iter().filter(|(_, journal)| journal.last > 0);
         assert_eq!(
             names,
             existing.map(|(name, _)| name.clone()).collect::<Vec<_>>()
@@ -220,12 +231,20 @@ fn compare_with_log(store: &Store, disk: &SimulatedDisk) {
         store
             .journals("")
             .iter()
-            .eq(expected.journals().map(|it| &it.name))
+            .eq(expected.journals().map(|journal| &journal.name))
     );
-    let places = |it: &Journal| {
-        let runs = it.runs.iter().filter(|run| run.end > it.deleted + 1);
-        let runs = runs.map(|run| (run.first.max(it.deleted + 1), run.end, run.segment));
-        (it.last, it.deleted, it.snapshots, runs.collect::<Vec<_>>())
+    let places = |journal: &Journal| {
+        let runs = journal
+            .runs
+            .iter()
+            .filter(|run| run.end > journal.deleted + 1);
+        let runs = runs.map(|run| (run.first.max(journal.deleted + 1), run.end, run.segment));
+        (
+            journal.last,
+            journal.deleted,
+            journal.snapshots,
+            runs.collect::<Vec<_>>(),
+        )
     };
     for (number, expected) in expected.journals_from(0) {
         let found = block_on(shared.with_journal(number, &|_| true, Journal::clone));
@@ -451,7 +470,10 @@ async fn scrubber_finds_damage_in_an_index_file() {
         .find(|(name, _)| *name == file)
         .unwrap()
         .1;
-    let in_last_leaf = damaged.windows(5).rposition(|it| it == b"key/8").unwrap();
+    let in_last_leaf = damaged
+        .windows(5)
+        .rposition(|window| window == b"key/8")
+        .unwrap();
     disk.flip(&file, in_last_leaf as u64, 1);
     let store = store.open(disk.storage()).await.unwrap();
     until("the store has failed", || store.has_failed()).await;
@@ -566,7 +588,7 @@ fn purge_removes_a_name_from_the_index_files() {
     let has_name = || {
         disk.contents()
             .iter()
-            .any(|(_, bytes)| bytes.windows(6).any(|it| it == b"key/17"))
+            .any(|(_, bytes)| bytes.windows(6).any(|window| window == b"key/17"))
     };
     let store = open(&disk, 100_000);
     let reader = Pinned::new(&store.inner.shared);
@@ -591,14 +613,20 @@ fn pin_keeps_its_moment_across_checkpoints() {
         let store = open(&SimulatedDisk::seeded(seed), 5000);
         for _ in 0..8 {
             (0..15).for_each(|_| block_on(model.change(&store, random, "")));
-            let expected = model.journals.iter().filter(|(_, it)| it.last > 0);
-            let expected: Vec<_> = expected.map(|(name, it)| (name.clone(), it.last)).collect();
+            let expected = model
+                .journals
+                .iter()
+                .filter(|(_, journal)| journal.last > 0);
+            let expected: Vec<_> = expected
+                .map(|(name, journal)| (name.clone(), journal.last))
+                .collect();
             let pinned = Pinned::new(&store.inner.shared);
             let mut found = Vec::new();
             let mut next = Some(0);
             while let Some(first) = next {
                 (0..4).for_each(|_| block_on(model.change(&store, random, "")));
-                let mut add = |_, it: &Journal| found.push((it.name.to_string(), it.last));
+                let mut add =
+                    |_, journal: &Journal| found.push((journal.name.to_string(), journal.last));
                 next = block_on(pinned.page(first, &mut add)).unwrap();
             }
             found.sort();
@@ -653,7 +681,7 @@ async fn new_follower_gets_each_event_once_while_journals_change() {
     let stored = store
         .journals("")
         .into_iter()
-        .map(|it| (it.clone(), store.journal(it).last_sequence()));
+        .map(|name| (name.clone(), store.journal(name).last_sequence()));
     assert_eq!(seen, stored.collect::<BTreeMap<_, _>>());
     assert!(rounds > 1);
 }

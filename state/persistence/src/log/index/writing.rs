@@ -93,13 +93,18 @@ async fn write(
 
 fn trees_of(index: &Mutex<Index>) -> Vec<Arc<Tree>> {
     let files = &index.locked().paging.files;
-    files.as_ref().map_or_else(Vec::new, |it| it.trees.to_vec())
+    files
+        .as_ref()
+        .map_or_else(Vec::new, |files| files.trees.to_vec())
 }
 
 impl IndexWriter {
     /// Creates a writer for which all existing index files are obsolete.
     pub(super) fn new(disk: Arc<Disk>, files: &[FileInfo]) -> Self {
-        let names = files.iter().map(|it| &it.name).filter(|it| it.is_index());
+        let names = files
+            .iter()
+            .map(|file| &file.name)
+            .filter(|name| name.is_index());
         Self {
             share: Share::new(disk.cache.clone()),
             disk,
@@ -217,7 +222,7 @@ impl IndexWriter {
         tree: &Tree,
     ) -> Result<(), StorageError> {
         let mut trees = trees_of(index);
-        let are_inputs = |trees: &[Arc<Tree>]| trees.iter().map(|it| &it.id).eq(inputs);
+        let are_inputs = |trees: &[Arc<Tree>]| trees.iter().map(|tree| &tree.id).eq(inputs);
         let first = trees.windows(inputs.len()).position(are_inputs);
         // The last step of a cancelled purge can still have been queued when this merge started.
         let Some(first) = first.filter(|_| self.merging == Some(tree.id)) else {
@@ -227,7 +232,7 @@ impl IndexWriter {
         let replaced: Vec<_> = trees
             .splice(first..first + inputs.len(), [Arc::new(tree.clone())])
             .collect();
-        let checkpoint = self.manifest.as_ref().map(|(_, it)| it.clone());
+        let checkpoint = self.manifest.as_ref().map(|(_, manifest)| manifest.clone());
         self.publish(storage, checkpoint, &trees).await?;
         index.locked().paging.files = Some(Files::new(&self.disk, trees));
         self.merging = None;
@@ -272,7 +277,11 @@ impl IndexWriter {
 
     /// Removes the obsolete files that have no readers.
     async fn sweep(&mut self, storage: &mut dyn Storage) -> Result<(), StorageError> {
-        while let Some(at) = self.obsolete.iter().position(|it| it.1.strong_count() == 0) {
+        while let Some(at) = self
+            .obsolete
+            .iter()
+            .position(|obsolete| obsolete.1.strong_count() == 0)
+        {
             match storage.io().remove(&self.obsolete[at].0).await {
                 Err(error) if error.kind != StorageErrorKind::NotFound => return Err(error),
                 _ => self.obsolete.swap_remove(at),

@@ -334,7 +334,7 @@ impl<'c> Array<'c> {
                     array.resize(array.len() + count, nth)
                 }
                 (Self::Bytes(array), Argument::ByteStrings(all)) => {
-                    array.extend(all.iter().map(|it| &**it))
+                    array.extend(all.iter().map(|call| &**call))
                 }
                 _ => unreachable!("all calls of a function have arguments of the same types"),
             }

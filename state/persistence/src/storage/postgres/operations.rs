@@ -201,7 +201,8 @@ impl Link {
                     Some(Format::One) => link.read_tables(&reads).await,
                     Some(Format::Two) => {
                         let calls = reads.iter();
-                        let calls = calls.map(|it| format2::read(&link, &it.file, it.id, it.range));
+                        let calls =
+                            calls.map(|call| format2::read(&link, &call.file, call.id, call.range));
                         // Yielding between the calls would split their batch.
                         tokio::task::coop::unconstrained(try_join_all(calls)).await
                     }

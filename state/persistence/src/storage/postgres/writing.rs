@@ -106,7 +106,9 @@ impl AsyncStorage for Postgres {
                 link.cache.set_ids(ids.clone());
             }
             if self.writer.claim.is_some() {
-                let lengths = files.iter().map(|(it, _)| (it.name.clone(), it.length));
+                let lengths = files
+                    .iter()
+                    .map(|(file, _)| (file.name.clone(), file.length));
                 (self.writer.ids, self.writer.lengths) = (ids.collect(), lengths.collect());
             }
             Ok(files.into_iter().map(|(file, _)| file).collect())

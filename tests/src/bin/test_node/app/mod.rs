@@ -121,7 +121,7 @@ impl crate::blackbox::Service for Service {
             }
             Request::Owner(key) => {
                 let sharding = self.sharding.as_ref();
-                json!(sharding.and_then(|it| it.locate(&key.to_string()).owner))
+                json!(sharding.and_then(|sharding| sharding.locate(&key.to_string()).owner))
             }
             Request::Health => json!(self.health()),
             Request::Problems(nodes) => json!(match &self.sharding {
@@ -185,7 +185,10 @@ impl Service {
 
     fn health(&self) -> Vec<String> {
         let problems = self.system.health().read();
-        problems.iter().map(|it| format!("{it:?}")).collect()
+        problems
+            .iter()
+            .map(|problem| format!("{problem:?}"))
+            .collect()
     }
 }
 

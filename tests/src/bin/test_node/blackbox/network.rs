@@ -72,7 +72,9 @@ pub(crate) async fn problems(
         let report = volumes.report().await;
         let mut volumes = report.volumes.values();
         if report.volumes.is_empty()
-            || !volumes.all(|it| it.leader.is_some() && !it.is_changing && it.missing() == 0)
+            || !volumes.all(|volume| {
+                volume.leader.is_some() && !volume.is_changing && volume.missing() == 0
+            })
         {
             problems.push(format!("volumes: {report}"));
         }

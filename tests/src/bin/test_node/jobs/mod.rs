@@ -145,13 +145,19 @@ impl Service {
 
     fn metric(&self, name: &str) -> Option<u64> {
         let families = self.system.metrics().read();
-        let family = families.iter().find(|it| it.name == name)?;
-        Some(family.samples.iter().map(|it| it.value as u64).sum())
+        let family = families.iter().find(|family| family.name == name)?;
+        Some(
+            family
+                .samples
+                .iter()
+                .map(|sample| sample.value as u64)
+                .sum(),
+        )
     }
 
     async fn backup(&self, verb: &str, value: &str) -> Result<String, Failure> {
         let mut actions = self.system.actions().all().into_iter();
-        let action = actions.find(|it| &*it.path == "backup/lab" && it.verb == verb);
+        let action = actions.find(|action| &*action.path == "backup/lab" && action.verb == verb);
         let action = action.ok_or_else(|| Failure::msg("the app has no such action"))?;
         action.act(ActionOrder::by("sample").value(value)).await
     }

@@ -98,7 +98,7 @@ impl Account {
             cx.bulk(
                 "billing",
                 Selection::<Self>::all(),
-                |it| it.bill(amount),
+                |account| account.bill(amount),
                 |account, outcome| account.billing_ended(amount, outcome),
             );
         }
@@ -357,10 +357,10 @@ async fn operate(system: System, admin: Admin) {
     loop {
         tokio::time::sleep(Duration::from_secs(10)).await;
         let mut problems = system.health().read().into_iter();
-        if problems.any(|it| it.component.ends_with("/quarantine")) {
+        if problems.any(|problem| problem.component.ends_with("/quarantine")) {
             // After an error, the next round tries again.
             let suspects = admin.suspects().await.unwrap_or_default();
-            for suspect in suspects.iter().filter(|it| it.is_quarantined) {
+            for suspect in suspects.iter().filter(|suspect| suspect.is_quarantined) {
                 let _ = admin.release(&suspect.id).await;
             }
         }

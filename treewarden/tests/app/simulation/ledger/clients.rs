@@ -56,7 +56,7 @@ fn below(end: usize) -> usize {
 /// hour, and would excuse every outage in that time.
 pub(super) fn problems(system: &System) -> Vec<HealthProblem> {
     let mut problems = system.health().read();
-    problems.retain(|it| !it.reason.contains("rolled back"));
+    problems.retain(|problem| !problem.reason.contains("rolled back"));
     problems
 }
 
@@ -241,7 +241,8 @@ impl Clients {
             let before = bank.heartbeats.load(Relaxed);
             sleep(2 * HEARTBEAT).await;
             // An outage must also be reported in an app without subscribers.
-            let is_ignored = |it: &HealthProblem| it.component.ends_with("/subscriptions");
+            let is_ignored =
+                |problem: &HealthProblem| problem.component.ends_with("/subscriptions");
             bank.heartbeats.load(Relaxed) > before && problems(&bank.system).iter().all(is_ignored)
         };
         while !self.is_done.get() {

@@ -166,7 +166,7 @@ async fn check_disk_report(cluster: &TestCluster<Bank>, node: usize, fault: Node
     };
     eventually(&format!("node {node} reports that {reason}"), async || {
         let problems = problems(cluster.system(node));
-        if problems.iter().any(|it| it.reason == reason) {
+        if problems.iter().any(|problem| problem.reason == reason) {
             Ok(())
         } else {
             Err(Failure::msg(format!("it reports {problems:?}")))

@@ -185,7 +185,7 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     })
     .await;
     let accounts = settled(cluster.node(0)).await;
-    join_all(subscribers.map(|it| it.check(&accounts))).await;
+    join_all(subscribers.map(|subscriber| subscriber.check(&accounts))).await;
     let history = clients.history.take();
     check_replies(&accounts, &history);
     for key in history.deleted {
@@ -208,10 +208,10 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     assert!(!ids.is_empty(), "no backup has been taken");
     Simulation::note("restoring the newest backup");
     let restored = TestClusterBuilder::new(1)
-        .configure(move |it| it.restore_from(backups.path()).index_cache_kib(cache));
+        .configure(move |config| config.restore_from(backups.path()).index_cache_kib(cache));
     let mut restored = restored.start(bank(Deliveries::default())).await.unwrap();
     for (mut earlier, later) in settled(restored.node(0)).await.into_iter().zip(&accounts) {
-        earlier.sent.retain(|it| !lost.contains(it));
+        earlier.sent.retain(|transfer| !lost.contains(transfer));
         assert!(
             later.sent.starts_with(&earlier.sent),
             "the backup has other transfers"
@@ -269,10 +269,15 @@ async fn settled(bank: &Bank) -> Vec<Account> {
             }
             for (from, sender) in accounts.iter().enumerate() {
                 for (to, receiver) in accounts.iter().enumerate() {
-                    let received = amounts(receiver.received.iter().filter(|it| it.from == from));
+                    let received = amounts(
+                        receiver
+                            .received
+                            .iter()
+                            .filter(|transfer| transfer.from == from),
+                    );
                     same(
                         received,
-                        amounts(sender.sent.iter().filter(|it| it.to == to)),
+                        amounts(sender.sent.iter().filter(|transfer| transfer.to == to)),
                     )?;
                 }
                 let mut cleared = sender.cleared.clone();
@@ -332,19 +337,20 @@ fn check_requests_and_billings(
     let selected = |test: fn(i64) -> bool| {
         sent.iter()
             .copied()
-            .filter(|&it| test(it))
+            .filter(|&amount| test(amount))
             .collect::<Vec<_>>()
     };
     let mut confirmed: Vec<_> = account
         .confirmed
         .iter()
-        .map(|it| it.clone().into_result().unwrap())
+        .map(|outcome| outcome.clone().into_result().unwrap())
         .collect();
     confirmed.sort();
     same(confirmed, selected(needs_confirmation))?;
     let mut ended = Vec::new();
     for (amount, outcome) in &account.billings {
-        let visits = |it: &Account| it.bills.iter().filter(|&bill| bill == amount).count() as u64;
+        let visits =
+            |account: &Account| account.bills.iter().filter(|&bill| bill == amount).count() as u64;
         same(
             (visits(account), all.iter().map(visits).max()),
             (1, Some(1)),
@@ -410,7 +416,10 @@ async fn check_deliveries(accounts: &[Account], deliveries: &Deliveries, lost: &
         let mut keys = BTreeSet::new();
         first.retain(|(key, transfer)| keys.insert(key.clone()) && !lost.contains(transfer));
         accounts.iter().enumerate().try_for_each(|(from, account)| {
-            let delivered = first.iter().map(|it| &it.1).filter(|it| it.from == from);
+            let delivered = first
+                .iter()
+                .map(|delivery| &delivery.1)
+                .filter(|transfer| transfer.from == from);
             same(amounts(delivered), amounts(&account.sent))
         })
     })
@@ -418,7 +427,10 @@ async fn check_deliveries(accounts: &[Account], deliveries: &Deliveries, lost: &
 }
 
 fn amounts<'a>(transfers: impl IntoIterator<Item = &'a Transfer>) -> Vec<i64> {
-    transfers.into_iter().map(|it| it.amount).collect()
+    transfers
+        .into_iter()
+        .map(|transfer| transfer.amount)
+        .collect()
 }
 
 fn same<T: PartialEq + std::fmt::Debug>(found: T, expected: T) -> Result<(), Failure> {

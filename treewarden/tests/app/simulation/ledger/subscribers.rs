@@ -93,7 +93,11 @@ pub(super) async fn follow_broadcasts(nodes: TestClient<Bank>, is_done: &Cell<bo
                     last = None;
                     continue;
                 };
-                assert_eq!(last.map_or(count, |it| it + 1), count, "a gap is missing");
+                assert_eq!(
+                    last.map_or(count, |last| last + 1),
+                    count,
+                    "a gap is missing"
+                );
                 last = Some(count);
             }
         }

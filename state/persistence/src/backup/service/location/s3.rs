@@ -123,7 +123,7 @@ pub(super) fn to_io(error: object_store::Error) -> io::Error {
     let cause = std::iter::successors(error.source(), |cause| (*cause).source()).last();
     if let Some(cause) = cause
         .map(ToString::to_string)
-        .filter(|it| !message.contains(it))
+        .filter(|cause| !message.contains(cause))
     {
         message = format!("{message}: {cause}");
     }

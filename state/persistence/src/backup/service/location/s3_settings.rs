@@ -98,8 +98,8 @@ impl Settings {
         let scheme = url.as_ref().map(reqwest::Url::scheme);
         let allows_http = self
             .get(Key::Client(ClientConfigKey::AllowHttp))
-            .is_some_and(|it| {
-                !["0", "false", "off", "no", "n"].contains(&&*it.to_ascii_lowercase())
+            .is_some_and(|value| {
+                !["0", "false", "off", "no", "n"].contains(&&*value.to_ascii_lowercase())
             });
         match key {
             Key::Client(ClientConfigKey::ProxyCaCertificate) => None,
@@ -153,7 +153,7 @@ impl Settings {
         match self
             .0
             .iter()
-            .find(|it| fails_with(std::slice::from_ref(it)))
+            .find(|setting| fails_with(std::slice::from_ref(setting)))
         {
             Some(variable) => format!("{} is invalid: {error}", variable.name),
             None => format!("failed to configure S3: {error}"),
@@ -195,7 +195,7 @@ mod tests {
         ];
         let all = valid
             .into_iter()
-            .filter(|it| it.0 != name)
+            .filter(|setting| setting.0 != name)
             .chain([(name, value)]);
         Settings::read(all.map(|(name, value)| (name.into(), value.into()))).unwrap()
     }

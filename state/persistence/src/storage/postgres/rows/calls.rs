@@ -69,23 +69,33 @@ pub(super) fn write(
         Bytes(commit.header[..].into()),
         Number(commit.creates_marker.into()),
         Index(journals.len()),
-        of_journals(&|it| signed(it.number)),
-        of_journals(&|it| signed(it.created)),
-        of_journals(&|it| optional(it.erased)),
-        of_journals(&|it| optional((options.placement)(&it.name).map(u64::from))),
-        of_journals(&|it| is_resident(&it.name).into()),
-        ByteStrings(journals.iter().map(|it| it.name.clone().into()).collect()),
+        of_journals(&|journal| signed(journal.number)),
+        of_journals(&|journal| signed(journal.created)),
+        of_journals(&|journal| optional(journal.erased)),
+        of_journals(&|journal| optional((options.placement)(&journal.name).map(u64::from))),
+        of_journals(&|journal| is_resident(&journal.name).into()),
+        ByteStrings(
+            journals
+                .iter()
+                .map(|journal| journal.name.clone().into())
+                .collect(),
+        ),
         Index(entries.len()),
-        of_entries(|it| signed(it.journal)),
-        of_entries(|it| signed(it.sequence)),
-        of_entries(|it| signed(it.position)),
-        of_entries(|it| signed(it.written_ms)),
-        of_entries(|it| it.ordinal.into()),
-        of_entries(|it| it.version.cast_signed().into()),
-        of_entries(|it| it.checksum.cast_signed().into()),
-        of_entries(|it| it.kind as i64),
-        ByteStrings(entries.iter().map(|it| it.name.clone().into()).collect()),
-        ByteStrings(entries.iter().map(|it| it.payload.clone()).collect()),
+        of_entries(|entry| signed(entry.journal)),
+        of_entries(|entry| signed(entry.sequence)),
+        of_entries(|entry| signed(entry.position)),
+        of_entries(|entry| signed(entry.written_ms)),
+        of_entries(|entry| entry.ordinal.into()),
+        of_entries(|entry| entry.version.cast_signed().into()),
+        of_entries(|entry| entry.checksum.cast_signed().into()),
+        of_entries(|entry| entry.kind as i64),
+        ByteStrings(
+            entries
+                .iter()
+                .map(|entry| entry.name.clone().into())
+                .collect(),
+        ),
+        ByteStrings(entries.iter().map(|entry| entry.payload.clone()).collect()),
     ];
     (arguments, entries.iter().map(Entry::size).sum())
 }
@@ -156,7 +166,7 @@ pub(super) fn read(
             spans = wanted;
             let rows = spans
                 .iter()
-                .map(|it| (it.last + 1).saturating_sub(it.first) as usize);
+                .map(|span| (span.last + 1).saturating_sub(span.first) as usize);
             (
                 "entries",
                 vec![bytes as u64],
@@ -205,11 +215,11 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
     for row in rows {
         let long = |column: usize| {
             row.try_get(column)
-                .map(|it: Option<i64>| it.map(i64::cast_unsigned))
+                .map(|value: Option<i64>| value.map(i64::cast_unsigned))
         };
         let short = |column: usize| {
             row.try_get(column)
-                .map(|it: Option<i32>| it.unwrap_or(0).cast_unsigned())
+                .map(|value: Option<i32>| value.unwrap_or(0).cast_unsigned())
         };
         let bytes = |column: usize| row.try_get(column).map(Option::<&[u8]>::unwrap_or_default);
         let journal = long(2)?.unwrap_or(0);

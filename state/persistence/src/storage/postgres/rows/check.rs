@@ -96,7 +96,7 @@ impl Snapshot<'_> {
                 Argument::Numbers(all) => (Box::new(all), Type::INT8_ARRAY),
                 Argument::Text(it) => (Box::new(vec![it.to_string()]), Type::TEXT_ARRAY),
                 Argument::ByteStrings(all) => (
-                    Box::new(all.iter().map(|it| it.to_vec()).collect::<Vec<_>>()),
+                    Box::new(all.iter().map(|bytes| bytes.to_vec()).collect::<Vec<_>>()),
                     Type::BYTEA_ARRAY,
                 ),
                 Argument::Bytes(_) | Argument::Index(_) => unreachable!("only writes have them"),

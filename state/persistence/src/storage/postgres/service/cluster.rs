@@ -98,7 +98,7 @@ impl Service {
             state.is_doubted |= state
                 .guard
                 .as_ref()
-                .is_some_and(|it| Arc::ptr_eq(it, &guard));
+                .is_some_and(|held| Arc::ptr_eq(held, &guard));
         }
         result
     }
@@ -126,12 +126,16 @@ async fn call(
          $2 = (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}'), $2, $3, $4, $5, $6, $7, $8)"
     );
     let each = || requests.iter();
-    let verbs: Vec<_> = each().map(|it| format!("{:?}", it.verb)).collect();
-    let names: Vec<_> = each().map(|it| &*it.name).collect();
-    let contents: Vec<_> = each().map(|it| &*it.value).collect();
-    let revisions: Vec<_> = each().map(|it| it.revision.map(u64::cast_signed)).collect();
+    let verbs: Vec<_> = each()
+        .map(|request| format!("{:?}", request.verb))
+        .collect();
+    let names: Vec<_> = each().map(|request| &*request.name).collect();
+    let contents: Vec<_> = each().map(|request| &*request.value).collect();
+    let revisions: Vec<_> = each()
+        .map(|request| request.revision.map(u64::cast_signed))
+        .collect();
     let millis: Vec<_> = each()
-        .map(|it| it.ttl.as_micros().div_ceil(1000) as i64)
+        .map(|request| request.ttl.as_micros().div_ceil(1000) as i64)
         .collect();
     let values = [
         (&schema.name() as _, Type::TEXT),

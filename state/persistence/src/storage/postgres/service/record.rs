@@ -379,8 +379,10 @@ impl<'a> Tables<'a> {
              FROM unnest($1, $2) WITH ORDINALITY s (name, file, nth)
              LEFT JOIN {schema}.log l ON l.name = s.name ORDER BY s.nth"
         );
-        let (names, files): (Vec<&str>, Vec<i64>) =
-            stores.iter().map(|(name, it)| (*name, it.file)).unzip();
+        let (names, files): (Vec<&str>, Vec<i64>) = stores
+            .iter()
+            .map(|(name, store)| (*name, store.file))
+            .unzip();
         let values = [
             (&names as _, Type::TEXT_ARRAY),
             (&files as _, Type::INT8_ARRAY),

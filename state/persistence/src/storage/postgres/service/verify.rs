@@ -117,7 +117,7 @@ impl Service {
                 )))
             }
         });
-        verifier.failure = result.clone().err().map(|it| (Instant::now(), it));
+        verifier.failure = result.clone().err().map(|error| (Instant::now(), error));
         result
     }
 
@@ -245,7 +245,7 @@ impl Service {
             .collect();
         let found = tables.find(&stores).await?;
         let mut lost = 0;
-        let commits = if stores.iter().any(|(_, it)| it.commits > 0) {
+        let commits = if stores.iter().any(|(_, store)| store.commits > 0) {
             tables.commits().await?
         } else {
             Default::default()
@@ -284,7 +284,8 @@ impl Service {
                 );
             }
         }
-        let is_replaced = verified.is_replaced || previous.is_some_and(|it| it != timeline);
+        let is_replaced =
+            verified.is_replaced || previous.is_some_and(|previous| previous != timeline);
         (state.guard, state.is_doubted) = (Some(guard.clone()), false);
         let status = &mut state.status;
         (status.timeline, status.refusal) = (Some(timeline.cast_unsigned()), None);
