@@ -228,13 +228,17 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     let mut text = String::new();
     let summary = &state["summary"];
     let number = |value: &Value| value.as_u64().unwrap_or(0);
+    let counted = |value: &Value, one: &str, many: &str| match number(value) {
+        1 => format!("1 {one}"),
+        count => format!("{count} {many}"),
+    };
     let _ = writeln!(
         text,
-        "{}: {} children running, {} waiting to start, {} messages queued\n",
+        "{}: {} running, {} waiting to start, {} queued\n",
         shown(&state["system"], 30),
-        number(&summary["running"]),
+        counted(&summary["running"], "child", "children"),
         number(&summary["waiting"]),
-        number(&summary["queued"])
+        counted(&summary["queued"], "message", "messages")
     );
     let findings = state["verdict"]["findings"].as_array();
     match findings.filter(|findings| !findings.is_empty()) {

@@ -647,7 +647,7 @@ async fn entities_on_several_nodes_are_found_with_their_node() {
     let operate = Operate::attach(tree.system());
     let text = operate.act("/", "snapshot", ActionOrder::by("eve")).await;
     let text = text.expect("it is offered");
-    let of_carts = "\nentities/carts:\n0 awake, 0 of them wait in a handler; 0.0 MB;";
+    let of_carts = "\nentities/carts:\n0 active, 0 of them wait in a handler; 0.0 MB;";
     assert!(text.contains(of_carts), "{text}");
     assert!(text.ends_with("\nsharding/shop:\na  256\n"), "{text}");
     tree.shutdown().await;

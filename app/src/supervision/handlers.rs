@@ -310,7 +310,7 @@ impl Future for Running<'_> {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let ended = ready!(self.poll_handler(cx));
-        let entry = self.leave().expect("it is not polled after it has ended");
+        let entry = self.leave().expect("it is not polled after completion");
         Poll::Ready(match entry.cancellation.map_or(ended, Err).transpose() {
             None => Ok(()),
             Some(ended) => Err(self.refuse(&entry, ended)),

@@ -27,7 +27,7 @@ async fn store_is_bootstrapped_only_when_all_voters_are_up() {
     let a = Part::start("a", &ABC, &scratch.path().join("a"), &[]).await;
     let b = Part::start("b", &ABC, &scratch.path().join("b"), &[&a]).await;
     until_some("the member", || async { a.node.member("b") }).await;
-    let why = "before all voters are there, and c did not answer";
+    let why = "before all voters are reachable, and c did not answer";
     until_some("the refusal", || refuses(&a, why)).await;
     let c = Part::start("c", &ABC, &scratch.path().join("c"), &[&a]).await;
     soon(c.consensus.put("k", "v")).await.unwrap();

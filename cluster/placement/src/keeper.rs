@@ -19,7 +19,7 @@ use super::{
     kinds::encode,
     order::{order_until_known, stop_in_term},
     plan::{Assignment, Command, Pace, Planner, Site, Standing, Wanted},
-    terms::{ORDER_TIME_MAX, term_of_office},
+    terms::{ORDER_TIME_MAX, coordinator_term},
 };
 
 /// The maximum interval between two planning passes.
@@ -178,7 +178,7 @@ async fn serve(
             () = office => break,
             command = election.next() => match command {
                 Some(SingletonCommand::Begin(begun)) => {
-                    term = Some(term_of_office(&name, begun, is_exclusive));
+                    term = Some(coordinator_term(&name, begun, is_exclusive));
                 }
                 // Dropping `office` has stopped the planning. Hosts recognize requests that are
                 // still in flight by their term.

@@ -21,7 +21,7 @@ pub(super) const ORDER_TIME_MAX: Duration = Duration::from_secs(10);
 const BY_TOKEN: &str = "#token";
 
 /// Returns the controller name and epoch that a request carries.
-pub(super) fn term_of_office(keeper: &str, term: Term, is_exclusive: bool) -> (String, u64) {
+pub(super) fn coordinator_term(keeper: &str, term: Term, is_exclusive: bool) -> (String, u64) {
     let mark = if is_exclusive { BY_TOKEN } else { "" };
     (format!("{keeper}{mark}"), term.epoch)
 }
@@ -81,7 +81,7 @@ mod tests {
         let began = Instant::now();
         let mut terms = Terms::default();
         let mut admits = |epoch, at_s| {
-            let (who, epoch) = term_of_office("keeper", Term { epoch }, true);
+            let (who, epoch) = coordinator_term("keeper", Term { epoch }, true);
             terms.admit(who, epoch, began + Duration::from_secs(at_s))
         };
         assert!(admits(7, 0));

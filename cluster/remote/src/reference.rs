@@ -461,7 +461,7 @@ impl<M> RemoteTell<'_, M> {
                     Poll::Pending
                 }
             },
-            Stage::Taken => panic!("a tell was polled after it had ended"),
+            Stage::Taken => panic!("a tell was polled after completion"),
         }
     }
 }

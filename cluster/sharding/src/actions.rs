@@ -122,7 +122,8 @@ fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
                 _ => Some(order.number(0, range_count() as u64 - 1)? as u16),
             };
             let count = health::accept_store_loss(&*shared?, &name, range).await?;
-            Ok(format!("accepted the loss of the stores of {count} ranges"))
+            let ranges = crate::report::counted_ranges(count);
+            Ok(format!("accepted the loss of the stores of {ranges}"))
         }
     };
     Action::new(

@@ -128,8 +128,8 @@ impl fmt::Display for Report {
         if self.unowned > 0 {
             writeln!(
                 f,
-                "{} ranges have no owner: no node accepts them",
-                self.unowned
+                "{} without an owner: no node accepts ranges",
+                counted_ranges(self.unowned)
             )?;
         }
         writeln!(f, "\non {}:", self.node)?;
@@ -142,8 +142,9 @@ impl fmt::Display for Report {
         for (name, kind) in &self.kinds {
             writeln!(
                 f,
-                "{name}: {} ranges, {} messages",
-                kind.ranges, kind.messages
+                "{name}: {}, {} messages",
+                counted_ranges(kind.ranges),
+                kind.messages
             )?;
         }
         Ok(())
@@ -189,4 +190,9 @@ pub(crate) fn report(shared: &Shared) -> Report {
             .filter_map(|(range, place)| Some(EntityLocation::new(range.shards().next()?, place)))
             .collect(),
     }
+}
+
+/// Returns a text such as `1 range` or `2 ranges`.
+pub(crate) fn counted_ranges(count: usize) -> String {
+    format!("{count} {}", if count == 1 { "range" } else { "ranges" })
 }

@@ -98,13 +98,13 @@ const EPOCH_FLOOR_MAX: u64 = u64::MAX - (1 << 32);
 /// A limit that a call exceeds.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum LimitError {
-    #[error("the folder name has {0} bytes, but the limit is {FOLDER_BYTES_MAX}")]
+    #[error("the directory name has {0} bytes, but the limit is {FOLDER_BYTES_MAX}")]
     Folder(usize),
     #[error("the request has {0} bytes, but the limit is {CALL_BYTES_MAX}")]
     Bytes(usize),
     #[error("the requested epoch is {0}, but the limit is {EPOCH_FLOOR_MAX}")]
     Epoch(u64),
-    #[error("the request has a batch in place of a single command")]
+    #[error("the request has a batch instead of a single command")]
     Batch,
 }
 

@@ -307,7 +307,7 @@ impl Folder {
     async fn call(&self, call: Call, what: What<'_>) -> Result<Served, StorageError> {
         if let Err(limit) = call.check() {
             // The folder name is left out, because it may be huge.
-            let attempt = format!("use a folder of the volumes {}: {limit}", self.name);
+            let attempt = format!("use a directory of the volumes {}: {limit}", self.name);
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
         let served = match &self.route {

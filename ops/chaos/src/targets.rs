@@ -73,7 +73,7 @@ impl fmt::Display for NoTargets {
                 max,
             } => write!(
                 f,
-                "{wanted} children would be affected and {broken} already are, but the limit is {max}; choose a smaller share"
+                "{wanted} {} would be affected and {broken} already {}, but the limit is {max}; choose a smaller share", if *wanted == 1 { "child" } else { "children" }, if *broken == 1 { "is" } else { "are" }
             ),
         }
     }

@@ -33,7 +33,7 @@ use crate::{
 const SERVICES_MAX: usize = 8;
 
 /// How long a probe waits for a fresh snapshot of the protections.
-const GUARDS_PATIENCE: Duration = Duration::from_millis(5);
+const GUARDS_TIMEOUT: Duration = Duration::from_millis(5);
 
 /// A handle to the events, metrics and health of a [`System`].
 ///
@@ -258,7 +258,7 @@ impl Operate {
                 shared.note_guards(&seen);
             });
             // If the poll times out, the previous result is returned.
-            let _ = tokio::time::timeout(GUARDS_PATIENCE, look).await;
+            let _ = tokio::time::timeout(GUARDS_TIMEOUT, look).await;
         }
         self.shared.guards.locked().blocked.clone()
     }

@@ -256,7 +256,7 @@ where
             self.send(question, cx)?;
         } else if self.more.is_none() || self.poll_wait(cx)?.is_ready() {
             let answer = self.answer.as_mut();
-            let answer = answer.expect("an ask is not polled after it has ended");
+            let answer = answer.expect("an ask is not polled after completion");
             if let Poll::Ready(answer) = answer.poll(cx.waker()) {
                 if let Some(taken) = self.answer.take() {
                     taken.end();

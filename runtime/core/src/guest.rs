@@ -125,7 +125,7 @@ impl Guest {
         let polled = catch_unwind(AssertUnwindSafe(|| {
             let running = future.as_mut().as_pin_mut();
             let polled = running
-                .expect("a guest is not polled after it has ended")
+                .expect("a guest is not polled after completion")
                 .poll(cx);
             if polled.is_ready() {
                 future.set(None);

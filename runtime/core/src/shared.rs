@@ -159,7 +159,10 @@ impl<S: SharedState> Shared<S> {
     async fn alone(&mut self) -> (&mut S, OwnedSemaphorePermit) {
         let all = permits(&self.reads, self.reads_max).await;
         let state = Arc::get_mut(&mut self.state);
-        (state.expect("whoever has all permits is alone"), all)
+        (
+            state.expect("holding all permits gives exclusive access"),
+            all,
+        )
     }
 }
 

@@ -322,7 +322,7 @@ impl<F: Future, M> Future for Caught<F, M> {
         }
         let polled = catch_unwind(AssertUnwindSafe(|| {
             let work = this.work.as_mut().as_pin_mut();
-            let polled = work.expect("it is not polled after its end").poll(cx);
+            let polled = work.expect("it is not polled after completion").poll(cx);
             if polled.is_ready() {
                 // Drop it inside `catch_unwind`, because its destructor may also panic.
                 this.work.set(None);

@@ -48,7 +48,7 @@ impl LogCapture {
     /// Captures the events that are at least as severe as `level`.
     pub fn start(level: Level) -> Self {
         let lines = Arc::default();
-        let _guard = subscribe(Keeper(level, Arc::clone(&lines)));
+        let _guard = subscribe(Collector(level, Arc::clone(&lines)));
         Self { lines, _guard }
     }
 
@@ -95,7 +95,7 @@ impl fmt::Display for Logged {
 
 type Lines = Arc<Mutex<Vec<Logged>>>;
 
-struct Keeper(Level, Lines);
+struct Collector(Level, Lines);
 
 impl Visit for Logged {
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
@@ -108,7 +108,7 @@ impl Visit for Logged {
     }
 }
 
-impl Subscriber for Keeper {
+impl Subscriber for Collector {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
         *metadata.level() <= self.0
     }

@@ -252,7 +252,7 @@ where
         }
         let asking = self.asking.as_mut();
         asking
-            .expect("an ask is not polled after it has ended")
+            .expect("an ask is not polled after completion")
             .as_mut()
             .poll(cx)
     }

@@ -207,7 +207,7 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
             let location = inner.clone().locate(&order.value).await;
             let location = location.ok_or_else(|| {
                 let text = abbreviated(&order.value);
-                Failure::msg(format!("{text:?} is no key of {}", inner.kind()))
+                Failure::msg(format!("{text:?} is not a valid key of {}", inner.kind()))
             })?;
             Ok(location.to_string())
         }
@@ -224,7 +224,7 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
 fn summary(inner: &dyn Monitored) -> String {
     let sum = |of: fn(&HostMetrics) -> u64| inner.sum(&of);
     format!(
-        "{} awake, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} down after failures; {} of {SHARDS} shards are here",
+        "{} active, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} down after failures; {:.1}% of the key space is here",
         sum(|metrics| metrics.awake.get()),
         sum(|metrics| metrics.waiting.get()),
         sum(|metrics| metrics.memory_bytes.get()) as f64 / 1e6,
@@ -232,6 +232,6 @@ fn summary(inner: &dyn Monitored) -> String {
         sum(|metrics| metrics.handled.get()),
         sum(|metrics| metrics.failed.get()),
         sum(|metrics| metrics.down.get()),
-        shards_here(inner),
+        100.0 * shards_here(inner) as f64 / SHARDS as f64,
     )
 }

@@ -26,7 +26,7 @@ async fn operator_can_locate_a_key_and_see_its_state() {
     assert!(find("2").await.unwrap().ends_with("; idle"));
     assert!(find("3").await.unwrap().ends_with("; asleep"));
     let error = find("alice").await.unwrap_err().to_string();
-    assert_eq!(error, "\"alice\" is no key of puppets");
+    assert_eq!(error, "\"alice\" is not a valid key of puppets");
     assert_eq!(puppets.figure("entities_awake"), 2.0, "nobody was woken");
 }
 

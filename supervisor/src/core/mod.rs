@@ -409,7 +409,7 @@ impl Core {
                 missing,
             },
             Message::Spawn(child) => match self.make_spawned(cell, *child) {
-                Some(request) => self.call_of_nobody(request),
+                Some(request) => self.detached_call(request),
                 None => return,
             },
             Message::Requested(control) => return self.apply_requests(&control),
@@ -448,7 +448,7 @@ impl Core {
     }
 
     /// Creates a call whose reply is discarded.
-    fn call_of_nobody(&mut self, request: Request<ChildEntry>) -> Event<ChildEntry, ExitReason> {
+    fn detached_call(&mut self, request: Request<ChildEntry>) -> Event<ChildEntry, ExitReason> {
         let call = self.next_call();
         Event::Call { call, request }
     }

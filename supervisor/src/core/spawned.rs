@@ -75,7 +75,7 @@ impl Core {
             self.machine.set_shutdown(key, shutdown);
         }
         if requests.is_aborted {
-            let call = self.call_of_nobody(Request::TerminateChild(Target::Key(key)));
+            let call = self.detached_call(Request::TerminateChild(Target::Key(key)));
             self.machine.handle(call, self.now());
         }
     }

@@ -22,7 +22,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.assert("a deadline belongs to what is under way", |m| {
             m.deadline_belongs_to_what_is_under_way()
         });
-        self.assert("counts are those of children that are there", |m| {
+        self.assert("the counts match the existing children", |m| {
             m.children.counts_are_possible()
         });
         let is_at_rest = self.is_idle() || self.has_ended();
@@ -38,13 +38,16 @@ impl<H, R: Reason> Machine<H, R> {
                 assert!(holds, "{what}: {id} is {status:?} in {:?}", self.activity);
             };
             holds("it is linked in start order", self.children.is_linked(key));
-            holds("who lives was started", was_started_if_it_lives(child));
+            holds(
+                "a running child was started",
+                was_started_if_it_lives(child),
+            );
             holds(
                 "the reason of an end is kept until it is handled",
                 keeps_its_reason_until_handled(child),
             );
             holds(
-                "only who is to be restarted waits for a backoff",
+                "only a child that will be restarted waits for a backoff",
                 waits_for_a_backoff_only_to_restart(child),
             );
             holds(
@@ -52,7 +55,7 @@ impl<H, R: Reason> Machine<H, R> {
                 self.is_the_one_that_starts_or_stops(key, child),
             );
             holds(
-                "nobody is forgotten by an idle supervisor",
+                "an idle supervisor has no child left to handle",
                 !self.is_idle() || is_not_forgotten(child),
             );
         }
@@ -179,7 +182,7 @@ mod tests {
 
     #[test]
     fn invalid_state_is_detected_at_the_next_event() {
-        check("nobody is forgotten", |machine, [a, _]| {
+        check("an idle supervisor has no child left", |machine, [a, _]| {
             machine.children.set_status(a, Status::Restarting);
         });
         check("one child at a time", |machine, [_, b]| {

@@ -88,7 +88,7 @@ impl fmt::Display for Waits {
             Self::For(silent) if silent.is_empty() => f.write_str("it has just started"),
             Self::For(silent) => write!(
                 f,
-                "the store is not bootstrapped before all voters are there, and {} did not \
+                "the store is not bootstrapped before all voters are reachable, and {} did not \
                  answer yet",
                 silent.join(", ")
             ),

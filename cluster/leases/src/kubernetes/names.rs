@@ -50,7 +50,7 @@ pub(super) fn object(prefix: &str, name: &str) -> String {
         if is_kept {
             object.push(byte.into());
         } else {
-            write!(object, "-x{byte:02x}").expect("a string has room");
+            write!(object, "-x{byte:02x}").expect("writing to a string does not fail");
         }
     }
     // With an empty prefix, the name could start with a hyphen.
@@ -59,7 +59,7 @@ pub(super) fn object(prefix: &str, name: &str) -> String {
     }
     let mut hash = String::from("-xh");
     for byte in digest(&SHA256, bytes).as_ref() {
-        write!(hash, "{byte:02x}").expect("a string has room");
+        write!(hash, "{byte:02x}").expect("writing to a string does not fail");
     }
     object.truncate(LENGTH_MAX - hash.len());
     match object.trim_matches(['.', '-']) {

@@ -281,5 +281,5 @@ fn random_u64() -> Result<u64, AgentError> {
 /// The operating system's generator worked at startup, and does not fail later on any supported
 /// system. If it does fail, continuing would put the key at risk, so the task panics.
 fn fill_random(bytes: &mut [u8]) {
-    getrandom::fill(bytes).expect("the operating system gives randomness, as it did at the start");
+    getrandom::fill(bytes).expect("the system's random number generator worked at startup");
 }

@@ -11,7 +11,7 @@
 
 use std::cmp::Ordering;
 
-use super::tally::{Tally, Whereabouts};
+use super::tally::{Location, Tally};
 use super::{PartitionPolicy, StabilityWindow, Undecided, Verdict, View};
 
 /// What [`KeepMajority`] does when there are two voting members and they lose contact.
@@ -88,9 +88,9 @@ pub(super) fn majority(votes: &Tally<'_>) -> Verdict {
     let if_none_is = (votes.proven() + votes.silent()).cmp(&votes.lost());
     match (if_all_silent_are_lost, if_none_is, votes.eldest()) {
         (Ordering::Greater, _, _) => Verdict::DownUnreachable,
-        (Ordering::Equal, _, Some(Whereabouts::Here)) => Verdict::DownUnreachable,
+        (Ordering::Equal, _, Some(Location::Here)) => Verdict::DownUnreachable,
         (_, Ordering::Less, _) => Verdict::DownMyself,
-        (_, Ordering::Equal, Some(Whereabouts::Lost)) => Verdict::DownMyself,
+        (_, Ordering::Equal, Some(Location::Lost)) => Verdict::DownMyself,
         // This side and the lost side both have no voting members.
         (_, Ordering::Equal, None) => Verdict::DownUnreachable,
         (Ordering::Less | Ordering::Equal, _, _) if votes.silent() > 0 => Verdict::Ask,

@@ -5,7 +5,7 @@
 //! is indistinguishable from a partition, would stop the whole cluster. As in Pekko
 //! (`down-if-alone`), this rule can be disabled.
 
-use super::tally::{Tally, Whereabouts};
+use super::tally::{Location, Tally};
 use super::{PartitionPolicy, StabilityWindow, Verdict, View};
 
 /// A policy that keeps the side with the oldest process.
@@ -54,17 +54,17 @@ impl PartitionPolicy for KeepOldest {
         let lost = votes.lost();
         match votes.eldest() {
             None => Verdict::DownUnreachable,
-            Some(Whereabouts::Silent) => Verdict::Ask,
-            Some(Whereabouts::Here) if !self.yields_if_alone => Verdict::DownUnreachable,
-            Some(Whereabouts::Lost) if !self.yields_if_alone => Verdict::DownMyself,
-            Some(Whereabouts::Here) => match (proven, silent, lost) {
+            Some(Location::Silent) => Verdict::Ask,
+            Some(Location::Here) if !self.yields_if_alone => Verdict::DownUnreachable,
+            Some(Location::Lost) if !self.yields_if_alone => Verdict::DownMyself,
+            Some(Location::Here) => match (proven, silent, lost) {
                 // With two nodes, both are alone, so the older one survives.
                 (1, 0, 0 | 1) => Verdict::DownUnreachable,
                 (1, 0, _) => Verdict::DownMyself,
                 (1, _, _) => Verdict::Ask,
                 _ => Verdict::DownUnreachable,
             },
-            Some(Whereabouts::Lost) => match (proven, silent, lost) {
+            Some(Location::Lost) => match (proven, silent, lost) {
                 (2.., 0, 1) => Verdict::DownUnreachable,
                 (_, 1.., 1) => Verdict::Ask,
                 _ => Verdict::DownMyself,

@@ -49,12 +49,12 @@ impl<'v> Tally<'v> {
     }
 
     /// Returns the location of the oldest voting member.
-    pub(super) fn eldest(&self) -> Option<Whereabouts> {
+    pub(super) fn eldest(&self) -> Option<Location> {
         let eldest = |ids: &[&'v NodeId]| ids.iter().map(|id| -> Age<'v> { (id.boot, id) }).min();
         [
-            (eldest(&self.proven), Whereabouts::Here),
-            (eldest(&self.silent), Whereabouts::Silent),
-            (eldest(&self.lost), Whereabouts::Lost),
+            (eldest(&self.proven), Location::Here),
+            (eldest(&self.silent), Location::Silent),
+            (eldest(&self.lost), Location::Lost),
         ]
         .into_iter()
         .filter_map(|(age, whereabouts)| Some((age?, whereabouts)))
@@ -65,7 +65,7 @@ impl<'v> Tally<'v> {
 
 /// The location of a member, as seen by the deciding member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Whereabouts {
+pub(super) enum Location {
     /// Confirmed to be on this side.
     Here,
     /// Unknown, because the member has not confirmed the view.

@@ -387,7 +387,7 @@ impl Table {
         assert_eq!(
             group.get(member.position_in_group as usize),
             Some(&slot),
-            "{} is where its state says",
+            "{} is in the group of its state",
             member.id
         );
         assert_eq!(

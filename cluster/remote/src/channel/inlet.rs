@@ -81,7 +81,7 @@ impl<M: Send + 'static> Future for Telling<'_, M> {
         let telling = self
             .telling
             .as_mut()
-            .expect("a tell is not polled after it has ended");
+            .expect("a tell is not polled after completion");
         let polled = Pin::new(telling).poll(cx);
         if polled.is_ready() {
             self.telling = None;

@@ -20,7 +20,7 @@ pub(super) const BIG_BYTES: usize = 32 * 1024;
 
 /// The read limit after a big frame, in bytes. Another big frame often follows, and the part of it
 /// that this read returns has to be copied.
-const GLANCE_BYTES: usize = 2 * 1024;
+const PEEK_BYTES: usize = 2 * 1024;
 
 /// A decoder that splits a byte stream into frames.
 #[derive(Debug, Default)]
@@ -73,11 +73,7 @@ impl Decoder {
             big.left -= read;
             return Ok(read);
         }
-        let limit = if self.was_big {
-            GLANCE_BYTES
-        } else {
-            usize::MAX
-        };
+        let limit = if self.was_big { PEEK_BYTES } else { usize::MAX };
         reader.read_buf(&mut self.space().limit(limit)).await
     }
 

@@ -409,7 +409,7 @@ impl Term<'_> {
                 tracing::info!(sharding = name, why, to, ranges = count, "assigned ranges");
             }
             self.shared.state.node.system().emit_event(|| {
-                let text = format!("assigned {count} ranges to {to}");
+                let text = format!("assigned {} to {to}", crate::report::counted_ranges(count));
                 SystemEvent::new(format!("sharding/{name}"), "ranges.moved", text).reason(why)
             });
         }

@@ -173,8 +173,8 @@ fn fenced(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
     let fenced: Vec<Range> = owned.filter(|range| stores.is_fenced(*range)).collect();
     fenced.first()?;
     let reason = format!(
-        "another writer has fenced {} ranges of this node",
-        fenced.len()
+        "another writer has fenced {} of this node",
+        crate::report::counted_ranges(fenced.len())
     );
     let detail = format!(
         "ranges {}; check whether another cluster uses the same storage, and see the runbook \

@@ -24,14 +24,14 @@ pub(super) fn problem(kind: &dyn AnyKind, component: &str) -> Option<HealthProbl
     let (owned, others): (Vec<_>, Vec<_>) = refusals.into_iter().partition(is_owned);
     if !owned.is_empty() {
         let reason = format!(
-            "this node refuses the stores of {} ranges that it owns",
+            "this node refuses the stores of {} of the ranges that it owns",
             owned.len()
         );
         return Some(HealthProblem::not_ready(component, reason).with_detail(describe(&owned)?));
     }
     let detail = describe(&others)?;
     let reason = format!(
-        "this node cannot take over {} ranges, because it refuses their stores",
+        "this node cannot take over {} of the ranges, because it refuses their stores",
         others.len()
     );
     Some(HealthProblem::degraded(component, reason).with_detail(detail))

@@ -228,7 +228,7 @@ impl State {
                 changes,
             } => {
                 let Some(found) = self.folders.get_mut(folder.as_str()) else {
-                    return refused("the folder has not been claimed");
+                    return refused("the directory has not been claimed");
                 };
                 if found.epoch != *epoch {
                     let epoch = found.epoch;

@@ -12,7 +12,7 @@ use std::time::Duration;
 use super::{condition::Measured, report::Conclusion};
 
 /// The extra time that the initial steady state gets to hold, because a rate needs two samples.
-const PATIENCE: Duration = Duration::from_secs(20);
+const GRACE_PERIOD: Duration = Duration::from_secs(20);
 
 /// The parameters of an experiment that the state machine needs.
 #[derive(Clone, Debug)]
@@ -155,7 +155,7 @@ impl Machine {
             self.faults_at = Some(now);
             return self.during(now, &Seen::default());
         }
-        if now >= self.terms.before + PATIENCE {
+        if now >= self.terms.before + GRACE_PERIOD {
             let why = match self.first_broken(seen) {
                 Some(what) => format!("it did not begin: {what}"),
                 None => "it did not begin: the steady state never held for long enough".into(),

@@ -16,7 +16,7 @@ use std::{
 use super::{HealthReason, HealthReport};
 
 /// How long a core child may be down, and how long all must run after a longer outage.
-const PATIENCE: Duration = Duration::from_secs(3);
+const GRACE_PERIOD: Duration = Duration::from_secs(3);
 
 /// An input of the state machine.
 #[derive(Clone, Debug, PartialEq)]
@@ -174,7 +174,7 @@ impl Readiness {
 
     /// Updates `unwell` according to how long the parts have been down or running.
     fn judge(&mut self, now: Instant) {
-        let past = |since: Instant| now.saturating_duration_since(since) >= PATIENCE;
+        let past = |since: Instant| now.saturating_duration_since(since) >= GRACE_PERIOD;
         let is_gone = |part: &Part| matches!(part, Part::AwaySince(since) if past(*since));
         if self.parts().values().any(is_gone) {
             self.unwell = true;

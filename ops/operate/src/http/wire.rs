@@ -24,12 +24,12 @@ pub(super) enum Acceptor {}
 pub(super) enum Wire {
     Plain(TcpStream),
     #[cfg(feature = "tls")]
-    Greets(Box<tokio_rustls::Accept<TcpStream>>),
+    Handshaking(Box<tokio_rustls::Accept<TcpStream>>),
     #[cfg(feature = "tls")]
     Tls(Box<tokio_rustls::server::TlsStream<TcpStream>>),
     /// The TLS handshake has failed.
     #[cfg(feature = "tls")]
-    Over,
+    Failed,
 }
 
 /// A plain or encrypted byte stream.
@@ -42,7 +42,7 @@ impl Wire {
         match acceptor {
             None => Self::Plain(stream),
             #[cfg(feature = "tls")]
-            Some(acceptor) => Self::Greets(Box::new(acceptor.accept(stream))),
+            Some(acceptor) => Self::Handshaking(Box::new(acceptor.accept(stream))),
             #[cfg(not(feature = "tls"))]
             Some(never) => match *never {},
         }
@@ -51,12 +51,12 @@ impl Wire {
     /// Returns the stream once the TLS handshake, if any, is complete.
     fn poll_stream(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Pin<&mut dyn Stream>>> {
         #[cfg(feature = "tls")]
-        if let Self::Greets(greets) = self {
-            *self = match ready!(Pin::new(&mut **greets).poll(cx)) {
+        if let Self::Handshaking(handshake) = self {
+            *self = match ready!(Pin::new(&mut **handshake).poll(cx)) {
                 Ok(stream) => Self::Tls(Box::new(stream)),
                 Err(error) => {
                     tracing::debug!(%error, "a TLS handshake with the dashboard failed");
-                    Self::Over
+                    Self::Failed
                 }
             };
         }
@@ -66,7 +66,7 @@ impl Wire {
             #[cfg(feature = "tls")]
             Self::Tls(stream) => Ok(Pin::new(&mut **stream)),
             #[cfg(feature = "tls")]
-            Self::Greets(_) | Self::Over => Err(io::ErrorKind::NotConnected.into()),
+            Self::Handshaking(_) | Self::Failed => Err(io::ErrorKind::NotConnected.into()),
         })
     }
 }

@@ -10,7 +10,7 @@ use super::{Logs, LogsBuilder, LogsError};
 use crate::traces::Traces;
 
 /// How long an exiting program waits for the reader of its log.
-const PATIENCE: Duration = Duration::from_secs(2);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The guard that [`LogsBuilder::install`] returns. Dropping it flushes the log for up to two
 /// seconds.
@@ -59,6 +59,6 @@ impl Deref for InstalledLogs {
 
 impl Drop for InstalledLogs {
     fn drop(&mut self) {
-        self.0.flush(PATIENCE);
+        self.0.flush(FLUSH_TIMEOUT);
     }
 }

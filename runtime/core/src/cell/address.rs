@@ -160,7 +160,9 @@ where
                     // A new run loop claims the queue and clones a reference, which writes to
                     // memory that the waking thread has just written.
                     prefetch_all_to_write(cell);
-                    let address = address.take().expect("a task is not polled after its end");
+                    let address = address
+                        .take()
+                        .expect("a task is not polled after completion");
                     this.stage = Stage::Running {
                         address_at: ptr::from_ref(&*address).addr(),
                         run: (this.run)(address),

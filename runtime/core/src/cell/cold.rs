@@ -105,13 +105,13 @@ impl Deref for ColdGuard<'_> {
     type Target = ColdState;
 
     fn deref(&self) -> &ColdState {
-        self.0.as_ref().expect("a box stays once it is made")
+        self.0.as_ref().expect("the box is never removed")
     }
 }
 
 impl DerefMut for ColdGuard<'_> {
     fn deref_mut(&mut self) -> &mut ColdState {
-        self.0.as_mut().expect("a box stays once it is made")
+        self.0.as_mut().expect("the box is never removed")
     }
 }
 
@@ -123,7 +123,7 @@ impl Deref for StashGuard<'_> {
 
     fn deref(&self) -> &Self::Target {
         let colder = self.0.colder.as_ref();
-        &colder.expect("it stays once it is made").stash
+        &colder.expect("it is never removed").stash
     }
 }
 

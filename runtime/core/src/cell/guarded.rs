@@ -79,7 +79,7 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
             future
                 .as_mut()
                 .as_pin_mut()
-                .expect("guarded code is not polled after it has ended")
+                .expect("guarded code is not polled after completion")
                 .poll(cx)
         }));
         let (ended, error) = match polled {

@@ -114,7 +114,7 @@ enum Outcome {
 /// may already hold one.
 #[expect(
     clippy::manual_async_fn,
-    reason = "an async function keeps room for its arguments twice"
+    reason = "an async function stores its arguments twice"
 )]
 fn incarnation<'t, A, S, W>(
     serving: &'t mut ServeGuard<'_, A::Msg, W>,

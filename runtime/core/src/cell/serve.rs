@@ -33,7 +33,7 @@ pub(super) struct Instance<'a, A: Actor> {
 /// [rests](super::address), in which case the next call resumes it.
 #[expect(
     clippy::manual_async_fn,
-    reason = "an async function keeps room for its arguments twice"
+    reason = "an async function stores its arguments twice"
 )]
 pub(super) fn serve<'t, A: Actor, W: Watch>(
     serving: &'t mut ServeGuard<'_, A::Msg, W>,

@@ -105,7 +105,7 @@ impl<T> QueueDiscipline<T> {
             (Self::Adaptive(queue), Some(now)) => queue.pop(now),
             (Self::Fair(queue), _) => queue.pop(),
             (Self::Codel(_) | Self::Adaptive(_), None) => {
-                unreachable!("a queue that sheds is told the time")
+                unreachable!("a shedding queue receives the current time")
             }
         }
     }

@@ -326,7 +326,7 @@ impl<'a, T> Consumer<'a, T> {
     pub(crate) fn resume(&mut self, queue: &'a Queue<T>) {
         *self = queue
             .consume()
-            .expect("nobody consumes in place of a run loop that was not given up");
+            .expect("only an abandoned run loop is replaced as the consumer");
     }
 }
 
@@ -376,7 +376,7 @@ impl<T> Consumer<'_, T> {
             // SAFETY: `pass` has transferred the initialized message to this caller, which reads it
             // once before its slot can be reused.
             Some(at) => unsafe { at.read() },
-            None => unreachable!("what was looked at is still there"),
+            None => unreachable!("the inspected message is still in the queue"),
         }
     }
 
@@ -430,7 +430,7 @@ impl<T> Consumer<'_, T> {
 #[inline(always)]
 pub(super) fn apart<T>(value: T) -> T {
     let mut held = Some(value);
-    held.take().expect("just put there")
+    held.take().expect("it was just inserted")
 }
 
 /// Returns the value and marks the current path as cold, so the common path needs no jump.

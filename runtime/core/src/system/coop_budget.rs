@@ -41,7 +41,7 @@ use treewarden_base::local::LocalExt;
 use crate::mailbox::take_has_woken;
 
 /// For how many polls a worker that was asleep counts as asleep after it was woken.
-const POLLS_AS_ASLEEP_MAX: u16 = 256;
+const POLLS_AS_PARKED_MAX: u16 = 256;
 /// The maximum length of a row whose last poll does not wake another worker.
 const POLLS_IN_A_ROW_MAX: u8 = 3;
 /// The assumed position of an actor that was not woken by another actor. The task that woke it was
@@ -137,15 +137,15 @@ impl Worker {
     }
 
     fn end_row(&mut self) {
-        if self.somebody_sleeps() {
+        if self.is_any_worker_parked() {
             self.spend_budget();
         }
     }
 
     /// Checks only one worker, so that the cost does not grow with their number.
-    fn somebody_sleeps(&mut self) -> bool {
+    fn is_any_worker_parked(&mut self) -> bool {
         if self.metrics.worker_park_unpark_count(self.sleeper) % 2 == 1 {
-            self.polls_as_asleep = POLLS_AS_ASLEEP_MAX;
+            self.polls_as_asleep = POLLS_AS_PARKED_MAX;
             return true;
         }
         if self.polls_as_asleep > 0 {

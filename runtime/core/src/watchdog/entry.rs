@@ -183,7 +183,7 @@ impl Watch for Unwatched {
     }
 
     fn overran(&self) -> HandlerOverran {
-        unreachable!("nothing is cancelled that is not watched")
+        unreachable!("only a watched handler is cancelled")
     }
 
     #[inline]

@@ -400,7 +400,7 @@ impl<T: Send + 'static> Inner<T> {
             let item = self.take(&mut state);
             drop(state);
             let (Some(pull), Some(item)) = (pull, item) else {
-                unreachable!("both were there");
+                unreachable!("both were checked above");
             };
             let work = Work::new(item, self.clone(), Some(worker));
             pull.deliver(work);

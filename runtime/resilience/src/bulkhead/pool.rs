@@ -96,7 +96,7 @@ impl Bulkhead {
         debug_assert_eq!(
             entry,
             Entry::Granted,
-            "who may not wait is let in or refused"
+            "a caller that may not wait is admitted or rejected"
         );
         Ok(self.permit(weight))
     }

@@ -77,13 +77,13 @@ impl DegradationConfig {
     /// Validates the configuration, and creates the policy at level 0 with all features on.
     pub fn build(self) -> Result<Degradation, ConfigError> {
         let bounds = Bounds("degradation");
-        bounds.within("level (how many)", self.levels.len(), 1..=16)?;
+        bounds.within("number of levels", self.levels.len(), 1..=16)?;
         let mut enter_below = 0.0;
         let mut leave_below = 0.0;
         for Level { enter, leave } in &self.levels {
             bounds.within("level(enter)", *enter, f64::MIN_POSITIVE..=1000.0)?;
             if *enter <= enter_below {
-                let bound = format!("be above {enter_below:?}, where the level below begins");
+                let bound = format!("be above {enter_below:?}, the threshold of the level below");
                 return Err(bounds.refuse("level(enter)", enter, bound));
             }
             bounds.within("level(leave)", *leave, leave_below..=*enter)?;

@@ -161,8 +161,8 @@ fn out_of_range_config_is_rejected_by_field_name() {
     let new = DegradationConfig::new;
     let many = (1..=17).fold(new(), |config, level| config.level(f64::from(level), 0.0));
     let bad = [
-        ("level (how many)", new()),
-        ("level (how many)", many),
+        ("number of levels", new()),
+        ("number of levels", many),
         ("level(enter)", new().level(0.0, 0.0)),
         ("level(enter)", new().level(f64::NAN, 0.0)),
         ("level(enter)", new().level(0.8, 0.6).level(0.8, 0.6)),

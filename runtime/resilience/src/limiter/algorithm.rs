@@ -96,7 +96,7 @@ impl Baseline {
 
 impl Algorithm {
     /// Returns how long a measurement may continue without any response.
-    pub(super) fn measuring_patience(self) -> Duration {
+    pub(super) fn measuring_timeout(self) -> Duration {
         match self {
             Algorithm::Aimd { .. } => Duration::MAX,
             Algorithm::Gradient { baseline_every, .. } => baseline_every,

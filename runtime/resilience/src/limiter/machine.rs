@@ -175,7 +175,7 @@ impl Limiter {
     fn measure_no_longer_than_useful(&self, now: Instant) {
         let mut learning = self.0.learning.locked();
         let since = *learning.unanswered_since.get_or_insert(now);
-        if now.saturating_duration_since(since) < self.0.config.algorithm.measuring_patience() {
+        if now.saturating_duration_since(since) < self.0.config.algorithm.measuring_timeout() {
             return;
         }
         if let Some(before) = learning.baseline.give_up(now) {

@@ -82,7 +82,7 @@ where
         // poll, or those tasks would always run last.
         .event_interval(1)
         .build()
-        .expect("a tokio runtime can be made");
+        .expect("failed to create a tokio runtime");
     let scheduler = Scheduler::new(seed, limits.turns);
     let env = Env::new(seed, scheduler.clone());
     let failed = runtime.block_on(async {

@@ -402,7 +402,7 @@ where
     type Output = Finished<K, F, Done<E>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        const ENDED: &str = "a handler is not polled after it has ended";
+        const ENDED: &str = "a handler is not polled after completion";
         let Self { place, guest, .. } = &mut *self;
         let future = place.as_mut().expect(ENDED).as_mut();
         guest.poll(future, cx, has_failed).map(|done| Finished {

@@ -80,7 +80,7 @@ pub enum RecoveryError {
         by: &'static str,
     },
     /// The actor was told to stop during its recovery.
-    #[error("told to stop before it had recovered")]
+    #[error("stopped before it had recovered")]
     Stopped,
 }
 

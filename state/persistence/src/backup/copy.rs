@@ -168,7 +168,7 @@ impl Copying<'_, '_> {
     fn run(&mut self, newest: &Header) -> Result<Copied, BackupError> {
         let begun = self.begin(newest);
         begun.map_err(BackupError::Backup)?;
-        let mut manifest = self.found.manifest.clone().expect("it was begun");
+        let mut manifest = self.found.manifest.clone().expect("it was started");
         let mut before = None;
         for _ in 0..LOOKS_MAX {
             let headers = look(self.source)?;

@@ -101,7 +101,7 @@ fn mark(storage: &mut dyn Storage) -> Result<(), StorageError> {
 }
 
 fn marker() -> FileName {
-    FileName::new(RESTORING).expect("a good name")
+    FileName::new(RESTORING).expect("a valid name")
 }
 
 /// Opens the log once to start its new history, and then removes the marker.

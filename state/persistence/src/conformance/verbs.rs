@@ -17,7 +17,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 fn name(name: &str) -> FileName {
-    FileName::new(name).expect("a good name")
+    FileName::new(name).expect("a valid name")
 }
 
 fn read(storage: &dyn Storage, file: &FileName, offset: u64, length: usize) -> Vec<u8> {

@@ -19,7 +19,7 @@ use crate::storage::{FileName, Storage, StorageError};
 const NOTE: usize = 20;
 
 fn file() -> FileName {
-    FileName::new(STANDBY).expect("a good name")
+    FileName::new(STANDBY).expect("a valid name")
 }
 
 /// Durably appends frames to a segment.

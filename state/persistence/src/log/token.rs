@@ -55,5 +55,5 @@ pub(super) fn of_file(file: &FileName) -> Option<Token> {
 }
 
 fn file_of(token: Token) -> FileName {
-    FileName::new(&format!("{TOKEN}{token}")).expect("a good name")
+    FileName::new(&format!("{TOKEN}{token}")).expect("a valid name")
 }

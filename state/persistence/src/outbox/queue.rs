@@ -329,7 +329,7 @@ impl Queue {
 
     /// Records a failed attempt, and decides whether to retry it.
     pub fn failed(&mut self, id: u64, failed: Failed, now: Instant, random: u64) -> AfterFailure {
-        let letter = self.letters.get_mut(&id).expect("it is under way");
+        let letter = self.letters.get_mut(&id).expect("it is in progress");
         letter.attempts = letter.attempts.saturating_add(1);
         let attempts = letter.attempts;
         if failed.class == Class::Permanent || attempts >= self.rules.attempts_max {

@@ -249,7 +249,7 @@ where
                 }
             }
         }
-        Ok(found.expect("a letter that is not done is not deleted"))
+        Ok(found.expect("a pending message is not deleted"))
     }
 
     /// Reads the new events of the journal, or starts waiting until a standby has them. Attempts

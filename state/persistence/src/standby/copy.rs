@@ -514,7 +514,7 @@ fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8], u64)) -> O
 }
 
 fn marker() -> FileName {
-    FileName::new(STANDBY).expect("a good name")
+    FileName::new(STANDBY).expect("a valid name")
 }
 
 impl fmt::Debug for StoreReplica {

@@ -143,7 +143,7 @@ impl fmt::Debug for Appending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.stage {
             Stage::Queued(_) => "Appending(queued)",
-            Stage::Waiting(_) => "Appending(waiting for room)",
+            Stage::Waiting(_) => "Appending(waiting for capacity)",
             Stage::Refused(_) => "Appending(refused)",
         })
     }

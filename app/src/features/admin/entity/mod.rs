@@ -133,7 +133,8 @@ impl Reporter {
         }
         let gaps = failed.iter().map(|(owner, (count, error))| {
             format!(
-                "{count} ranges on {owner} did not list their messages to it: {}",
+                "{count} {} on {owner} did not list their messages to it: {}",
+                if *count == 1 { "range" } else { "ranges" },
                 cause(error)
             )
         });

@@ -21,7 +21,7 @@ impl Machine {
         );
         assert!(
             !matches!(self.life, Life::Up) || self.next_due().is_some(),
-            "{} is up and would do nothing by itself any more",
+            "{} is up, but has no pending timer",
             self.id.name
         );
         self.table.check_sizes();

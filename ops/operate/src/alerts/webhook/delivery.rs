@@ -7,7 +7,7 @@ use treewarden_base::backoff::grown;
 const PAUSE_FIRST: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// How long an alert is retried before it gives way to newer ones.
-const PATIENCE: Duration = Duration::from_secs(10 * 60);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// The outcome of a delivery attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub(super) fn next(answer: Answer, attempt: u32, tried_for: Duration) -> Next {
         Answer::Status(_) | Answer::None => {}
     }
     let pause = grown(PAUSE_FIRST, PAUSE_MAX, 2.0, attempt);
-    if tried_for + pause > PATIENCE {
+    if tried_for + pause > RETRY_TIMEOUT {
         Next::GiveUp
     } else {
         Next::Again(pause)

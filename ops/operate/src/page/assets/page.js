@@ -417,7 +417,7 @@ function tell(news) {
 
 function showSummary({ running, waiting, queued, memory, threads: all, ready }) {
   threads = all ?? 1;
-  const parts = [`${count(running)} children running`, waiting && `${count(waiting)} starting or stopping`, `${count(queued)} messages queued`,
+  const parts = [`${count(running)} ${running === 1 ? "child" : "children"} running`, waiting && `${count(waiting)} starting or stopping`, `${count(queued)} ${queued === 1 ? "message" : "messages"} queued`,
     memory && `${count(memory)} MB`, ready ? "ready" : "not ready"];
   $("#summary").textContent = parts.filter(Boolean).join(" · ");
 }

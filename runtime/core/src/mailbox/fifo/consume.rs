@@ -193,7 +193,7 @@ impl<T> FifoConsumer<'_, T> {
             {
                 let waiter = line
                     .pop_front()
-                    .expect("the line is locked and was not empty");
+                    .expect("the wait queue is locked and was not empty");
                 // SAFETY: This thread has reserved exactly one slot, and this is its only write.
                 // The consumer is running, so it needs no wake-up.
                 unsafe { reserved.write(0, waiter.value) };

@@ -60,7 +60,7 @@ impl OpenFiles {
             Some(opened) => self.open.push_back(opened),
             None => self.add(name, open(directory, name)?, 0),
         }
-        let opened = self.open.back_mut().expect("it was put there");
+        let opened = self.open.back_mut().expect("it was inserted");
         opened.is_dirty = true;
         Ok(opened)
     }

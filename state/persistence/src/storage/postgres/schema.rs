@@ -227,7 +227,7 @@ mod tests {
         ] {
             assert!(Schema::new(name).is_err(), "{name:?}");
         }
-        let schema = Schema::new("order_7").expect("a good name");
+        let schema = Schema::new("order_7").expect("a valid name");
         assert_eq!(schema.to_string(), "\"order_7\"");
     }
 }

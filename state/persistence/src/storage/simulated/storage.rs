@@ -168,7 +168,7 @@ impl Storage for SimulatedStorage {
                 state.random.up_to(fits) as usize
             }
         };
-        let found = state.files.get_mut(file).expect("it was there");
+        let found = state.files.get_mut(file).expect("it exists");
         found.write(offset, &bytes[..written]);
         match fate {
             None => Ok(()),

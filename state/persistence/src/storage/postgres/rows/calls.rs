@@ -150,7 +150,7 @@ pub(super) fn read(
             vec![before, positions.start, positions.end],
             usize::MAX,
         ),
-        Request::Size(..) => unreachable!("it has a query of its own"),
+        Request::Size(..) => unreachable!("it has a dedicated query"),
         Request::Names(scan) => {
             // No UTF-8 text has this byte.
             let end = scan.end.as_ref().map_or(&[0xff][..], String::as_bytes);
