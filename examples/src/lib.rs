@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `hello` | A supervised actor |
 //! | `service` | An order service behind HTTP, on plain actors |
+//! | `embedded-server` | A TCP server whose listener, connections and writer are supervised |
 //! | `counter` | A durable counter that runs alone, on PostgreSQL or as a cluster |
 //! | `auction` | Live bids in a browser, a slow job, a nightly report and an indexed view |
 //! | `treewarden-bank` | With `-- kill`, books that balance although their process is killed |
