@@ -11,6 +11,10 @@ use crate::scheduler::Sending;
 use crate::tables::{Followed, Messaging, Table, Writing};
 
 /// What a handler has requested besides its events and its reply.
+#[allow(
+    clippy::large_enum_variant,
+    reason = "an effect lasts only until its commit"
+)]
 pub(crate) enum Effect {
     Send {
         receiver: String,

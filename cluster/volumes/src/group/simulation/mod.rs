@@ -465,9 +465,8 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
         };
         check(&records, &told.locked());
         let mut length = records.len() as u64 * RECORD;
-        let mut write = 0;
         let rounds = world.lock().random.up_to(60);
-        for _ in 0..rounds {
+        for write in 1..=rounds {
             let mut changes = Vec::new();
             let (replaces, fillers) = {
                 let random = &mut world.lock().random;
@@ -490,7 +489,6 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
                 changes.extend((length > 0).then(|| remove(SIDE)));
                 changes.extend([create(SIDE), append(SIDE, 0, bytes.repeat(4))]);
             }
-            write += 1;
             let command = Command::Write {
                 folder: FOLDER.into(),
                 epoch,
