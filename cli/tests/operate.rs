@@ -609,7 +609,7 @@ async fn entities_are_listed_and_each_key_is_found() {
         .expect("it takes it");
     let (text, code) = run(&["entities", "--at", &page], "").await;
     assert!(
-        text.starts_with("carts: 1 awake") && code == Some(0),
+        text.starts_with("carts: 1 active") && code == Some(0),
         "{text}"
     );
     let (text, code) = run(&["entities", "carts", "käse; rm", "--at", &page], "").await;

@@ -22,6 +22,7 @@ s/which it got when nobody had it/assigned when it had no owner/
 s/ is no key of counters/ is not a valid key of counters/
 s/ is no key of puppets/ is not a valid key of puppets/
 s/0 awake, 0 of them wait/0 active, 0 of them wait/
+s/"\(carts: 1\|5001\) awake"/"\1 active"/
 s/before all voters are there, and/before all voters are reachable, and/
 
 # The package `shared` enables `s3`, which 0.1.1 did not have. That links serde_json, whose comparisons

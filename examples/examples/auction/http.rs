@@ -65,10 +65,7 @@ async fn socket(m: M, Path((id, after)): Path<(u64, Position)>, ws: WebSocketUpg
         // Reading answers pings, and ends the subscription when the client leaves.
         let (sender, receiver) = socket.split();
         let messages = events.take_until(receiver.count());
-        let _ = messages
-            .map(|message| Ok(message.into()))
-            .forward(sender)
-            .await;
+        let _ = messages.map(|json| Ok(json.into())).forward(sender).await;
     })
 }
 

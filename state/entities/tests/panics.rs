@@ -285,8 +285,10 @@ async fn error_may_panic_when_it_is_dropped() {
             .await;
         assert_eq!(host.count(&name(fault)).await, Ok(0));
     }
-    assert_logged(&host.log, &["/app/fragile/None-0", "bomb"]);
-    host.assert_contained(&["/app/fragile/Stopped-0", "bomb"])
+    assert_logged(&host.log, &["/app/fragile/None-0", "failed in a handler"]);
+    assert_logged(&host.log, &["/app/fragile/Stopped-0", "while it stopped"]);
+    // A `Failure` can outlive its entity, so it contains the panic itself.
+    host.assert_contained(&["the error of a failure", "bomb"])
         .await;
 }
 

@@ -44,7 +44,7 @@ async fn hot_key_is_reported() {
     let show = actions.iter().find(|action| action.verb == "show");
     let said = show.unwrap().act(ActionOrder::by("eve")).await.unwrap();
     assert!(
-        said.starts_with("5001 awake") && said.contains("busiest: 7 ("),
+        said.starts_with("5001 active") && said.contains("busiest: 7 ("),
         "{said}"
     );
 }
