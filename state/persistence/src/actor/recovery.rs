@@ -369,7 +369,8 @@ mod tests {
         tokio::time::sleep(Duration::from_secs(100)).await;
         stopped.stop();
         killed.kill();
-        assert!(stopped.closed().await.to_string().contains("told to stop"));
+        let reason = stopped.closed().await.to_string();
+        assert!(reason.contains("stopped before it had recovered"));
         assert_eq!(killed.closed().await.kind(), "killed");
         drop(taken);
         patient.tell(()).await.expect("it runs at last");
