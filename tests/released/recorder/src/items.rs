@@ -79,6 +79,10 @@ impl<'c> Writer<'c> {
         let Some(item) = self.crates.item(place) else {
             return;
         };
+        // A trait that is exported as `_` has no path here.
+        if path.ends_with("::_") {
+            return;
+        }
         self.lines.push(format!("use {path} as _;"));
         // Under its other names it is the same.
         if self.crates.name(place).is_ok_and(|name| name != path) {

@@ -10,7 +10,6 @@ use treewarden::app::Selection as _;
 use treewarden::app::prelude::Broadcast as _;
 use treewarden::app::prelude::BulkCounts as _;
 use treewarden::app::prelude::Selection as _;
-use treewarden::app::prelude::_ as _;
 use treewarden::chaos::experiment::Preview as _;
 use treewarden::operate::address as _;
 use treewarden::operate::address::deserialize as _;

@@ -77,4 +77,3 @@ fn f432(it: treewarden_app::WriteToken) -> impl std::marker::Send + std::marker:
 use treewarden_app::prelude::Broadcast as _;
 use treewarden_app::prelude::BulkCounts as _;
 use treewarden_app::prelude::Selection as _;
-use treewarden_app::prelude::_ as _;
