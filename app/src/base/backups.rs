@@ -8,7 +8,7 @@ use super::{AppConfig, AppError, Range, range_count};
 /// entity types, which is that of the range calls.
 pub(crate) const STORES: &str = "$ranges";
 
-/// The journals that an app writes again by itself, and which would be wrong in another deployment.
+/// The journals that an app rewrites automatically, and which would be wrong in another deployment.
 const DERIVED: [&str; 3] = ["$entity-type/", "$sharding/", "$skipped/"];
 
 /// Returns the range of a journal, or `None` if a backup leaves it out. PostgreSQL stores the result,

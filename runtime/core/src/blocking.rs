@@ -130,7 +130,7 @@ fn is_async_context() -> bool {
     })
 }
 
-/// Why [`ActorRef::blocking_tell`] did not queue a message. The message is handed back.
+/// Why [`ActorRef::blocking_tell`] did not queue a message. The message is returned.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BlockingTellError<M> {

@@ -1,7 +1,7 @@
 //! Dead letters: messages that will not be handled. They are counted by reason and published to
 //! subscribers.
 //!
-//! A message that is handed back to its sender is not a dead letter: the sender has it.
+//! A message that is returned to its sender is not a dead letter: the sender has it.
 
 use std::{
     fmt,
@@ -162,7 +162,7 @@ impl DeadLetters {
     }
 
     /// A feed of the dead letters from now on. A subscriber that is more than 1024 behind misses
-    /// the oldest, and is told how many ([`broadcast::error::RecvError::Lagged`]); the counters
+    /// the oldest, and learns how many ([`broadcast::error::RecvError::Lagged`]); the counters
     /// miss none.
     pub fn subscribe(&self) -> broadcast::Receiver<DeadLetter> {
         self.feed

@@ -151,7 +151,7 @@ impl Groups {
     }
 
     /// Subscribes to future joins and leaves. A listener that is more than 1024 events behind
-    /// misses the oldest, and is told how many.
+    /// misses the oldest, and learns how many.
     pub fn subscribe(&self, group: impl Into<Arc<str>>) -> broadcast::Receiver<GroupEvent> {
         self.forget_the_unheard();
         let name = group.into();

@@ -8,7 +8,7 @@
 //!   valid across restarts.
 //!
 //! Mailboxes are bounded unless you say otherwise. Stop and kill never wait behind messages. No
-//! message is lost silently: it is handled, handed back, or counted in [`DeadLetters`].
+//! message is lost silently: it is handled, returned, or counted in [`DeadLetters`].
 //!
 //! This crate restarts nothing; `treewarden-supervisor` does. It installs nothing process-wide
 //! unless you call [`record_panic_locations`]. Panics are isolated only if they unwind: with

@@ -55,7 +55,7 @@ pub struct ActorRef<M> {
 
 impl<M: Send + 'static> ActorRef<M> {
     /// Queues `message` if the mailbox has capacity. Never waits; a message that is not accepted is
-    /// handed back.
+    /// returned.
     ///
     /// Senders waiting in [`tell`](Self::tell) have priority: while there are any, this is refused.
     #[inline(always)]

@@ -56,7 +56,7 @@ impl Default for Stash {
     }
 }
 
-/// The stash is full. The message is handed back; its reply, if it has one, is still open.
+/// The stash is full. The message is returned; its reply, if it has one, is still open.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct StashFull<M> {
     /// The message.

@@ -22,7 +22,7 @@ use crate::{
     scope,
 };
 
-/// Why a message was not accepted. The message is handed back.
+/// Why a message was not accepted. The message is returned.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum TellError<M> {
     /// The mailbox is full, or it sheds load and does not expect to reach a message of this class

@@ -29,7 +29,7 @@
 //! order.
 //!
 //! - Each retry asks the breaker again. If it rejects the call, the operation ends at once, unless
-//!   it is told to wait.
+//!   it is configured to wait.
 //! - A call that the breaker rejects takes no place in the bulkhead.
 //! - The timeout is *inside* the breaker. Outside, it would cancel the call, which the breaker does
 //!   not count, so a dependency that hangs would never open it. The same applies to the throttle.

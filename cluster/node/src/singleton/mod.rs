@@ -14,7 +14,7 @@
 //!
 //! In a partition, the side that goes down stops its singletons. The surviving side waits for the
 //! [`margin`](SingletonConfig::margin) after it has declared the old holder down. The holder also
-//! stops by itself if it has not reached a majority of the members, counting itself, within the
+//! stops voluntarily if it has not reached a majority of the members, counting itself, within the
 //! shorter [`contact`](SingletonConfig::contact) period. It starts again only if it regains contact
 //! and has not been declared down.
 //!
@@ -51,7 +51,7 @@
 //! Choosing the oldest member needs no voting: every member sees who it is, and new members never
 //! take over.
 //!
-//! The holder stops by itself because an isolated member is slow to detect the loss of the others.
+//! The holder stops itself because an isolated member is slow to detect the loss of the others.
 //! No member confirms its suspicions, and Lifeguard makes it doubt itself first. A margin that
 //! covered this delay would slow down every failover. In contrast, a holder knows immediately
 //! whether a majority responds, and its own clock bounds how long it can be wrong.

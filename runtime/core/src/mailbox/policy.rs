@@ -23,7 +23,7 @@ pub enum Overflow {
     /// the message back.
     #[default]
     Wait,
-    /// The message is handed back to the sender at once, even by sends that could wait.
+    /// The message is returned to the sender at once, even by sends that could wait.
     Refuse,
     /// The new message becomes a dead letter. The sender's call succeeds.
     DropNewest,

@@ -62,7 +62,7 @@ pub use self::{
 ///
 /// Cheap to clone; all clones are the same router. You can add and remove workers at any time. A
 /// worker that is restarting, stopped, about to end or ejected gets nothing until it is back; if
-/// none is left, the message is handed back. A worker that has not finished its first start is
+/// none is left, the message is returned. A worker that has not finished its first start is
 /// used, and its messages wait.
 ///
 /// ```
@@ -297,7 +297,7 @@ impl<M: Send + 'static> Router<M> {
     ///
     /// # Errors
     ///
-    /// See [`RouteError`]; the message is handed back.
+    /// See [`RouteError`]; the message is returned.
     pub fn tell_by<'a, K: Hash + ?Sized>(
         &'a self,
         key: &K,
@@ -311,7 +311,7 @@ impl<M: Send + 'static> Router<M> {
     ///
     /// # Errors
     ///
-    /// See [`RouteError`]; the message is handed back.
+    /// See [`RouteError`]; the message is returned.
     pub fn try_tell(&self, message: M) -> Result<(), RouteError<M>> {
         Ok(try_tell(self, None, message)?)
     }
@@ -320,7 +320,7 @@ impl<M: Send + 'static> Router<M> {
     ///
     /// # Errors
     ///
-    /// See [`RouteError`]; the message is handed back.
+    /// See [`RouteError`]; the message is returned.
     pub fn try_tell_by<K: Hash + ?Sized>(&self, key: &K, message: M) -> Result<(), RouteError<M>> {
         Ok(try_tell(self, Some(hash_of(key)), message)?)
     }

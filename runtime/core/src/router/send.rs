@@ -51,7 +51,7 @@ enum Tried<T: Target> {
 ///
 /// # Errors
 ///
-/// See [`Unrouted`]; the message is handed back.
+/// See [`Unrouted`]; the message is returned.
 pub fn try_tell<R: Routes>(
     router: &R,
     key: Option<u64>,
@@ -69,7 +69,7 @@ pub fn try_tell<R: Routes>(
 ///
 /// # Errors
 ///
-/// See [`Unrouted`]; the message is handed back.
+/// See [`Unrouted`]; the message is returned.
 pub async fn tell<R: Routes>(
     router: &R,
     key: Option<u64>,

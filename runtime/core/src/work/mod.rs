@@ -192,7 +192,7 @@ impl<T> fmt::Debug for WorkQueueBuilder<T> {
     }
 }
 
-/// An item that was not accepted. It is handed back.
+/// An item that was not accepted. It is returned.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum PushError<T> {
     /// The queue is full. Only [`try_push`](WorkQueue::try_push) returns this.

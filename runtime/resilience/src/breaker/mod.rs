@@ -19,7 +19,7 @@
 //!   cancellation is not a failure.
 //! - A permit that is never returned (a hung probe) does not block the breaker permanently: after
 //!   `probe_timeout` a new round begins.
-//! - A retry around an open breaker ends at once, unless it is told to wait
+//! - A retry around an open breaker ends at once, unless it is configured to wait
 //!   ([`Rejected::wait_for_probe`]).
 //! - Admission is never random: the half-open state admits exactly `probes` calls in each round.
 //!

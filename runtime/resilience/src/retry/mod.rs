@@ -18,7 +18,7 @@
 //! that callers that got the same delay do not retry together.
 //!
 //! The rejections of the other policies convert into [`Failed`]. An open breaker ends the operation
-//! at once, unless it is told to [wait](crate::breaker::Rejected::wait_for_probe).
+//! at once, unless it is configured to [wait](crate::breaker::Rejected::wait_for_probe).
 //!
 //! **Defaults.** There are 3 attempts within 30 s, with the default backoff, no timeout per
 //! attempt, and no budget. Operations are not idempotent by default.
