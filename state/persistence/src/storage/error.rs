@@ -59,6 +59,15 @@ impl StorageError {
             cause: Some(Arc::new(error)),
         }
     }
+
+    /// Returns whether the server of the storage is unavailable for now. Its cause then has the
+    /// kind [`NotConnected`](io::ErrorKind::NotConnected). Not part of the public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_outage(&self) -> bool {
+        let cause = self.cause.as_ref();
+        cause.is_some_and(|cause| cause.kind() == io::ErrorKind::NotConnected)
+    }
 }
 
 impl StorageErrorKind {

@@ -133,7 +133,13 @@ impl Failure {
 
     /// Converts the failure to a storage error for the operation `attempt`.
     pub(super) fn into_storage(self, attempt: String) -> StorageError {
-        let mut cause = io::ErrorKind::Other;
+        let mut cause = match &self {
+            Self::Connect(error) if error.kind() != ConnectErrorKind::Transient => {
+                io::ErrorKind::Other
+            }
+            _ if self.is_outage() => io::ErrorKind::NotConnected,
+            _ => io::ErrorKind::Other,
+        };
         let (kind, text) = match self {
             Self::Found(kind, text) => (kind, text),
             Self::Refused(text) | Self::Lost(text) | Self::Unverified(text) => {
