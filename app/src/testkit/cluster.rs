@@ -479,9 +479,11 @@ impl<T: Send + 'static> TestCluster<T> {
                             .iter()
                             .any(|fault| fault.blocks_sending_to(other))
                         || peer.faults.iter().any(NodeFault::blocks_receiving);
-                    from.world
-                        .network
-                        .set_cut(from.ip, to.ip, is_cut && node != other);
+                    let lacks_tcp = slot.faults.iter().any(|fault| fault.blocks_tcp_with(other))
+                        || peer.faults.iter().any(|fault| fault.blocks_tcp_with(node));
+                    let network = &from.world.network;
+                    network.set_cut(from.ip, to.ip, is_cut && node != other);
+                    network.set_tcp_cut(from.ip, to.ip, lacks_tcp && node != other);
                     continue;
                 }
                 match peer.address {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::rows::MemoryRows;
@@ -40,6 +41,12 @@ impl TestDatabase {
     pub fn resume(&self) {
         Simulation::note("database: resumed");
         self.world.database.locked().is_down = false;
+    }
+
+    /// Makes each request of each node take this much longer. Zero ends the fault.
+    pub fn set_latency(&self, latency: Duration) {
+        Simulation::note(format_args!("database: latency of {latency:?}"));
+        self.world.database.locked().latency = latency;
     }
 
     /// Makes this handle's next [failover](Self::fail_over) lose all commits from now on.

@@ -10,7 +10,7 @@ use treewarden_runtime::Failure;
 
 use super::cluster::{TestCluster, VOTERS};
 use super::database::TestDatabase;
-use super::simulation::{Condition, Simulation, World};
+use super::simulation::{Condition, DatabaseRoute, Simulation, World};
 
 /// Random faults add no node to a cluster of this size.
 const NODES_MAX: usize = 5;
@@ -33,6 +33,10 @@ pub enum NodeFault {
     CannotReceive,
     /// The node's packets do not arrive at this other node.
     CannotSendTo(usize),
+    /// TCP between the node and all other nodes is dropped. UDP, and therefore gossip, still works.
+    NoTcp,
+    /// TCP between the node and this other node is dropped. UDP still works.
+    NoTcpTo(usize),
     /// The node's packets are delayed, reordered, duplicated and lost.
     BadNetwork {
         /// The longest delay.
@@ -51,6 +55,13 @@ pub enum NodeFault {
     /// One bit flips in a file of a store, a volume or the Raft store, if the node has any. A
     /// repair does not undo it.
     DiskCorrupt,
+    /// Each request of the node to the database takes this much longer.
+    DatabaseSlow(Duration),
+    /// The node cannot reach the database.
+    NoDatabase,
+    /// The node's stores cannot reach the database. A replica can still renew its session, which
+    /// has a dedicated connection.
+    NoDatabasePool,
     /// The wall clock jumps by this many seconds. A repair sets it right again.
     ClockJump(i64),
 }
@@ -106,7 +117,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Starts a fault on a node. A node can have several faults.
     ///
     /// [`ready`](Self::ready) and [`owner`](Self::owner) ignore a node that is paused, cannot send
-    /// or receive, or has a disk that is full, hangs or fails.
+    /// or receive, has lost TCP or the database, or has a disk that is full, hangs or fails.
     #[track_caller]
     pub fn inject(&mut self, node: usize, fault: NodeFault) {
         let machine = self.machine(node).clone();
@@ -121,8 +132,14 @@ impl<T: Send + 'static> TestCluster<T> {
                 disk.lose_power();
             }
             NodeFault::Pause => self.running_node(node).set_paused(true),
-            NodeFault::Isolated | NodeFault::CannotSend | NodeFault::CannotReceive => {}
-            NodeFault::CannotSendTo(peer) => {
+            NodeFault::Isolated
+            | NodeFault::CannotSend
+            | NodeFault::CannotReceive
+            | NodeFault::NoTcp
+            | NodeFault::DatabaseSlow(_)
+            | NodeFault::NoDatabase
+            | NodeFault::NoDatabasePool => {}
+            NodeFault::CannotSendTo(peer) | NodeFault::NoTcpTo(peer) => {
                 assert!(peer < self.nodes.len(), "there is no node {peer}")
             }
             NodeFault::BadNetwork { delay, loss } => network.impair(machine.ip, delay, loss),
@@ -141,6 +158,21 @@ impl<T: Send + 'static> TestCluster<T> {
         }
         self.nodes[node].faults.push(fault);
         self.apply_partition();
+        self.apply_database_faults(node);
+    }
+
+    fn apply_database_faults(&self, node: usize) {
+        let mut route = DatabaseRoute::default();
+        for fault in &self.nodes[node].faults {
+            if let NodeFault::DatabaseSlow(latency) = fault {
+                route.latency = *latency;
+            }
+            route.lacks_pool |= matches!(fault, NodeFault::NoDatabase | NodeFault::NoDatabasePool);
+            route.lacks_dedicated |= *fault == NodeFault::NoDatabase;
+        }
+        let machine = self.machine(node);
+        let mut database = machine.world.database.locked();
+        database.set_route(&machine.name, route);
     }
 
     /// Starts a fault that the seed chooses, on a running node, and returns both. The fault is
@@ -172,6 +204,7 @@ impl<T: Send + 'static> TestCluster<T> {
         machine.clock_offset.store(0, Relaxed);
         self.nodes[node].faults.clear();
         self.apply_partition();
+        self.apply_database_faults(node);
         match &self.nodes[node].running {
             Some(running) if !running.has_exited() => running.set_paused(false),
             _ => {
@@ -266,6 +299,9 @@ impl NodeFault {
                 | Self::Isolated
                 | Self::CannotSend
                 | Self::CannotReceive
+                | Self::NoTcp
+                | Self::NoDatabase
+                | Self::NoDatabasePool
                 | Self::DiskFull
                 | Self::DiskHangs
                 | Self::DiskFails
@@ -274,6 +310,10 @@ impl NodeFault {
 
     pub(super) fn blocks_sending_to(&self, peer: usize) -> bool {
         matches!(self, Self::Isolated | Self::CannotSend) || *self == Self::CannotSendTo(peer)
+    }
+
+    pub(super) fn blocks_tcp_with(&self, peer: usize) -> bool {
+        *self == Self::NoTcp || *self == Self::NoTcpTo(peer)
     }
 
     pub(super) fn blocks_receiving(&self) -> bool {

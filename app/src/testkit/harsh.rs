@@ -120,7 +120,8 @@ impl<T: Send + 'static> TestCluster<T> {
     fn majority(&self, nodes: &[usize]) -> Option<Vec<usize>> {
         let faults = |node: usize| self.nodes[node].faults.iter();
         let sends = |from, to| !faults(from).any(|fault| fault.blocks_sending_to(to));
-        let is_linked = |a, b| sends(a, b) && sends(b, a);
+        let has_tcp = |from, to| from == to || !faults(from).any(|fault| fault.blocks_tcp_with(to));
+        let is_linked = |a, b| sends(a, b) && sends(b, a) && has_tcp(a, b) && has_tcp(b, a);
         [false, true].into_iter().find_map(|is_isolated| {
             let mut side = self.running();
             side.retain(|node| self.isolated.contains(node) == is_isolated);
@@ -182,5 +183,8 @@ impl<T: Send + 'static> TestCluster<T> {
 }
 
 fn is_slow(fault: &NodeFault) -> bool {
-    matches!(fault, NodeFault::DiskSlow(_) | NodeFault::BadNetwork { .. })
+    matches!(
+        fault,
+        NodeFault::DiskSlow(_) | NodeFault::DatabaseSlow(_) | NodeFault::BadNetwork { .. }
+    )
 }

@@ -2,9 +2,11 @@
 //!
 //! It has the same contract as the real backend. Each request commits by itself, a claim fences the
 //! previous writer, and a failover starts a new timeline. A process learns of that with its next
-//! request, and then revokes all its claims. Every running node can reach the database.
+//! request, and then revokes all its claims. Network faults do not affect the database. Each machine
+//! has a [`DatabaseRoute`] instead.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -45,12 +47,52 @@ pub(crate) struct Database {
     pub(crate) contents: Contents,
     pub(crate) is_down: bool,
     pub(crate) requests: u64,
+    /// The time that is added to each request of each machine.
+    pub(crate) latency: Duration,
+    /// The routes by the names of their machines. The others have no fault.
+    routes: BTreeMap<String, DatabaseRoute>,
     timeline: u64,
+}
+
+/// The faults between one machine and the database.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct DatabaseRoute {
+    /// The time that is added to each request.
+    pub(crate) latency: Duration,
+    pub(crate) lacks_pool: bool,
+    pub(crate) lacks_dedicated: bool,
+}
+
+/// The connection that carries a request.
+#[derive(Clone, Copy)]
+pub(super) enum Via {
+    Pool,
+    /// The connection for the table of the replicas.
+    Dedicated,
 }
 
 impl Database {
     pub(crate) fn is_used(&self) -> bool {
         !self.contents.0.is_empty()
+    }
+
+    pub(crate) fn set_route(&mut self, machine: &str, route: DatabaseRoute) {
+        self.routes.insert(machine.into(), route);
+    }
+
+    /// Returns the route of the machine whose code is running.
+    fn route(&self) -> DatabaseRoute {
+        let route = machine_name().and_then(|name| self.routes.get(&*name));
+        route.copied().unwrap_or_default()
+    }
+
+    /// Returns whether the machine whose code is running can use this connection.
+    pub(super) fn is_reachable(&self, via: Via) -> bool {
+        let is_cut = match via {
+            Via::Pool => self.route().lacks_pool,
+            Via::Dedicated => self.route().lacks_dedicated,
+        };
+        !self.is_down && !is_cut
     }
 
     pub(crate) fn rows(&mut self) -> impl Iterator<Item = &mut MemoryRows> {
@@ -94,9 +136,9 @@ pub(super) fn failed(cause: &str) -> StorageError {
     )
 }
 
-/// Returns the time that a request or a response takes.
-pub(super) fn latency() -> Duration {
-    Duration::from_millis(fresh_seed() % 3)
+pub(super) fn outage(cause: &str) -> StorageError {
+    let cause = io::Error::new(io::ErrorKind::NotConnected, cause);
+    StorageError::io("use the simulated database", cause)
 }
 
 /// Lets the sharding accept the stores whose latest fencing token a failover may have lost.
@@ -112,14 +154,21 @@ fn forget_tokens(stores: &mut Stores, timeline: u64) {
 }
 
 impl Connection {
+    /// Returns the time that a request or a response takes.
+    pub(super) fn latency(&self) -> Duration {
+        let server = self.world.database.locked();
+        Duration::from_millis(fresh_seed() % 3) + (server.latency + server.route().latency) / 2
+    }
+
     /// Executes a request at once.
     pub(super) fn execute<T>(
         &self,
+        via: Via,
         request: impl FnOnce(&mut Stores, &Timeline) -> T,
     ) -> Result<T, StorageError> {
         let server = &mut *self.world.database.locked();
-        if server.is_down || machine_name().is_none() {
-            return Err(failed("the connection was closed"));
+        if !server.is_reachable(via) || machine_name().is_none() {
+            return Err(outage("the connection was closed"));
         }
         server.requests += 1;
         let stores = server.contents.0.entry(self.schema.clone()).or_default();
@@ -143,8 +192,8 @@ impl Connection {
         request: fn(&mut Stores, &Timeline) -> T,
     ) -> StorageFuture<'_, T> {
         Box::pin(async move {
-            sleep(latency()).await;
-            self.execute(request)
+            sleep(self.latency()).await;
+            self.execute(Via::Pool, request)
         })
     }
 }
@@ -179,14 +228,15 @@ impl Schema for Connection {
 
     fn exchange(&self, requests: Vec<Request>, highest: u64) -> StorageFuture<'_, Vec<Vec<Entry>>> {
         Box::pin(async move {
-            let timeline = self.request(|_, timeline| timeline.number).await?;
+            sleep(self.latency()).await;
+            let timeline = self.execute(Via::Dedicated, |_, timeline| timeline.number)?;
             let execute = |request| {
                 let mut server = self.world.database.locked();
                 let table = server.contents.1.entry(self.schema.clone()).or_default();
                 table.execute(now(), request, timeline, highest)
             };
             let replies = requests.into_iter().map(execute).collect();
-            sleep(latency()).await;
+            sleep(self.latency()).await;
             Ok(replies)
         })
     }

@@ -12,7 +12,7 @@ use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, Revocable, Storage, StorageError, StorageFuture,
 };
 
-use super::database::{Connection, Stored, Stores, Timeline, failed, latency};
+use super::database::{Connection, Stored, Stores, Timeline, Via, failed, outage};
 use super::process::machine_name;
 use super::thread;
 use crate::deployment::schema::Schema;
@@ -42,12 +42,12 @@ struct Handle {
 }
 
 /// Blocks the current thread while a request or a response travels.
-fn travel() {
+fn travel(connection: &Connection) {
     if let Some(process) = env::simulated()
         && thread::delayable().is_some()
         && machine_name().is_some()
     {
-        process.park(Some(process.now() + latency()));
+        process.park(Some(process.now() + connection.latency()));
     }
 }
 
@@ -59,7 +59,7 @@ fn file<'a>(store: &'a mut Stored, name: &FileName) -> Result<&'a mut Vec<u8>> {
 impl Handle {
     fn execute<T>(&self, request: impl FnOnce(&mut Stores, &Timeline) -> Result<T>) -> Result<T> {
         self.connection
-            .execute(|stores, timeline| match self.revocation() {
+            .execute(Via::Pool, |stores, timeline| match self.revocation() {
                 Some(error) => Err(error.clone()),
                 None => request(stores, timeline),
             })?
@@ -67,17 +67,18 @@ impl Handle {
 
     /// An outage can also lose the response to a request that has taken effect.
     fn receive<T>(&self, response: Result<T>) -> Result<T> {
-        if self.connection.world.database.locked().is_down {
-            response.and(Err(failed("the response was lost")))
-        } else {
+        let server = self.connection.world.database.locked();
+        if server.is_reachable(Via::Pool) {
             response
+        } else {
+            response.and(Err(outage("the response was lost")))
         }
     }
 
     fn request<T>(&self, request: impl FnOnce(&mut Stores, &Timeline) -> Result<T>) -> Result<T> {
-        travel();
+        travel(&self.connection);
         let response = self.execute(request);
-        travel();
+        travel(&self.connection);
         self.receive(response)
     }
 
@@ -96,9 +97,9 @@ impl Handle {
         request: impl FnOnce(&mut Stored) -> Result<T> + Send + 'a,
     ) -> StorageFuture<'a, T> {
         Box::pin(async move {
-            sleep(latency()).await;
+            sleep(self.connection.latency()).await;
             let response = self.execute(|stores, _| request(self.find(stores)?));
-            sleep(latency()).await;
+            sleep(self.connection.latency()).await;
             self.receive(response)
         })
     }

@@ -38,7 +38,7 @@ use treewarden_entities::SHARDS;
 use treewarden_entities::internal::set_simulated_shards;
 use treewarden_sharding::RANGES;
 
-pub(super) use self::database::Contents;
+pub(super) use self::database::{Contents, DatabaseRoute};
 
 pub(super) use self::disk::Condition;
 pub(super) use self::process::{Machine, Process};

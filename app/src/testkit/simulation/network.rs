@@ -34,6 +34,8 @@ pub(super) struct State {
     numbered: u64,
     unpowered: BTreeSet<IpAddr>,
     cuts: BTreeSet<(IpAddr, IpAddr)>,
+    /// The routes that carry only datagrams.
+    tcp_cuts: BTreeSet<(IpAddr, IpAddr)>,
     /// The longest added delay and the share of lost packets, for each sender.
     impairments: BTreeMap<IpAddr, (Duration, f64)>,
     pub(super) ports: BTreeMap<u64, Port>,
@@ -103,6 +105,7 @@ impl Network {
             numbered: 0,
             unpowered: BTreeSet::new(),
             cuts: BTreeSet::new(),
+            tcp_cuts: BTreeSet::new(),
             impairments: BTreeMap::new(),
             ports: BTreeMap::new(),
             ends: BTreeMap::new(),
@@ -120,6 +123,15 @@ impl Network {
 
     pub(crate) fn set_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
         let cuts = &mut self.state.locked().cuts;
+        if is_cut {
+            cuts.insert((from, to));
+        } else {
+            cuts.remove(&(from, to));
+        };
+    }
+
+    pub(crate) fn set_tcp_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
+        let cuts = &mut self.state.locked().tcp_cuts;
         if is_cut {
             cuts.insert((from, to));
         } else {
@@ -186,7 +198,7 @@ impl Network {
             let is_open = state
                 .ends
                 .get(&id)
-                .is_some_and(|end| state.is_open(end.route));
+                .is_some_and(|end| state.carries_tcp(end.route));
             while let Some(end) = state
                 .ends
                 .get_mut(&id)
@@ -209,6 +221,10 @@ impl Network {
 impl State {
     fn is_open(&self, route: (IpAddr, IpAddr)) -> bool {
         !self.cuts.contains(&route) && !self.unpowered.contains(&route.1)
+    }
+
+    fn carries_tcp(&self, route: (IpAddr, IpAddr)) -> bool {
+        self.is_open(route) && !self.tcp_cuts.contains(&route)
     }
 
     fn port_at(&mut self, address: SocketAddr, is_tcp: bool) -> Option<&mut Port> {
@@ -274,7 +290,7 @@ impl State {
     /// Returns the caller's end of a new connection, or `None` if the machine does not respond.
     pub(super) fn connect(&mut self, from: IpAddr, to: SocketAddr) -> Option<io::Result<u64>> {
         let routes = [(from, to.ip()), (to.ip(), from)];
-        if !routes.iter().all(|route| self.is_open(*route)) {
+        if !routes.iter().all(|route| self.carries_tcp(*route)) {
             return None;
         }
         let (id, address) = self.next_socket(from);

@@ -57,7 +57,7 @@ pub(super) fn machine_name() -> Option<Arc<str>> {
 /// What outlasts the processes of a node.
 pub(crate) struct Machine {
     pub(crate) world: Arc<World>,
-    name: Arc<str>,
+    pub(crate) name: Arc<str>,
     pub(crate) ip: IpAddr,
     pub(crate) disk: Arc<Disk>,
     /// The seconds by which the wall clock is ahead.

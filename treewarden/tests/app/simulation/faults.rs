@@ -6,8 +6,11 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
-use treewarden::testkit::{NodeFault, TestCluster, simulate};
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep, timeout};
+use treewarden::app::Stored;
+use treewarden::cluster::membership::State;
+use treewarden::testkit::{NodeFault, TestCluster, TestClusterBuilder, simulate};
 use treewarden_base::env::fs::{self, File};
 use treewarden_base::env::net::TcpStream;
 use treewarden_base::env::thread::spawn_blocking;
@@ -145,6 +148,9 @@ fn network_faults_decide_whether_a_connection_opens() {
         for (node, fault, expected) in [
             (0, NodeFault::CannotSendTo(2), Some(Ok(()))),
             (0, NodeFault::CannotSendTo(1), None),
+            (0, NodeFault::NoTcpTo(2), Some(Ok(()))),
+            (1, NodeFault::NoTcpTo(0), None),
+            (1, NodeFault::NoTcp, None),
             (0, bad(Duration::ZERO, 1.0), None),
             (0, bad(1_000_000 * SECOND, 0.0), None),
             (1, NodeFault::CannotSend, None),
@@ -159,6 +165,67 @@ fn network_faults_decide_whether_a_connection_opens() {
             cluster.repair(node).await.unwrap();
             assert_eq!(connect(&cluster, to).await, Some(Ok(())), "after {fault:?}");
         }
+    });
+}
+
+#[test]
+fn gossip_continues_without_tcp() {
+    crate::app::simulate_small(async || {
+        let starting = TestCluster::start(3, |app| Ok(app.node().unwrap().clone()));
+        let mut cluster = starting.await.unwrap();
+        cluster.inject(1, NodeFault::NoTcp);
+        sleep(10 * SECOND).await;
+        let members = cluster.node(0).members();
+        let states: Vec<_> = members.iter().map(|member| member.state).collect();
+        assert_eq!(states, [State::Alive; 2]);
+    });
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "counter", version = 1)]
+struct Counter(u64);
+
+#[treewarden::entity(name = "counters", key = u64)]
+impl Counter {
+    pub(crate) fn add(&mut self) {
+        self.0 += 1;
+    }
+}
+
+#[test]
+fn database_faults_affect_the_stores_and_the_session_of_a_replica() {
+    crate::app::simulate_small(async || {
+        let builder = TestClusterBuilder::new(1).cluster_on_postgres("postgres://db");
+        let starting =
+            builder.start(|app| Ok((app.entities::<Counter>()?, app.sharding().unwrap().clone())));
+        let mut cluster = starting.await.unwrap();
+        let (counters, sharding) = cluster.node(0).clone();
+        let latency = SECOND / 5;
+        let is_slow = async || {
+            let begun = Instant::now();
+            counters.of(1).add().await.unwrap();
+            begun.elapsed() >= latency
+        };
+        counters.of(1).add().await.unwrap();
+        assert!(!is_slow().await);
+        cluster.database().unwrap().set_latency(latency);
+        assert!(is_slow().await);
+        cluster.database().unwrap().set_latency(Duration::ZERO);
+        cluster.inject(0, NodeFault::DatabaseSlow(latency));
+        assert!(is_slow().await);
+
+        for (fault, has_session) in [
+            (NodeFault::NoDatabasePool, true),
+            (NodeFault::NoDatabase, false),
+        ] {
+            cluster.inject(0, fault);
+            sleep(5 * SECOND).await;
+            assert!(counters.of(1).add().timeout(SECOND).await.is_err());
+            assert_eq!(sharding.report().has_session, has_session, "{fault:?}");
+            cluster.repair(0).await.unwrap();
+            counters.of(1).add().await.unwrap();
+        }
+        assert!(!is_slow().await);
     });
 }
 
