@@ -27,7 +27,7 @@ use crate::{
     id::ActorId,
     reference::{ActorRef, AddressState},
     scope,
-    system::System,
+    system::{System, task_of},
     watchdog::Unwatched,
 };
 
@@ -146,7 +146,10 @@ impl<M: Send + 'static> DetachedAddress<M> {
         };
         let cell = self.cell.clone();
         let task = host_in(phase, cell, running, Factory(factory), Unwatched);
-        self.cell.core.system.spawn_task_here(&self.cell, task);
+        self.cell
+            .core
+            .system
+            .spawn_task_here(&self.cell.core, task_of(task));
     }
 }
 

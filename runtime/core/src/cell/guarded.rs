@@ -5,17 +5,15 @@
 //! its destructor is then also caught, and the replies that it drops are settled.
 
 use std::{
-    any::Any,
     future::Future,
     hint::cold_path,
-    panic::{AssertUnwindSafe, catch_unwind},
     pin::Pin,
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
 };
 
 use pin_project_lite::pin_project;
 
-use super::{Cell, order};
+use super::{Cell, Core, order};
 use crate::{
     ask::AskError,
     exit::{ExitReason, Panic},
@@ -63,74 +61,106 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.project();
-        let mut future = this.future;
         this.cell.queue.prefetch_next();
         // Register before reading `orders`, so that any later request finds this waker.
         this.cell.queue.signal().register(cx.waker());
         let _scope = scope::enter(this.cell.address());
-
-        if this.cell.core.orders() & order::KILL != 0 {
-            cold_path();
-            let ended = end(future, Ended::Killed);
-            settle(this.cell, AskError::CrashedWhileHandling);
-            return Poll::Ready(ended);
-        }
-        let polled: Result<_, Box<dyn Any + Send>> = catch_unwind(AssertUnwindSafe(|| {
-            future
-                .as_mut()
-                .as_pin_mut()
-                .expect("guarded code is not polled after completion")
-                .poll(cx)
-        }));
-        let (ended, error) = match polled {
-            Ok(Poll::Pending) => {
-                if scope::is_unsettled() {
-                    settle(this.cell, AskError::NoReply);
-                }
-                return Poll::Pending;
-            }
-            Ok(Poll::Ready(output)) => (Ended::Returned(output), AskError::NoReply),
-            Err(payload) => {
-                let panic = panics::describe(payload);
-                (Ended::Panicked(panic), AskError::CrashedWhileHandling)
-            }
+        let mut code = Running {
+            future: this.future,
+            output: None,
         };
-        let ended = end(future, ended);
-        if scope::is_unsettled() {
-            let error = if scope::is_interrupted() {
-                AskError::CrashedWhileHandling
-            } else {
-                error
-            };
-            settle(this.cell, error);
-        }
-        Poll::Ready(ended)
+        Poll::Ready(match ready!(poll_code(&this.cell.core, &mut code, cx)) {
+            Ended::Returned(()) => match code.output {
+                Some(output) => Ended::Returned(output),
+                None => unreachable!("code that has returned has an output"),
+            },
+            Ended::Killed => Ended::Killed,
+            Ended::Panicked(panic) => Ended::Panicked(panic),
+        })
     }
+}
+
+/// The user's future without its type, so that an unoptimized build compiles the guard only once.
+/// An optimized build inlines the guard, and then calls these methods directly.
+trait Code {
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()>;
+    fn drop_future(&mut self);
+    fn drop_output(&mut self);
+}
+
+struct Running<'a, F: Future> {
+    future: Pin<&'a mut Option<F>>,
+    output: Option<F::Output>,
+}
+
+impl<F: Future> Code for Running<'_, F> {
+    #[inline]
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let Some(future) = self.future.as_mut().as_pin_mut() else {
+            unreachable!("guarded code is not polled after completion");
+        };
+        self.output = Some(ready!(future.poll(cx)));
+        Poll::Ready(())
+    }
+
+    #[inline]
+    fn drop_future(&mut self) {
+        self.future.set(None);
+    }
+
+    fn drop_output(&mut self) {
+        self.output = None;
+    }
+}
+
+#[cfg_attr(not(debug_assertions), inline(always))]
+fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
+    if core.orders() & order::KILL != 0 {
+        cold_path();
+        let ended = end(code, Ended::Killed);
+        settle(core, AskError::CrashedWhileHandling);
+        return Poll::Ready(ended);
+    }
+    let (ended, error) = match panics::contain(|| code.poll(cx)) {
+        Ok(Poll::Pending) => {
+            if scope::is_unsettled() {
+                settle(core, AskError::NoReply);
+            }
+            return Poll::Pending;
+        }
+        Ok(Poll::Ready(())) => (Ended::Returned(()), AskError::NoReply),
+        Err(panic) => (Ended::Panicked(panic), AskError::CrashedWhileHandling),
+    };
+    let ended = end(code, ended);
+    if scope::is_unsettled() {
+        let error = if scope::is_interrupted() {
+            AskError::CrashedWhileHandling
+        } else {
+            error
+        };
+        settle(core, error);
+    }
+    Poll::Ready(ended)
 }
 
 /// Settles unanswered replies and runs deferred work at the end of a poll.
 #[cold]
-fn settle<M>(cell: &Cell<M>, error: AskError) {
+fn settle(core: &Core, error: AskError) {
     scope::settle_unanswered(error);
-    scope::run_deferred(&cell.core);
+    scope::run_deferred(core);
 }
 
 /// Drops the future and returns the outcome, which includes a panic in its destructor.
-fn end<F, T>(mut future: Pin<&mut Option<F>>, ended: Ended<T>) -> Ended<T> {
-    match catch_unwind(AssertUnwindSafe(|| future.set(None))) {
-        Ok(()) => ended,
-        Err(payload) => {
-            let panic = panics::describe(payload);
-            match ended {
-                // The first panic is the cause.
-                Ended::Panicked(first) => Ended::Panicked(first),
-                Ended::Killed => Ended::Panicked(panic),
-                Ended::Returned(output) => {
-                    // The output may be the user's too. Its panic would not be the first.
-                    let _ = panics::contain(|| drop(output));
-                    Ended::Panicked(panic)
-                }
-            }
-        }
+#[cfg_attr(not(debug_assertions), inline(always))]
+fn end(code: &mut dyn Code, ended: Ended<()>) -> Ended<()> {
+    let Err(panic) = panics::contain(|| code.drop_future()) else {
+        return ended;
+    };
+    // The output may be the user's too. Its panic would not be the first.
+    let _ = panics::contain(|| code.drop_output());
+    match ended {
+        // The first panic is the cause.
+        Ended::Panicked(first) => Ended::Panicked(first),
+        Ended::Killed | Ended::Returned(()) => Ended::Panicked(panic),
     }
 }

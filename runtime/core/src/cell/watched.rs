@@ -23,7 +23,8 @@ use crate::{
 pub(crate) struct WatchedAddress<A: Actor, F> {
     cell: Arc<Cell<A::Msg>>,
     factory: Mutex<F>,
-    entry: Arc<WatchEntry>,
+    /// It is `None` without a budget, which occurs only in a build with debug assertions.
+    entry: Option<Arc<WatchEntry>>,
     runtime: Handle,
 }
 
@@ -36,7 +37,7 @@ where
     pub(crate) fn new(
         cell: Arc<Cell<A::Msg>>,
         factory: F,
-        entry: Arc<WatchEntry>,
+        entry: Option<Arc<WatchEntry>>,
         runtime: Handle,
     ) -> Arc<Self> {
         Arc::new(Self {
@@ -51,7 +52,8 @@ where
     pub(crate) fn host(self: &Arc<Self>) -> impl Future<Output = ()> + Send + use<A, F, Fut> {
         let address = self.clone();
         let factory = Factory(move |init| (address.factory.locked())(init));
-        host::<A, _, _>(self.cell.clone(), None, factory, self.entry.take())
+        let watch = self.entry.as_ref().map(WatchEntry::take);
+        host::<A, _, _>(self.cell.clone(), None, factory, watch)
     }
 }
 

@@ -9,7 +9,8 @@
 //!
 //! A discipline is a plain data structure. It receives the time as an argument and does not handle
 //! capacity, locks or wakers. Each message is stored once and leaves once: through
-//! [`pop`](QueueDiscipline::pop), or when a new message displaces it.
+//! [`pop`](QueueDiscipline::pop), or when a new message displaces it. A discipline stores only the
+//! [`Slot`] of a message, so that it is not compiled for each message type.
 
 use std::collections::VecDeque;
 use std::time::Instant;
@@ -18,8 +19,11 @@ use super::fair::FairQueue;
 use super::sojourn::{AdaptiveQueue, CodelQueue};
 use crate::envelope::Criticality;
 
+/// The index of a message in its mailbox's slab.
+pub(super) type Slot = usize;
+
 /// A message and its weight, which is 0 if the mailbox has no weight limit.
-pub(super) struct Weighed<T> {
+pub(super) struct Weighed<T = Slot> {
     pub(super) value: T,
     pub(super) weight_bytes: usize,
 }
@@ -36,12 +40,12 @@ pub(super) enum Tag {
 }
 
 /// A message that `pop` has removed from its queue.
-pub(super) enum Dequeued<T> {
-    Served(Weighed<T>),
+pub(super) enum Dequeued {
+    Served(Weighed),
     /// It had waited too long.
-    Shed(Weighed<T>),
+    Shed(Weighed),
     /// The message occupied a slot that was reserved elsewhere.
-    Reserved(T),
+    Reserved(Slot),
 }
 
 /// Whether queued messages may be displaced to admit a new message.
@@ -53,14 +57,14 @@ pub(super) enum Admission {
 }
 
 /// See the [module](self).
-pub(super) enum QueueDiscipline<T> {
-    Arrival(ArrivalQueue<T>),
-    Codel(CodelQueue<T>),
-    Adaptive(AdaptiveQueue<T>),
-    Fair(FairQueue<T>),
+pub(super) enum QueueDiscipline {
+    Arrival(ArrivalQueue),
+    Codel(CodelQueue),
+    Adaptive(AdaptiveQueue),
+    Fair(FairQueue),
 }
 
-impl<T> QueueDiscipline<T> {
+impl QueueDiscipline {
     pub(super) fn len(&self) -> usize {
         match self {
             Self::Arrival(queue) => queue.len(),
@@ -75,7 +79,7 @@ impl<T> QueueDiscipline<T> {
     }
 
     /// Adds a message. The caller has checked the capacity, and `tag` matches the discipline.
-    pub(super) fn push(&mut self, message: Weighed<T>, tag: Tag) {
+    pub(super) fn push(&mut self, message: Weighed, tag: Tag) {
         match (self, tag) {
             (Self::Arrival(queue), _) => queue.push(message),
             (Self::Codel(queue), Tag::Stamped(since, _)) => queue.push(message, since),
@@ -88,7 +92,7 @@ impl<T> QueueDiscipline<T> {
     }
 
     /// Adds a message whose slot was reserved elsewhere.
-    pub(super) fn push_reserved(&mut self, value: T) {
+    pub(super) fn push_reserved(&mut self, value: Slot) {
         match self {
             Self::Arrival(queue) => queue.push_reserved(value),
             Self::Codel(queue) => queue.push_reserved(value),
@@ -98,7 +102,7 @@ impl<T> QueueDiscipline<T> {
     }
 
     /// Removes the next message. Disciplines that shed require `now`.
-    pub(super) fn pop(&mut self, now: Option<Instant>) -> Option<Dequeued<T>> {
+    pub(super) fn pop(&mut self, now: Option<Instant>) -> Option<Dequeued> {
         match (self, now) {
             (Self::Arrival(queue), _) => queue.pop(),
             (Self::Codel(queue), Some(now)) => queue.pop(now),
@@ -133,7 +137,7 @@ impl<T> QueueDiscipline<T> {
     }
 
     /// Removes one message to make room for a new message with this tag.
-    pub(super) fn displace_for(&mut self, tag: Tag) -> Option<Weighed<T>> {
+    pub(super) fn displace_for(&mut self, tag: Tag) -> Option<Weighed> {
         match (self, tag) {
             (Self::Arrival(queue), _) => queue.take_oldest(),
             (Self::Adaptive(queue), Tag::Stamped(_, criticality)) => {
@@ -153,15 +157,6 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    pub(super) fn holds_memory(&self) -> bool {
-        match self {
-            Self::Arrival(queue) => queue.holds_memory(),
-            Self::Codel(queue) => queue.holds_memory(),
-            Self::Adaptive(queue) => queue.holds_memory(),
-            Self::Fair(queue) => queue.holds_memory(),
-        }
-    }
-
     /// Frees the memory of an empty queue.
     pub(super) fn trim(&mut self) {
         match self {
@@ -174,16 +169,16 @@ impl<T> QueueDiscipline<T> {
 }
 
 /// First in, first out.
-pub(super) struct ArrivalQueue<T> {
-    waiting: VecDeque<Queued<T>>,
+pub(super) struct ArrivalQueue {
+    waiting: VecDeque<Queued>,
 }
 
-enum Queued<T> {
-    Ordinary(Weighed<T>),
-    Reserved(T),
+enum Queued {
+    Ordinary(Weighed),
+    Reserved(Slot),
 }
 
-impl<T> ArrivalQueue<T> {
+impl ArrivalQueue {
     pub(super) fn new() -> Self {
         Self {
             waiting: VecDeque::new(),
@@ -194,32 +189,28 @@ impl<T> ArrivalQueue<T> {
         self.waiting.len()
     }
 
-    fn push(&mut self, message: Weighed<T>) {
+    fn push(&mut self, message: Weighed) {
         self.waiting.push_back(Queued::Ordinary(message));
     }
 
-    fn push_reserved(&mut self, value: T) {
+    fn push_reserved(&mut self, value: Slot) {
         self.waiting.push_back(Queued::Reserved(value));
     }
 
-    fn pop(&mut self) -> Option<Dequeued<T>> {
+    fn pop(&mut self) -> Option<Dequeued> {
         Some(match self.waiting.pop_front()? {
             Queued::Ordinary(message) => Dequeued::Served(message),
             Queued::Reserved(value) => Dequeued::Reserved(value),
         })
     }
 
-    fn take_oldest(&mut self) -> Option<Weighed<T>> {
-        let is_ordinary = |queued: &Queued<T>| matches!(queued, Queued::Ordinary(_));
+    fn take_oldest(&mut self) -> Option<Weighed> {
+        let is_ordinary = |queued: &Queued| matches!(queued, Queued::Ordinary(_));
         let oldest = self.waiting.iter().position(is_ordinary)?;
         match self.waiting.remove(oldest)? {
             Queued::Ordinary(message) => Some(message),
             Queued::Reserved(_) => None,
         }
-    }
-
-    fn holds_memory(&self) -> bool {
-        self.waiting.capacity() > 0
     }
 
     fn trim(&mut self) {

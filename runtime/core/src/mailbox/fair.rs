@@ -18,15 +18,14 @@
 //! * An empty queue is removed together with its credit, so an idle key accumulates none.
 //! * Messages in reserved slots have a queue of their own, which is served first.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::discipline::{Dequeued, Weighed};
-use super::id_map::IdMap;
+use super::discipline::{Dequeued, Slot, Weighed};
 
 /// See the [module](self).
-pub(super) struct FairQueue<T> {
-    reserved: VecDeque<T>,
-    queues: IdMap<KeyQueue<T>>,
+pub(super) struct FairQueue {
+    reserved: VecDeque<Slot>,
+    queues: BTreeMap<u64, KeyQueue>,
     /// Keys of the queues, in the order of their turns.
     round: VecDeque<u64>,
     /// Whether the first key in `round` has received its quantum.
@@ -38,8 +37,8 @@ pub(super) struct FairQueue<T> {
     weight_bytes: usize,
 }
 
-struct KeyQueue<T> {
-    waiting: VecDeque<Weighed<T>>,
+struct KeyQueue {
+    waiting: VecDeque<Weighed>,
     weight_bytes: usize,
     cost: usize,
     left_to_spend: usize,
@@ -49,16 +48,16 @@ struct KeyQueue<T> {
 /// waits for at most this many rounds.
 const TURNS_FOR_THE_HEAVIEST: usize = 64;
 
-fn cost_of<T>(message: &Weighed<T>) -> usize {
+fn cost_of(message: &Weighed) -> usize {
     message.weight_bytes.max(1)
 }
 
-impl<T> FairQueue<T> {
+impl FairQueue {
     /// `weight_bytes_max`: `None` if the mailbox doesn't weigh.
     pub(super) fn new(weight_bytes_max: Option<usize>) -> Self {
         Self {
             reserved: VecDeque::new(),
-            queues: IdMap::new(),
+            queues: BTreeMap::new(),
             round: VecDeque::new(),
             turn_has_begun: false,
             by_cost: BTreeSet::new(),
@@ -72,11 +71,11 @@ impl<T> FairQueue<T> {
         self.reserved.len() + self.len
     }
 
-    pub(super) fn push(&mut self, message: Weighed<T>, key: u64) {
+    pub(super) fn push(&mut self, message: Weighed, key: u64) {
         let cost = cost_of(&message);
         let weight_bytes = message.weight_bytes;
         let round = &mut self.round;
-        let queue = self.queues.get_or_insert_with(key, || {
+        let queue = self.queues.entry(key).or_insert_with(|| {
             round.push_back(key);
             KeyQueue {
                 waiting: VecDeque::new(),
@@ -94,13 +93,13 @@ impl<T> FairQueue<T> {
         self.weight_bytes += weight_bytes;
     }
 
-    pub(super) fn push_reserved(&mut self, value: T) {
+    pub(super) fn push_reserved(&mut self, value: Slot) {
         self.reserved.push_back(value);
     }
 
     /// Returns the number and total weight of the messages of all other keys.
     pub(super) fn all_but(&self, key: u64) -> (usize, usize) {
-        let own = self.queues.get(key);
+        let own = self.queues.get(&key);
         let own = own.map_or((0, 0), |queue| (queue.waiting.len(), queue.weight_bytes));
         (self.len - own.0, self.weight_bytes - own.1)
     }
@@ -109,12 +108,12 @@ impl<T> FairQueue<T> {
     /// that its own queue stays shorter than the longest.
     pub(super) fn yields_to(&self, key: u64, cost: usize) -> bool {
         let longest = self.by_cost.last().map_or(0, |&(cost, _)| cost);
-        let own = self.queues.get(key).map_or(0, |queue| queue.cost);
+        let own = self.queues.get(&key).map_or(0, |queue| queue.cost);
         own.saturating_add(cost) < longest
     }
 
     /// Takes the newest message out of the longest queue that has another key.
-    pub(super) fn displace_for(&mut self, key: u64) -> Option<Weighed<T>> {
+    pub(super) fn displace_for(&mut self, key: u64) -> Option<Weighed> {
         let others = self.by_cost.iter().rev();
         let longest = others
             .map(|&(_, other)| other)
@@ -122,13 +121,13 @@ impl<T> FairQueue<T> {
         self.take(longest, VecDeque::pop_back)
     }
 
-    pub(super) fn pop(&mut self) -> Option<Dequeued<T>> {
+    pub(super) fn pop(&mut self) -> Option<Dequeued> {
         if let Some(value) = self.reserved.pop_front() {
             return Some(Dequeued::Reserved(value));
         }
         loop {
             let key = *self.round.front()?;
-            let queue = self.queues.get_mut(key)?;
+            let queue = self.queues.get_mut(&key)?;
             if !self.turn_has_begun {
                 self.turn_has_begun = true;
                 queue.left_to_spend += self.quantum;
@@ -147,9 +146,9 @@ impl<T> FairQueue<T> {
     fn take(
         &mut self,
         key: u64,
-        end: impl FnOnce(&mut VecDeque<Weighed<T>>) -> Option<Weighed<T>>,
-    ) -> Option<Weighed<T>> {
-        let queue = self.queues.get_mut(key)?;
+        end: impl FnOnce(&mut VecDeque<Weighed>) -> Option<Weighed>,
+    ) -> Option<Weighed> {
+        let queue = self.queues.get_mut(&key)?;
         let message = end(&mut queue.waiting)?;
         self.len -= 1;
         self.weight_bytes -= message.weight_bytes;
@@ -157,7 +156,7 @@ impl<T> FairQueue<T> {
         queue.cost -= cost_of(&message);
         queue.weight_bytes -= message.weight_bytes;
         if queue.waiting.is_empty() {
-            self.queues.remove(key);
+            self.queues.remove(&key);
             // The key is usually first in the round. It is elsewhere only after a displacement,
             // which is rare and already slow.
             if let Some(index) = self.round.iter().position(|&other| other == key) {
@@ -172,11 +171,7 @@ impl<T> FairQueue<T> {
 
     pub(super) fn trim(&mut self) {
         self.reserved.shrink_to_fit();
-        self.queues.shrink_to_fit();
+        self.queues = BTreeMap::new();
         self.round.shrink_to_fit();
-    }
-
-    pub(super) fn holds_memory(&self) -> bool {
-        self.reserved.capacity() > 0 || self.round.capacity() > 0
     }
 }

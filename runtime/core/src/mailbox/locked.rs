@@ -22,6 +22,8 @@ use std::ptr::NonNull;
 use std::task::{Poll, Waker};
 use std::time::Instant;
 
+use slab::Slab;
+
 use super::claim::{Claim, Claimed};
 use super::config::{Accessors, KeyOf, QueueConfig, Weigher};
 use super::discipline::{Admission, ArrivalQueue, Dequeued, QueueDiscipline, Tag, Weighed};
@@ -51,7 +53,9 @@ pub(super) struct Locked<T> {
 }
 
 struct State<T> {
-    queue: QueueDiscipline<T>,
+    messages: Slab<T>,
+    /// The order of the `messages`.
+    queue: QueueDiscipline,
     /// How many messages are not in a reserved slot.
     ordinary: usize,
     /// The total weight of the queued messages.
@@ -64,7 +68,7 @@ struct State<T> {
 
 impl<T> Locked<T> {
     pub(super) fn holds_memory(&self) -> bool {
-        lock(&self.state).queue.holds_memory()
+        lock(&self.state).messages.capacity() > 0
     }
 
     pub(super) fn new(config: QueueConfig<T>) -> Self {
@@ -84,6 +88,7 @@ impl<T> Locked<T> {
             }
         };
         let state = State {
+            messages: Slab::new(),
             queue,
             ordinary: 0,
             weight_bytes: 0,
@@ -190,8 +195,8 @@ impl<T> Locked<T> {
             drop(state);
             return Err(Rejected::Refused(message.value));
         }
-        let displaced = self.displace(&mut state, tag, message.weight_bytes);
-        for value in &displaced {
+        let mut displaced = self.displace(&mut state, tag, message.weight_bytes);
+        for value in &mut displaced {
             state.shed.add((self.accessors.criticality_of)(value));
         }
         state.push(message, tag);
@@ -199,14 +204,15 @@ impl<T> Locked<T> {
         if displaced.is_empty() {
             return Ok(Pushed::Queued);
         }
-        let displaced = displaced.into_iter().map(|value| self.discarded(value));
-        Ok(Pushed::Displaced(displaced.collect()))
+        for value in &mut displaced {
+            self.mark_discarded(value);
+        }
+        Ok(Pushed::Displaced(displaced))
     }
 
     /// Marks a message as discarded, with the policy's reason.
-    fn discarded(&self, mut value: T) -> T {
-        (self.accessors.mark_discarded)(&mut value, self.policy.discard_reason());
-        value
+    fn mark_discarded(&self, value: &mut T) {
+        (self.accessors.mark_discarded)(value, self.policy.discard_reason());
     }
 
     fn tag(&self, value: &T) -> Tag {
@@ -230,7 +236,8 @@ impl<T> Locked<T> {
             if state.closed {
                 return Err(value);
             }
-            state.queue.push_reserved(value);
+            let slot = state.messages.insert(value);
+            state.queue.push_reserved(slot);
         }
         self.notify();
         Ok(())
@@ -396,7 +403,7 @@ impl<T> Locked<T> {
         {
             state.ordinary -= 1;
             state.weight_bytes -= message.weight_bytes;
-            displaced.push(message.value);
+            displaced.push(state.messages.remove(message.value));
         }
         displaced
     }
@@ -459,7 +466,7 @@ impl<T> LockedConsumer<'_, T> {
         }
         let locked = self.locked;
         let now = locked.now();
-        let (value, is_shed, wakers) = {
+        let (mut value, is_shed, wakers) = {
             let mut state = lock(&locked.state);
             let (value, is_shed) = state.pop(now)?;
             if is_shed {
@@ -473,11 +480,10 @@ impl<T> LockedConsumer<'_, T> {
             (value, is_shed, wakers)
         };
         wake_all(wakers);
-        Some(if is_shed {
-            locked.discarded(value)
-        } else {
-            value
-        })
+        if is_shed {
+            locked.mark_discarded(&mut value);
+        }
+        Some(value)
     }
 
     /// Moves as many waiting messages into the queue as there is room for.
@@ -511,6 +517,7 @@ impl<T> LockedConsumer<'_, T> {
         let mut state = lock(&self.locked.state);
         if state.queue.is_empty() {
             state.queue.trim();
+            state.messages = Slab::new();
         }
         state.waiters.trim();
     }
@@ -520,7 +527,11 @@ impl<T> State<T> {
     fn push(&mut self, message: Weighed<T>, tag: Tag) {
         self.ordinary += 1;
         self.weight_bytes += message.weight_bytes;
-        self.queue.push(message, tag);
+        let stored = Weighed {
+            value: self.messages.insert(message.value),
+            weight_bytes: message.weight_bytes,
+        };
+        self.queue.push(stored, tag);
     }
 
     /// The next message, and whether it is to be discarded.
@@ -528,10 +539,10 @@ impl<T> State<T> {
         let (message, is_shed) = match self.queue.pop(now)? {
             Dequeued::Served(message) => (message, false),
             Dequeued::Shed(message) => (message, true),
-            Dequeued::Reserved(value) => return Some((value, false)),
+            Dequeued::Reserved(slot) => return Some((self.messages.remove(slot), false)),
         };
         self.ordinary -= 1;
         self.weight_bytes -= message.weight_bytes;
-        Some((message.value, is_shed))
+        Some((self.messages.remove(message.value), is_shed))
     }
 }

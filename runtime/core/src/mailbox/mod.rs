@@ -15,7 +15,6 @@
 //! | `sojourn/` | [`Shedding`] by waiting time and class |
 //! | `fair` | fair queuing by key |
 //! | `wait` | the list of senders that wait for capacity |
-//! | `id_map` | the map in which `fair` and `wait` store messages |
 //! | `signal` | the consumer's waker |
 //! | `claim` | the exclusive right to consume |
 //! | `prefetch` | memory prefetching; unsafe code |
@@ -66,7 +65,6 @@ mod config;
 mod discipline;
 mod fair;
 mod fifo;
-mod id_map;
 mod locked;
 mod message_header;
 mod peek_slot;

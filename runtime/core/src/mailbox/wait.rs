@@ -20,10 +20,11 @@
 //!
 //! The list does not track capacity. The queues decide when to serve senders.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::mem;
 use std::task::{Poll, Waker};
 
-use super::id_map::IdMap;
+use slab::Slab;
 
 /// Identifies one sender in the wait list of one queue.
 #[derive(Debug, PartialEq, Eq)]
@@ -77,20 +78,28 @@ pub(super) struct WaitList<T> {
 }
 
 struct Entries<T> {
-    line: VecDeque<WaitEntry<T>>,
+    messages: Slab<T>,
+    senders: Senders,
+}
+
+/// The part of the list that is not compiled for each message type. It has the slots of the
+/// messages.
+#[derive(Default)]
+struct Senders {
+    line: VecDeque<WaitEntry>,
     /// The number of entries that are not holes.
     waiting: usize,
-    /// Messages whose queue closed, by ticket.
-    returned: IdMap<T>,
+    /// The slots of the messages whose queue closed, by ticket.
+    returned: BTreeMap<u64, usize>,
     /// Senders that were served and are still to be woken.
     served: VecDeque<Waker>,
     is_watched: bool,
 }
 
-struct WaitEntry<T> {
+struct WaitEntry {
     ticket: u64,
     /// `None`: a hole, left by a sender that gave up.
-    waiter: Option<Waiter<T>>,
+    waiter: Option<Waiter<usize>>,
 }
 
 /// The number of holes that are always tolerated, even with few senders.
@@ -104,9 +113,20 @@ impl<T> WaitList<T> {
         }
     }
 
+    fn senders(&self) -> Option<&Senders> {
+        Some(&self.entries.as_ref()?.senders)
+    }
+
+    fn senders_mut(&mut self) -> Option<&mut Senders> {
+        Some(&mut self.entries.as_mut()?.senders)
+    }
+
     /// Returns the number of waiting senders.
     pub(super) fn len(&self) -> usize {
-        self.entries.as_ref().map_or(0, |entries| entries.waiting)
+        match self.senders() {
+            Some(senders) => senders.waiting,
+            None => 0,
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -117,61 +137,49 @@ impl<T> WaitList<T> {
     pub(super) fn join(&mut self, value: T, waker: &Waker) -> WaitKey {
         let entries = self.entries.get_or_insert_with(|| {
             Box::new(Entries {
-                line: VecDeque::new(),
-                waiting: 0,
-                returned: IdMap::new(),
-                served: VecDeque::new(),
-                is_watched: false,
+                messages: Slab::new(),
+                senders: Senders::default(),
             })
         });
         let ticket = self.next_ticket;
         self.next_ticket += 1;
-        let waker = waker.clone();
-        let waiter = Some(Waiter { value, waker });
-        entries.line.push_back(WaitEntry { ticket, waiter });
-        entries.waiting += 1;
-        WaitKey {
-            ticket,
-            is_unwatched: !std::mem::replace(&mut entries.is_watched, true),
-        }
+        let slot = entries.messages.insert(value);
+        entries.senders.join(ticket, slot, waker)
     }
 
     /// Returns the message of the first waiting sender.
     pub(super) fn front(&self) -> Option<&T> {
-        self.entries
-            .as_ref()?
-            .line
-            .front()?
-            .waiter
-            .as_ref()
-            .map(|waiter| &waiter.value)
+        let entries = self.entries.as_ref()?;
+        let waiter = entries.senders.line.front()?.waiter.as_ref()?;
+        Some(&entries.messages[waiter.value])
     }
 
     /// Removes the first sender. Its key then counts as served.
     pub(super) fn pop_front(&mut self) -> Option<Waiter<T>> {
         let entries = self.entries.as_mut()?;
-        let waiter = entries.line.pop_front()?.waiter?;
-        entries.waiting -= 1;
-        entries.close_holes();
-        Some(waiter)
+        let Waiter { value, waker } = entries.senders.pop_front()?;
+        let value = entries.messages.remove(value);
+        Some(Waiter { value, waker })
     }
 
     /// Remembers a sender that was served, to be woken later.
     pub(super) fn put_off(&mut self, waker: Waker) {
-        if let Some(entries) = self.entries.as_mut() {
-            entries.served.push_back(waker);
+        if let Some(senders) = self.senders_mut() {
+            senders.served.push_back(waker);
         }
     }
 
     /// Removes the next deferred waker.
     pub(super) fn next_served(&mut self) -> Option<Waker> {
-        self.entries.as_mut()?.served.pop_front()
+        self.senders_mut()?.served.pop_front()
     }
 
     /// Removes all deferred wakers.
     pub(super) fn take_served(&mut self) -> VecDeque<Waker> {
-        let served = self.entries.as_mut().map(|entries| &mut entries.served);
-        served.map(std::mem::take).unwrap_or_default()
+        match self.senders_mut() {
+            Some(senders) => mem::take(&mut senders.served),
+            None => VecDeque::new(),
+        }
     }
 
     /// Returns the state of this key's sender: served, still waiting, or rejected with its message
@@ -185,14 +193,14 @@ impl<T> WaitList<T> {
         let Some(entries) = self.entries.as_mut() else {
             return (Poll::Ready(Ok(())), None);
         };
-        if let Some(value) = entries.returned.remove(key.ticket) {
-            return (Poll::Ready(Err(value)), None);
+        if let Some(slot) = entries.senders.take_returned(key) {
+            return (Poll::Ready(Err(entries.messages.remove(slot))), None);
         }
-        match entries.entry(key) {
+        match entries.senders.entry(key) {
             Some(Some(waiter)) if waiter.waker.will_wake(waker) => (Poll::Pending, None),
             Some(Some(waiter)) => (
                 Poll::Pending,
-                Some(std::mem::replace(&mut waiter.waker, waker.clone())),
+                Some(mem::replace(&mut waiter.waker, waker.clone())),
             ),
             Some(None) | None => (Poll::Ready(Ok(())), None),
         }
@@ -201,39 +209,21 @@ impl<T> WaitList<T> {
     /// Cancels a wait and returns its message, unless the sender has been served.
     pub(super) fn cancel(&mut self, key: &WaitKey) -> Option<(T, Option<Waker>)> {
         let entries = self.entries.as_mut()?;
-        if let Some(value) = entries.returned.remove(key.ticket) {
-            return Some((value, None));
-        }
-        let waiter = entries.entry(key)?.take()?;
-        entries.waiting -= 1;
-        entries.close_holes();
-        Some((waiter.value, Some(waiter.waker)))
+        let (slot, waker) = entries.senders.cancel(key)?;
+        Some((entries.messages.remove(slot), waker))
     }
 
     /// Sets all messages aside for their senders when the queue closes. Returns the wakers of those
     /// senders and of the served ones, which the caller must wake.
     pub(super) fn return_all(&mut self) -> Vec<Waker> {
-        let Some(entries) = self.entries.as_mut() else {
-            return Vec::new();
-        };
-        let mut wakers = Vec::from(std::mem::take(&mut entries.served));
-        wakers.reserve(entries.waiting);
-        for WaitEntry { ticket, waiter } in entries.line.drain(..) {
-            if let Some(Waiter { value, waker }) = waiter {
-                entries.returned.get_or_insert_with(ticket, || value);
-                wakers.push(waker);
-            }
-        }
-        entries.waiting = 0;
-        wakers
+        self.senders_mut()
+            .map(Senders::return_all)
+            .unwrap_or_default()
     }
 
     /// Frees the list's memory if the list is empty and unwatched.
     pub(super) fn trim(&mut self) {
-        if self.entries.as_ref().is_some_and(|e| {
-            let is_empty = e.line.is_empty() && e.returned.is_empty() && e.served.is_empty();
-            is_empty && !e.is_watched
-        }) {
+        if self.senders().is_some_and(Senders::is_unused) {
             self.entries = None;
         }
     }
@@ -241,41 +231,108 @@ impl<T> WaitList<T> {
 
 impl<T> Watchable for WaitList<T> {
     fn look(&mut self) -> Option<WaitersView> {
-        let entries = self.entries.as_mut()?;
-        let ends = entries.line.front().zip(entries.line.back());
+        self.senders_mut()?.look()
+    }
+
+    fn wakers(&self, after: Option<u64>, last: u64) -> Vec<Waker> {
+        match self.senders() {
+            Some(senders) => senders.wakers(after, last),
+            None => Vec::new(),
+        }
+    }
+
+    fn holds(&self, ticket: u64) -> bool {
+        matches!(self.senders(), Some(senders) if senders.holds(ticket))
+    }
+}
+
+impl Senders {
+    fn join(&mut self, ticket: u64, slot: usize, waker: &Waker) -> WaitKey {
+        let waiter = Some(Waiter {
+            value: slot,
+            waker: waker.clone(),
+        });
+        self.line.push_back(WaitEntry { ticket, waiter });
+        self.waiting += 1;
+        WaitKey {
+            ticket,
+            is_unwatched: !mem::replace(&mut self.is_watched, true),
+        }
+    }
+
+    fn pop_front(&mut self) -> Option<Waiter<usize>> {
+        let waiter = self.line.pop_front()?.waiter?;
+        self.waiting -= 1;
+        self.close_holes();
+        Some(waiter)
+    }
+
+    fn take_returned(&mut self, key: &WaitKey) -> Option<usize> {
+        self.returned.remove(&key.ticket)
+    }
+
+    fn cancel(&mut self, key: &WaitKey) -> Option<(usize, Option<Waker>)> {
+        if let Some(slot) = self.take_returned(key) {
+            return Some((slot, None));
+        }
+        let waiter = self.entry(key)?.take()?;
+        self.waiting -= 1;
+        self.close_holes();
+        Some((waiter.value, Some(waiter.waker)))
+    }
+
+    fn return_all(&mut self) -> Vec<Waker> {
+        let mut wakers = Vec::from(mem::take(&mut self.served));
+        wakers.reserve(self.waiting);
+        for WaitEntry { ticket, waiter } in self.line.drain(..) {
+            if let Some(Waiter { value, waker }) = waiter {
+                self.returned.insert(ticket, value);
+                wakers.push(waker);
+            }
+        }
+        self.waiting = 0;
+        wakers
+    }
+
+    fn is_unused(&self) -> bool {
+        let is_empty = self.line.is_empty() && self.returned.is_empty() && self.served.is_empty();
+        is_empty && !self.is_watched
+    }
+
+    fn look(&mut self) -> Option<WaitersView> {
+        let ends = self.line.front().zip(self.line.back());
         let view = ends.map(|(front, back)| WaitersView {
             front: front.ticket,
             last: back.ticket,
-            count: entries.waiting,
+            count: self.waiting,
         });
-        entries.is_watched = view.is_some();
+        self.is_watched = view.is_some();
         view
     }
 
     fn wakers(&self, after: Option<u64>, last: u64) -> Vec<Waker> {
-        let line = self.entries.iter().flat_map(|entries| &entries.line);
-        let meant = line.filter(|entry| Some(entry.ticket) > after && entry.ticket <= last);
-        meant
+        self.line
+            .iter()
+            .filter(|entry| Some(entry.ticket) > after && entry.ticket <= last)
             .filter_map(|entry| Some(entry.waiter.as_ref()?.waker.clone()))
             .collect()
     }
 
     fn holds(&self, ticket: u64) -> bool {
-        self.entries.as_ref().is_some_and(|entries| {
-            let index = entries
-                .line
-                .binary_search_by_key(&ticket, |entry| entry.ticket);
-            index.is_ok_and(|index| entries.line[index].waiter.is_some())
-        })
+        let index = self.position(ticket);
+        index.is_some_and(|index| self.line[index].waiter.is_some())
     }
-}
 
-impl<T> Entries<T> {
-    fn entry(&mut self, key: &WaitKey) -> Option<&mut Option<Waiter<T>>> {
-        let index = self
+    fn entry(&mut self, key: &WaitKey) -> Option<&mut Option<Waiter<usize>>> {
+        let index = self.position(key.ticket)?;
+        Some(&mut self.line[index].waiter)
+    }
+
+    fn position(&self, ticket: u64) -> Option<usize> {
+        let found = self
             .line
-            .binary_search_by_key(&key.ticket, |entry| entry.ticket);
-        Some(&mut self.line[index.ok()?].waiter)
+            .binary_search_by_key(&ticket, |entry| entry.ticket);
+        found.ok()
     }
 
     fn close_holes(&mut self) {
@@ -308,10 +365,7 @@ mod tests {
                 assert!(line.cancel(&given_up).is_some());
             }
         }
-        let places = line
-            .entries
-            .as_ref()
-            .map_or(0, |entries| entries.line.len());
+        let places = line.senders().map_or(0, |senders| senders.line.len());
         assert!(places < 50, "{places}");
         for key in waiting {
             assert!(line.poll(&key, waker).0.is_pending());

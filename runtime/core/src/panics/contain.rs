@@ -68,12 +68,21 @@ fn run_deferred() {
 
 /// Calls `call` now, or when this thread's last [`Deferral`] is dropped.
 pub fn when_unlocked(call: impl FnOnce() + 'static) {
-    // Nothing can be stored while the thread's locals are being destroyed.
-    if DEPTH.load() == 0 || DEFERRED.try_with(|_| ()).is_err() {
-        return call();
+    if is_deferring() {
+        defer(Box::new(call));
+    } else {
+        call();
     }
+}
+
+fn is_deferring() -> bool {
+    // Nothing can be stored while the thread's locals are being destroyed.
+    DEPTH.load() > 0 && DEFERRED.try_with(|_| ()).is_ok()
+}
+
+fn defer(call: Box<dyn FnOnce()>) {
     HAS_DEFERRED.store(true);
-    DEFERRED.with_borrow_mut(|deferred| deferred.push(Box::new(call)));
+    DEFERRED.with_borrow_mut(|deferred| deferred.push(call));
 }
 
 /// The child or actor against which the panic of a value is reported.

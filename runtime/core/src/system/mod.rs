@@ -50,6 +50,7 @@ use crate::{
 
 pub use builder::SystemBuilder;
 pub use root::{Root, RootAttachment};
+pub(crate) use spawn::task_of;
 pub use spawn::{Dispatcher, SpawnError, SpawnOptions};
 
 /// A set of actors, together with their names, dead letters, dispatchers and trees.

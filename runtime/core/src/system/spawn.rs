@@ -137,7 +137,7 @@ impl System {
         let cell = self.cell(id, None, queue, order::START);
         let reference = self.attach_cell(&cell);
         let host = host::<A, _, _>(cell, Some(actor), Once, Unwatched);
-        self.spawn_task_here(&reference.cell, host);
+        self.spawn_task_here(&reference.cell.core, task_of(host));
         reference
     }
 
@@ -184,7 +184,7 @@ impl System {
         }
         let reference = self.attach_cell(&cell);
         let host = host::<A, _, _>(cell, Some(actor), Once, Unwatched);
-        self.run_at(dispatcher, &reference.cell, host)?;
+        self.run_at(dispatcher, &reference.cell, task_of(host))?;
         Ok(reference)
     }
 
@@ -217,26 +217,28 @@ impl System {
             .map_err(SpawnError::WeighsOtherMessages)?;
         let cell = self.cell(self.next_id(), Some(spec.path), Queue::new(queue), 0);
         cell.core.set_observer(observer);
-        match spec.budget {
-            None => self.run_at(
-                dispatcher,
-                &cell,
-                host::<A, _, _>(cell.clone(), None, Factory(factory), Unwatched),
-            )?,
-            Some((budget, specified_at)) => {
-                let watchdog = &self.inner.watchdog;
-                let entry = Arc::new(WatchEntry::new(watchdog.clone(), budget, specified_at));
-                let runtime = dispatcher.runtime();
-                let watched =
-                    WatchedAddress::<A, F>::new(cell.clone(), factory, entry.clone(), runtime);
+        // An actor without a budget is faster in a separate run loop. A debug build does not compile
+        // that second loop.
+        if !cfg!(debug_assertions) && spec.budget.is_none() {
+            let host = host::<A, _, _>(cell.clone(), None, Factory(factory), Unwatched);
+            self.run_at(dispatcher, &cell, host)?;
+        } else {
+            let watchdog = &self.inner.watchdog;
+            let entry = spec.budget.map(|(budget, specified_at)| {
+                Arc::new(WatchEntry::new(watchdog.clone(), budget, specified_at))
+            });
+            let runtime = dispatcher.runtime();
+            let watched =
+                WatchedAddress::<A, F>::new(cell.clone(), factory, entry.clone(), runtime);
+            if let Some(entry) = entry {
                 let target = Arc::downgrade(&watched);
                 watchdog
                     .watch(entry, target)
                     .map_err(|error| SpawnError::NoThread {
                         cause: error.to_string().into(),
                     })?;
-                self.run_at(dispatcher, &cell, watched.host())?;
             }
+            self.run_at(dispatcher, &cell, task_of(watched.host()))?;
         }
         let hosted: Arc<dyn Hosted> = cell.clone();
         Ok((ActorRef { cell }, HostHandle::new(hosted)))
@@ -279,9 +281,7 @@ impl System {
     /// This is for implementing supervisors.
     #[doc(hidden)]
     pub fn spawn_task(&self, runtime: &Handle, task: impl Future<Output = ()> + Send + 'static) {
-        // Each type of task takes hundreds of functions to compile. A debug build allocates instead.
-        #[cfg(debug_assertions)]
-        let task = crate::plumbing::erased(task);
+        let task = task_of(task);
         match &self.inner.task_scheduler {
             None => drop(runtime.spawn(SpendsCoopBudget { task })),
             Some(scheduler) => drop(runtime.spawn(scheduler.pass(Box::pin(task)))),
@@ -307,17 +307,14 @@ impl System {
 
     /// Spawns the task of an address on the caller's runtime. It avoids a `Handle`, whose reference
     /// count all workers share.
-    pub(crate) fn spawn_task_here<M: Send + 'static>(
+    pub(crate) fn spawn_task_here(
         &self,
-        cell: &Cell<M>,
+        core: &Core,
         task: impl Future<Output = ()> + Send + 'static,
     ) {
         if cfg!(all(tokio_unstable, feature = "console")) {
-            return self.spawn_named_task(&Handle::current(), &cell.core.path(), task);
+            return self.spawn_named_task(&Handle::current(), &core.path(), task);
         }
-        // See `spawn_task`.
-        #[cfg(debug_assertions)]
-        let task = crate::plumbing::erased(task);
         match &self.inner.task_scheduler {
             None => drop(tokio::spawn(SpendsCoopBudget { task })),
             Some(scheduler) => drop(tokio::spawn(scheduler.pass(Box::pin(task)))),
@@ -331,7 +328,7 @@ impl System {
         host: impl Future<Output = ()> + Send + 'static,
     ) -> Result<(), SpawnError> {
         match dispatcher {
-            ResolvedDispatcher::Here => self.spawn_task_here(cell, host),
+            ResolvedDispatcher::Here => self.spawn_task_here(&cell.core, host),
             #[cfg(feature = "console")]
             ResolvedDispatcher::Task(runtime) => {
                 self.spawn_named_task(&runtime, &cell.core.path(), host)
@@ -394,6 +391,17 @@ impl ResolvedDispatcher {
             Self::Task(runtime) | Self::Thread(runtime) => runtime.clone(),
         }
     }
+}
+
+/// Prepares a future for a spawn. Each type of task takes hundreds of functions to compile, so a
+/// debug build boxes the future.
+#[inline]
+pub(crate) fn task_of(
+    future: impl Future<Output = ()> + Send + 'static,
+) -> impl Future<Output = ()> + Send + 'static {
+    #[cfg(debug_assertions)]
+    let future = crate::plumbing::erased(future);
+    future
 }
 
 fn message_of<M>(envelope: &Envelope<M>) -> &M {

@@ -19,6 +19,7 @@ use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 use tokio_util::time::{DelayQueue, delay_queue};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use crate::panics::contain;
 
@@ -88,7 +89,7 @@ impl Wheel {
         // A runtime that shuts down drops the task at once, and its drop takes the lock.
         drop(state);
         if !was_turned {
-            tokio::spawn(turn(Turned(Some(self.clone()))));
+            task::spawn(turn(Turned(Some(self.clone()))));
         }
         wheel_key
     }

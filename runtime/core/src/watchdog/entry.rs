@@ -259,3 +259,51 @@ impl Watch for Watched {
         self.entry.retired.store(true, Ordering::Release);
     }
 }
+
+/// For a run loop that serves addresses both with and without a budget.
+impl Watch for Option<Watched> {
+    #[inline]
+    fn lets_go(&self) -> bool {
+        self.as_ref().is_some_and(Watched::lets_go)
+    }
+
+    #[inline]
+    fn begin(&mut self, label: Option<&'static str>) {
+        if let Some(watched) = self {
+            watched.begin(label);
+        }
+    }
+
+    #[inline]
+    fn enter(&self) -> HandlerControl {
+        self.as_ref()
+            .map_or(HandlerControl::Continue, Watched::enter)
+    }
+
+    #[inline]
+    fn leave(&self, has_ended: bool) -> HandlerControl {
+        self.as_ref()
+            .map_or(HandlerControl::Continue, |watched| watched.leave(has_ended))
+    }
+
+    fn overran(&self) -> HandlerOverran {
+        self.as_ref()
+            .map_or_else(|| Unwatched.overran(), Watched::overran)
+    }
+
+    fn remains(&self) -> bool {
+        self.as_ref().is_none_or(Watched::remains)
+    }
+
+    fn returned(&self) {
+        if let Some(watched) = self {
+            watched.returned();
+        }
+    }
+
+    fn retire(&self) {
+        if let Some(watched) = self {
+            watched.retire();
+        }
+    }
+}

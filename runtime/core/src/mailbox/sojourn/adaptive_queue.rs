@@ -16,24 +16,24 @@ use std::time::{Duration, Instant};
 use super::Shedding;
 use super::standing::Standing;
 use crate::envelope::Criticality;
-use crate::mailbox::discipline::{Dequeued, Weighed};
+use crate::mailbox::discipline::{Dequeued, Slot, Weighed};
 
 /// See the [module](self).
-pub(in crate::mailbox) struct AdaptiveQueue<T> {
-    reserved: VecDeque<T>,
+pub(in crate::mailbox) struct AdaptiveQueue {
+    reserved: VecDeque<Slot>,
     /// The least critical first, as [`Criticality`] is ordered.
-    classes: [Class<T>; 3],
+    classes: [Class; 3],
     /// The maximum waiting time in a standing queue.
     patience: Duration,
 }
 
-struct Class<T> {
-    waiting: VecDeque<(Weighed<T>, Instant)>,
+struct Class {
+    waiting: VecDeque<(Weighed, Instant)>,
     weight_bytes: usize,
     standing: Standing,
 }
 
-impl<T> AdaptiveQueue<T> {
+impl AdaptiveQueue {
     pub(in crate::mailbox) fn new(shedding: Shedding) -> Self {
         let class = || Class {
             waiting: VecDeque::new(),
@@ -82,17 +82,14 @@ impl<T> AdaptiveQueue<T> {
     }
 
     /// Removes one message to make room for a new message of this class.
-    pub(in crate::mailbox) fn displace_for(
-        &mut self,
-        criticality: Criticality,
-    ) -> Option<Weighed<T>> {
+    pub(in crate::mailbox) fn displace_for(&mut self, criticality: Criticality) -> Option<Weighed> {
         self.yielding_classes(criticality)
             .find_map(|index| self.classes[index].take_oldest())
     }
 
     pub(in crate::mailbox) fn push(
         &mut self,
-        message: Weighed<T>,
+        message: Weighed,
         since: Instant,
         criticality: Criticality,
     ) {
@@ -101,11 +98,11 @@ impl<T> AdaptiveQueue<T> {
         class.waiting.push_back((message, since));
     }
 
-    pub(in crate::mailbox) fn push_reserved(&mut self, value: T) {
+    pub(in crate::mailbox) fn push_reserved(&mut self, value: Slot) {
         self.reserved.push_back(value);
     }
 
-    pub(in crate::mailbox) fn pop(&mut self, now: Instant) -> Option<Dequeued<T>> {
+    pub(in crate::mailbox) fn pop(&mut self, now: Instant) -> Option<Dequeued> {
         if let Some(value) = self.reserved.pop_front() {
             return Some(Dequeued::Reserved(value));
         }
@@ -133,17 +130,9 @@ impl<T> AdaptiveQueue<T> {
             class.waiting.shrink_to_fit();
         }
     }
-
-    pub(in crate::mailbox) fn holds_memory(&self) -> bool {
-        self.reserved.capacity() > 0
-            || self
-                .classes
-                .iter()
-                .any(|class| class.waiting.capacity() > 0)
-    }
 }
 
-impl<T> Class<T> {
+impl Class {
     fn oldest_since(&self) -> Option<Instant> {
         self.waiting.front().map(|(_, since)| *since)
     }
@@ -153,13 +142,13 @@ impl<T> Class<T> {
             .map(|since| now.saturating_duration_since(since))
     }
 
-    fn take_oldest(&mut self) -> Option<Weighed<T>> {
+    fn take_oldest(&mut self) -> Option<Weighed> {
         let (message, _) = self.waiting.pop_front()?;
         self.weight_bytes -= message.weight_bytes;
         Some(message)
     }
 
-    fn take_next(&mut self) -> Option<Weighed<T>> {
+    fn take_next(&mut self) -> Option<Weighed> {
         if !self.standing.stands() {
             return self.take_oldest();
         }

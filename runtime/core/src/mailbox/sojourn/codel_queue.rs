@@ -5,20 +5,20 @@ use std::time::Instant;
 
 use super::Shedding;
 use super::codel::{Action, Codel};
-use crate::mailbox::discipline::{Dequeued, Weighed};
+use crate::mailbox::discipline::{Dequeued, Slot, Weighed};
 
 /// See the [module](self).
-pub(in crate::mailbox) struct CodelQueue<T> {
-    waiting: VecDeque<Queued<T>>,
+pub(in crate::mailbox) struct CodelQueue {
+    waiting: VecDeque<Queued>,
     law: Codel,
 }
 
-enum Queued<T> {
-    Ordinary(Weighed<T>, Instant),
-    Reserved(T),
+enum Queued {
+    Ordinary(Weighed, Instant),
+    Reserved(Slot),
 }
 
-impl<T> CodelQueue<T> {
+impl CodelQueue {
     pub(in crate::mailbox) fn new(shedding: Shedding) -> Self {
         Self {
             waiting: VecDeque::new(),
@@ -30,15 +30,15 @@ impl<T> CodelQueue<T> {
         self.waiting.len()
     }
 
-    pub(in crate::mailbox) fn push(&mut self, message: Weighed<T>, since: Instant) {
+    pub(in crate::mailbox) fn push(&mut self, message: Weighed, since: Instant) {
         self.waiting.push_back(Queued::Ordinary(message, since));
     }
 
-    pub(in crate::mailbox) fn push_reserved(&mut self, value: T) {
+    pub(in crate::mailbox) fn push_reserved(&mut self, value: Slot) {
         self.waiting.push_back(Queued::Reserved(value));
     }
 
-    pub(in crate::mailbox) fn pop(&mut self, now: Instant) -> Option<Dequeued<T>> {
+    pub(in crate::mailbox) fn pop(&mut self, now: Instant) -> Option<Dequeued> {
         let (message, since) = match self.waiting.pop_front()? {
             Queued::Reserved(value) => return Some(Dequeued::Reserved(value)),
             Queued::Ordinary(message, since) => (message, since),
@@ -60,9 +60,5 @@ impl<T> CodelQueue<T> {
 
     pub(in crate::mailbox) fn trim(&mut self) {
         self.waiting.shrink_to_fit();
-    }
-
-    pub(in crate::mailbox) fn holds_memory(&self) -> bool {
-        self.waiting.capacity() > 0
     }
 }

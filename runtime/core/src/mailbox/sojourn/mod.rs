@@ -45,7 +45,7 @@ pub use standing::Standing;
 use super::discipline::QueueDiscipline;
 
 impl Shedding {
-    pub(super) fn queue<T>(self) -> QueueDiscipline<T> {
+    pub(super) fn queue(self) -> QueueDiscipline {
         match self.discipline {
             config::Discipline::Codel => QueueDiscipline::Codel(CodelQueue::new(self)),
             config::Discipline::Adaptive => QueueDiscipline::Adaptive(AdaptiveQueue::new(self)),
