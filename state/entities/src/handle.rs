@@ -67,29 +67,36 @@ pub(crate) struct SharedHost<K, M> {
     pub(crate) memory_budget: AtomicU64,
 }
 
+fn zeros<T: Default>(count: usize) -> Box<[T]> {
+    (0..count).map(|_| T::default()).collect()
+}
+
 impl<K: Key, M: Send + 'static> Entities<K, M> {
     pub(crate) fn new(
         kind: Arc<str>,
         config: &Config,
         remote: Option<Arc<dyn RemoteShards<K, M>>>,
     ) -> Self {
-        let shared_host = || SharedHost {
-            host: OnceLock::new(),
-            gates: Gates::default(),
-            stragglers: Stragglers::default(),
-            metrics: HostMetrics::default(),
-            memory_budget: AtomicU64::new(u64::MAX),
-        };
+        let mut shared_hosts = Vec::with_capacity(config.hosts);
+        for _ in 0..config.hosts {
+            shared_hosts.push(SharedHost {
+                host: OnceLock::new(),
+                gates: Gates::default(),
+                stragglers: Stragglers::default(),
+                metrics: HostMetrics::default(),
+                memory_budget: AtomicU64::new(u64::MAX),
+            });
+        }
         let balanced = if remote.is_some() { SHARDS } else { 0 };
         let inner = Inner {
             #[cfg(feature = "persistence")]
             reminders: Arc::new(crate::reminders::Monitor::new(kind.clone())),
             kind,
             latency: Arc::default(),
-            shared_hosts: (0..config.hosts).map(|_| shared_host()).collect(),
-            loads: (0..balanced).map(|_| Metric::default()).collect(),
-            tokens: (0..SHARDS).map(|_| AtomicU64::new(0)).collect(),
-            open: (0..SHARDS).map(|_| AtomicBool::new(false)).collect(),
+            shared_hosts: shared_hosts.into_boxed_slice(),
+            loads: zeros(balanced),
+            tokens: zeros(SHARDS),
+            open: zeros(SHARDS),
             remote,
             guests: AtomicU64::new(random::fresh_seed()),
             scope: OnceLock::new(),

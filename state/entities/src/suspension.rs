@@ -70,7 +70,7 @@ impl<K: Key, M: Send + 'static> Drop for Suspension<K, M> {
             let host = self.host.clone();
             // A host that has stopped has no suspensions.
             self.runtime.spawn(erased(async move {
-                host.tell(HostMessage::control(resume)).await.is_ok()
+                drop(host.tell(HostMessage::control(resume)).await);
             }));
         }
     }

@@ -57,7 +57,7 @@ where
     pub(super) fn background_ended(&mut self, hash: u64) {
         let found = self
             .shards
-            .find_by(hash, |resident| matches!(resident.stage, Stage::Idle(_)));
+            .find_by(hash, &|resident| matches!(resident.stage, Stage::Idle(_)));
         if let Some((resident, token)) = found
             && let Stage::Idle(entity) = &mut resident.stage
             && let Err(failure) = entity.check_background()

@@ -67,9 +67,7 @@ where
         let queue = resident.extra().take_queue();
         resident.extra().is_full = false;
         self.note_dequeued(queue.len());
-        for envelope in queue {
-            self.discard(envelope, DeadLetterReason::Stopped);
-        }
+        self.discard_all(queue, DeadLetterReason::Stopped);
     }
 
     /// Forgets the failures of an inactive entity whose shard is closing. They would keep its entry

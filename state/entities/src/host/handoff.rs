@@ -91,11 +91,14 @@ where
         let mut envelopes = Vec::new();
         for resident in shard.table.iter_mut() {
             if let Some(extra) = &mut resident.extra {
-                let queue = extra.take_queue();
+                let mut queue = extra.take_queue();
                 let queued = queue.len();
                 // The stashed messages arrived before the queued ones.
-                envelopes.extend(std::mem::take(&mut extra.stash));
-                envelopes.extend(queue);
+                for waiting in [&mut extra.stash, &mut queue] {
+                    while let Some(envelope) = waiting.pop_front() {
+                        envelopes.push(envelope);
+                    }
+                }
                 extra.is_full = false;
                 self.lifecycle.note_dequeued(queued);
                 self.lifecycle.gates().open(resident.hash);
@@ -168,20 +171,22 @@ where
     }
 
     fn hand_over(&self, id: ShardId, envelopes: Vec<Envelope<E::Key, E::Msg>>) {
-        // The next owner finds the reminders in the store, and would get them twice.
-        let (reminders, envelopes): (Vec<_>, Vec<_>) =
-            envelopes.into_iter().partition(Envelope::withdraw);
-        for reminder in reminders {
-            self.lifecycle.discard(reminder, DeadLetterReason::Stale);
+        let remote = self.lifecycle.entities().inner.remote.as_ref();
+        let mut leaving = Vec::new();
+        for envelope in envelopes {
+            // The next owner finds the reminders in the store, and would get them twice.
+            if envelope.withdraw() {
+                self.lifecycle.discard(envelope, DeadLetterReason::Stale);
+            } else if remote.is_none() {
+                self.lifecycle.discard(envelope, DeadLetterReason::Gone);
+            } else {
+                leaving.push(envelope);
+            }
         }
-        if envelopes.is_empty() {
-            return;
-        }
-        match &self.lifecycle.entities().inner.remote {
-            Some(remote) => remote.hand_over(id, envelopes),
-            None => envelopes
-                .into_iter()
-                .for_each(|envelope| self.lifecycle.discard(envelope, DeadLetterReason::Gone)),
+        if let Some(remote) = remote
+            && !leaving.is_empty()
+        {
+            remote.hand_over(id, leaving);
         }
     }
 }

@@ -151,15 +151,19 @@ impl<E: Entity, F, R> Lifecycle<E, F, R> {
         contain::drop_key(key);
     }
 
+    pub(super) fn discard_all(&self, mut queue: VecDeque<EnvelopeOf<E>>, reason: DeadLetterReason) {
+        while let Some(envelope) = queue.pop_front() {
+            self.discard(envelope, reason);
+        }
+    }
+
     /// Drops an entry that may still have a state and messages. They become dead letters.
     #[cold]
     pub(super) fn abandon(&self, mut resident: Resident<E>) {
         let path = || self.entities.path_of(&resident.key);
         if let Some(extra) = &mut resident.extra {
-            let stash = mem::take(&mut extra.stash);
-            for envelope in stash.into_iter().chain(extra.take_queue()) {
-                self.discard(envelope, DeadLetterReason::Stopped);
-            }
+            self.discard_all(mem::take(&mut extra.stash), DeadLetterReason::Stopped);
+            self.discard_all(extra.take_queue(), DeadLetterReason::Stopped);
             for (_, timer) in extra.timers.drain(..) {
                 cancel(&path, timer);
             }
@@ -604,9 +608,7 @@ where
         for (_, timer) in extra.timers.drain(..) {
             cancel(&|| self.entities.path_of(&resident.key), timer);
         }
-        for envelope in mem::take(&mut extra.stash) {
-            self.discard(envelope, DeadLetterReason::Stashed);
-        }
+        self.discard_all(mem::take(&mut extra.stash), DeadLetterReason::Stashed);
     }
 
     /// Drops the state of an entity, and the requests of its last task.

@@ -149,7 +149,7 @@ where
         let mut calls = 0;
         let mut refused = 0;
         for hash in self.lifecycle.overload.take_waiting() {
-            let Some((resident, _)) = self.shards.find_by(hash, Resident::has_queue) else {
+            let Some((resident, _)) = self.shards.find_by(hash, &Resident::has_queue) else {
                 continue;
             };
             let extra = resident.extra();

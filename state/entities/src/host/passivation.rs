@@ -118,7 +118,8 @@ where
             && (self.lifecycle.without_data.len() > most || self.lifecycle.is_over())
             && let Some(hash) = self.lifecycle.without_data.pop_front()
         {
-            let Some((resident, token)) = self.shards.find_by(hash, |shard| shard.has_no_data)
+            let Some((resident, token)) =
+                self.shards.find_by(hash, &|resident| resident.has_no_data)
             else {
                 continue;
             };
@@ -156,7 +157,7 @@ where
             self.sweep.is_crowded = false;
             // The policy has already removed the entity, so it stops even if its actor has just
             // started a handler. That handler finishes first.
-            let found = self.shards.find_by(hash, |resident| resident.is_at_rest());
+            let found = self.shards.find_by(hash, &|resident| resident.is_at_rest());
             if let Some((resident, token)) = found {
                 let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);
                 self.lifecycle.leaving += usize::from(!has_ended);

@@ -1,8 +1,5 @@
 //! Applies the requests of a handler: timers, stashing and stopping.
 
-use std::collections::VecDeque;
-use std::mem;
-
 use treewarden_runtime::Timer;
 
 use super::handlers::{Done, Task};
@@ -41,27 +38,24 @@ where
             self.deferred
                 .push(Deferred::SetTimer(hash, HeldKey::new(key.clone()), new));
         }
-        let stashed = requests.stashed.into_iter();
-        let mut stashed: VecDeque<_> = stashed
-            .map(|(message, travelling)| Envelope {
+        let replayed = requests.unstash.map_or(0, |own| extra.stash.len() + own);
+        for (message, travelling) in requests.stashed {
+            extra.stash.push_back(Envelope {
                 key: key.clone(),
                 message,
                 travelling,
                 // It was bound when the entity received the message.
                 guard: ReplyGuard::default(),
-            })
-            .collect();
-        if let Some(count) = requests.unstash {
-            let later = stashed.split_off(count);
-            extra.stash.append(&mut stashed);
-            stashed = later;
-            let unstashed = mem::take(&mut extra.stash);
-            self.queued += unstashed.len();
-            for envelope in unstashed.into_iter().rev() {
+            });
+        }
+        // The messages that were stashed after the call of `unstash` move to the front, and stay.
+        extra.stash.rotate_left(replayed);
+        self.queued += replayed;
+        for _ in 0..replayed {
+            if let Some(envelope) = extra.stash.pop_back() {
                 extra.queue.push_front(envelope);
             }
         }
-        extra.stash.append(&mut stashed);
     }
 }
 

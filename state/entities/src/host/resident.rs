@@ -164,7 +164,9 @@ impl<E: Entity> Extra<E> {
         if E::FORWARDS
             && let Some(backlog) = self.backlog.take()
         {
-            self.queue.extend(backlog.into_requests());
+            for request in backlog.into_requests() {
+                self.queue.push_back(request);
+            }
         }
         std::mem::take(&mut self.queue)
     }

@@ -45,14 +45,16 @@ impl<E: Entity> Shards<E> {
         seed: u64,
         token_of: impl Fn(ShardId) -> Option<Token>,
     ) -> Self {
-        let ids = ShardId::all().skip(host).step_by(hosts);
-        let shard = |id| Shard {
-            token: token_of(id),
-            closing: None,
-            table: HashTable::new(),
-        };
+        let mut shards = Vec::with_capacity(SHARDS / hosts);
+        for id in ShardId::all().skip(host).step_by(hosts) {
+            shards.push(Shard {
+                token: token_of(id),
+                closing: None,
+                table: HashTable::new(),
+            });
+        }
         Self {
-            shards: ids.map(shard).collect(),
+            shards,
             host,
             host_bits: hosts.trailing_zeros(),
             seed,
@@ -112,13 +114,14 @@ impl<E: Entity> Shards<E> {
 
     /// Returns the entry for this key, if there is one.
     pub(super) fn find(&mut self, hash: u64, key: &E::Key) -> Option<(&mut Resident<E>, Token)> {
-        self.find_by(hash, |resident| is_same_key(&resident.key, key))
+        self.find_by(hash, &|resident| is_same_key(&resident.key, key))
     }
 
+    #[inline]
     pub(super) fn find_by(
         &mut self,
         hash: u64,
-        is_meant: impl Fn(&Resident<E>) -> bool,
+        is_meant: &dyn Fn(&Resident<E>) -> bool,
     ) -> Option<(&mut Resident<E>, Token)> {
         let place = self.place_of(hash);
         let shard = self.of(hash);
@@ -171,7 +174,7 @@ impl<E: Entity> ActiveSet for Shards<E> {
     }
 
     fn set_uses(&mut self, hash: u64, uses: u8) {
-        if let Some((resident, _)) = self.find_by(hash, |_| true) {
+        if let Some((resident, _)) = self.find_by(hash, &|_| true) {
             resident.uses = uses;
         }
     }

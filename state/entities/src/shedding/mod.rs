@@ -9,6 +9,7 @@
 //!   learns that it has had no effect.
 //! - A repeated request joins the waiting one, and is served directly after it.
 
+mod backlog;
 mod congestion;
 #[cfg(test)]
 mod tests;
@@ -18,6 +19,7 @@ use std::time::{Duration, Instant};
 
 use treewarden_runtime::Criticality;
 
+pub use self::backlog::Backlog;
 pub(crate) use self::congestion::Congestion;
 
 /// The *patience* of a request is a quarter of its timeout, up to this limit. It is the longest
@@ -46,8 +48,11 @@ pub struct Terms {
     pub bytes: usize,
 }
 
-struct Entry<T> {
-    request: T,
+/// The index of a request in its backlog's slab.
+type Slot = usize;
+
+struct Entry {
+    request: Slot,
     lane: usize,
     id: Option<u64>,
     /// Its position in the order of arrival.
@@ -57,12 +62,12 @@ struct Entry<T> {
     refuse_at: Option<Instant>,
 }
 
-/// The waiting requests of one entity. Each method appends those that it refuses to `shed`.
-pub struct Backlog<T> {
-    lanes: [VecDeque<Entry<T>>; DELIVERIES + 1],
+/// The order of the requests of a [`Backlog`]. Each method appends those that it refuses to `shed`.
+struct Lanes {
+    lanes: [VecDeque<Entry>; DELIVERIES + 1],
     congestion: [Congestion; DELIVERIES],
     /// The later attempts of each request in the lanes that has an ID.
-    joined: BTreeMap<u64, Vec<Entry<T>>>,
+    joined: BTreeMap<u64, Vec<Entry>>,
     len: usize,
     capacity: usize,
     arrivals: u64,
@@ -74,9 +79,8 @@ pub struct Backlog<T> {
     runnable_since: Option<Instant>,
 }
 
-impl<T> Backlog<T> {
-    /// Creates a queue that holds `capacity` calls while it is overloaded or has stalled.
-    pub fn new(now: Instant, capacity: usize) -> Self {
+impl Lanes {
+    fn new(now: Instant, capacity: usize) -> Self {
         Self {
             lanes: Default::default(),
             congestion: Default::default(),
@@ -91,22 +95,13 @@ impl<T> Backlog<T> {
         }
     }
 
-    /// Returns whether no request is waiting.
-    pub fn is_empty(&self) -> bool {
-        self.len == 0
-    }
-
-    pub(crate) fn len(&self) -> usize {
-        self.len
-    }
-
     /// Returns the number of waiting calls, without their repetitions.
-    pub(crate) fn calls(&self) -> usize {
+    fn calls(&self) -> usize {
         self.lanes[..DELIVERIES].iter().map(VecDeque::len).sum()
     }
 
     /// Queues or refuses a request.
-    pub fn push(&mut self, now: Instant, request: T, terms: Terms, shed: &mut Vec<T>) {
+    fn push(&mut self, now: Instant, request: Slot, terms: Terms, shed: &mut Vec<Slot>) {
         let lane = terms.criticality.map_or(DELIVERIES, |class| class as usize);
         // The senders of deliveries limit their number.
         if lane != DELIVERIES && !self.make_room(now, lane, terms, shed) {
@@ -131,7 +126,7 @@ impl<T> Backlog<T> {
     }
 
     /// Returns whether a call of this lane is accepted, possibly in place of a less critical one.
-    fn make_room(&mut self, now: Instant, lane: usize, terms: Terms, shed: &mut Vec<T>) -> bool {
+    fn make_room(&mut self, now: Instant, lane: usize, terms: Terms, shed: &mut Vec<Slot>) -> bool {
         let burst = self
             .capacity
             .max(BURST_MAX.min(BURST_BYTES_MAX / terms.bytes.max(1)));
@@ -164,7 +159,7 @@ impl<T> Backlog<T> {
             .any(|index| self.congestion[index].is_overloaded() && !self.lanes[index].is_empty())
     }
 
-    fn insert(&mut self, now: Instant, mut entry: Entry<T>) {
+    fn insert(&mut self, now: Instant, mut entry: Entry) {
         if let Some(id) = entry.id {
             if let Some(joined) = self.joined.get_mut(&id) {
                 return joined.push(entry);
@@ -181,7 +176,7 @@ impl<T> Backlog<T> {
     }
 
     /// Refuses a request that has left its lane. Its next attempt takes a place of its own.
-    fn refuse(&mut self, now: Instant, entry: Entry<T>, shed: &mut Vec<T>) {
+    fn refuse(&mut self, now: Instant, entry: Entry, shed: &mut Vec<Slot>) {
         if let Some(congestion) = self.congestion.get_mut(entry.lane) {
             congestion.note_refused(now, 1);
         }
@@ -197,14 +192,14 @@ impl<T> Backlog<T> {
         }
     }
 
-    fn take_joined(&mut self, id: Option<u64>) -> Vec<Entry<T>> {
+    fn take_joined(&mut self, id: Option<u64>) -> Vec<Entry> {
         id.and_then(|id| self.joined.remove(&id))
             .unwrap_or_default()
     }
 
     /// Refuses the requests that have waited too long. If the host is overloaded, all entities
     /// shed calls, the less critical ones sooner.
-    pub(crate) fn shed(&mut self, now: Instant, is_host_overloaded: bool, shed: &mut Vec<T>) {
+    fn shed(&mut self, now: Instant, is_host_overloaded: bool, shed: &mut Vec<Slot>) {
         if self.next_refusal.is_some_and(|at| at <= now) {
             let mut late = VecDeque::new();
             for lane in &mut self.lanes {
@@ -237,7 +232,7 @@ impl<T> Backlog<T> {
     }
 
     /// Returns the next request, and the attempts that have joined it.
-    pub fn pop(&mut self, now: Instant, shed: &mut Vec<T>) -> Option<(T, Vec<T>)> {
+    fn pop(&mut self, now: Instant, shed: &mut Vec<Slot>) -> Option<(Slot, Vec<Slot>)> {
         self.shed(now, false, shed);
         let call = self.lanes[..DELIVERIES]
             .iter()
@@ -245,7 +240,7 @@ impl<T> Backlog<T> {
             .find_map(VecDeque::front);
         let lane = match (call, self.lanes[DELIVERIES].front()) {
             (Some(call), Some(delivery)) => {
-                let is_delayed = |entry: &Entry<T>| now - entry.since >= entry.patience / 2;
+                let is_delayed = |entry: &Entry| now - entry.since >= entry.patience / 2;
                 let is_delivery = if is_delayed(call) || is_delayed(delivery) {
                     !self.was_delivery
                 } else {
@@ -279,19 +274,19 @@ impl<T> Backlog<T> {
 
     /// Records that the entity waits for its turn in the host. If it has a call, returns the
     /// duration of that wait and the call's patience.
-    pub(crate) fn note_runnable(&mut self, now: Instant) -> Option<(Duration, Duration)> {
+    fn note_runnable(&mut self, now: Instant) -> Option<(Duration, Duration)> {
         let call = self.lanes[..DELIVERIES].iter().find_map(VecDeque::front)?;
         Some((now - *self.runnable_since.get_or_insert(now), call.patience))
     }
 
     /// Returns all requests in the order of their arrival, followed by the repetitions.
-    pub(crate) fn into_requests(self) -> impl Iterator<Item = T> {
+    fn into_slots(self) -> Vec<Slot> {
         let Self {
             mut lanes, joined, ..
         } = self;
         let in_order = std::iter::from_fn(move || {
             let number =
-                |lane: &VecDeque<Entry<T>>| lane.front().map_or(u64::MAX, |entry| entry.number);
+                |lane: &VecDeque<Entry>| lane.front().map_or(u64::MAX, |entry| entry.number);
             lanes
                 .iter_mut()
                 .min_by_key(|lane| number(lane))?
@@ -300,10 +295,11 @@ impl<T> Backlog<T> {
         in_order
             .chain(joined.into_values().flatten())
             .map(|entry| entry.request)
+            .collect()
     }
 }
 
-impl<T> Entry<T> {
+impl Entry {
     fn is_late(&self, now: Instant) -> bool {
         self.refuse_at.is_some_and(|at| at <= now)
     }
