@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use treewarden_base::task;
 use treewarden_runtime::{Action, Failure, NodeReading};
 
 use crate::cell::SupervisorCell;
@@ -118,7 +119,7 @@ impl SupervisorCell {
 impl Tree {
     async fn carry_out(&self, verb: Verb, key: ChildKey) -> Result<String, Failure> {
         let tree = self.clone();
-        let acting = self.cell.runtime.spawn(async move {
+        let acting = task::spawn_on(&self.cell.runtime, async move {
             match verb {
                 Verb::Start => tree.restart_child(key).await.map(drop),
                 Verb::Stop => tree.terminate_child(key).await,

@@ -2,6 +2,7 @@
 //! token to code that is unaware of supervisors, and an application's token can shut down a tree.
 
 use tokio_util::sync::CancellationToken;
+use treewarden_base::task;
 
 use crate::child::TaskContext;
 use crate::report::ShutdownReport;
@@ -26,7 +27,7 @@ impl TaskContext {
             let all = CancellationToken::new();
             let orders = self.orders_only();
             let cancelled = all.clone();
-            tokio::spawn(async move {
+            task::spawn(async move {
                 orders.cancelled().await;
                 cancelled.cancel();
             });

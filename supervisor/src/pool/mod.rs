@@ -20,6 +20,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_runtime::{
     ActorRef, AddressState, Leaving, LookupError, Router, RouterBuilder, Routing,
 };
@@ -242,7 +243,7 @@ impl<M: Send + 'static> Workers<M> {
     /// returns the current number.
     pub async fn resize(&self, workers: usize) -> Result<(), CallError> {
         let inner = self.inner.clone();
-        let resizing = tokio::spawn(async move {
+        let resizing = task::spawn(async move {
             let _turn = inner.resizing.lock().await;
             let before = inner.workers.locked().len();
             let after = workers.max(1);

@@ -15,6 +15,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 use tokio::process::Child;
+use treewarden_base::task;
 
 use super::members::{self, Member};
 use super::reaper::Reaper;
@@ -122,7 +123,7 @@ impl Group {
             return false;
         }
         let look = move || members::of_group(id.as_raw());
-        let Ok(Some(left)) = tokio::task::spawn_blocking(look).await else {
+        let Ok(Some(left)) = task::spawn_blocking(look).await else {
             return false;
         };
         if left.is_empty() {

@@ -8,6 +8,7 @@ use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, BufReader};
 use tokio::process::Child;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
+use treewarden_base::task;
 
 use super::Readiness;
 
@@ -36,11 +37,21 @@ impl Lines {
         let mut readers = JoinSet::new();
         if let Some(stdout) = child.stdout.take() {
             let told = (ready_when.clone(), was_ready.clone());
-            readers.spawn(read(stdout, Stream::Stdout, path.clone(), told));
+            readers.spawn(task::erased(read(
+                stdout,
+                Stream::Stdout,
+                path.clone(),
+                told,
+            )));
         }
         if let Some(stderr) = child.stderr.take() {
             let told = (ready_when, was_ready.clone());
-            readers.spawn(read(stderr, Stream::Stderr, path.clone(), told));
+            readers.spawn(task::erased(read(
+                stderr,
+                Stream::Stderr,
+                path.clone(),
+                told,
+            )));
         }
         Lines { readers, was_ready }
     }
