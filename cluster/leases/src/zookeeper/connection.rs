@@ -35,7 +35,8 @@ pub(super) struct Servers {
     members: Vec<(String, u16)>,
     /// The prefix of all paths. It is empty, or the path of a node that must already exist.
     pub(super) chroot: String,
-    current: AtomicUsize,
+    /// The number of failovers. Its remainder selects the current member.
+    failovers: AtomicUsize,
 }
 
 /// One connection that concurrent requests share.
@@ -70,7 +71,7 @@ impl Servers {
             chroot: chroot.to_owned(),
             access,
             members,
-            current: AtomicUsize::new(0),
+            failovers: AtomicUsize::new(0),
         })
     }
 
@@ -78,16 +79,26 @@ impl Servers {
         matches!(self.access.secret, Secret::Password { .. })
     }
 
-    /// Selects the next member, and returns the address of the previous one.
-    pub(super) fn move_on(&self) -> String {
-        let last = self.current.fetch_add(1, Ordering::Relaxed);
-        let (host, port) = &self.members[last % self.members.len()];
+    /// Returns the number of failovers so far, which identifies the current member.
+    pub(super) fn current(&self) -> usize {
+        self.failovers.load(Ordering::Relaxed)
+    }
+
+    /// Selects the member after one that has failed, and returns the address of the failed one.
+    pub(super) fn move_on(&self, failed: usize) -> String {
+        // Concurrent requests fail together. If each selected another member, they could skip the
+        // healthy ones.
+        let next = failed.wrapping_add(1);
+        let relaxed = Ordering::Relaxed;
+        let _ = self
+            .failovers
+            .compare_exchange(failed, next, relaxed, relaxed);
+        let (host, port) = &self.members[failed % self.members.len()];
         format!("{host}:{port}")
     }
 
-    pub(super) async fn connect(&self) -> Result<Connection, String> {
-        let at = self.current.load(Ordering::Relaxed) % self.members.len();
-        let (host, port) = &self.members[at];
+    pub(super) async fn connect(&self, member: usize) -> Result<Connection, String> {
+        let (host, port) = &self.members[member % self.members.len()];
         let stream = TcpStream::connect((&**host, *port)).await;
         let stream = stream.map_err(|error| format!("failed to connect: {error}"))?;
         // Requests are small, and a caller waits for each one.

@@ -119,7 +119,8 @@ fn is_path(path: &str) -> bool {
 #[derive(Debug)]
 struct Nodes {
     servers: Servers,
-    current: tokio::sync::Mutex<Option<Arc<Connection>>>,
+    /// The connection, with the [number](Servers::current) of its member.
+    current: tokio::sync::Mutex<Option<(usize, Arc<Connection>)>>,
     folder: String,
     tokens_from: u64,
     sightings: Mutex<Sightings<Version>>,
@@ -233,10 +234,10 @@ impl Nodes {
         operation: Operation<'_>,
         time: Duration,
     ) -> Result<Result<wire::Reply, Refusal>, Failure> {
-        let mut used = None;
+        // A request that has waited for a failed member must not blame the next one.
+        let member = self.servers.current();
         let answer = async {
             let connection = self.connection().await?;
-            used = Some(connection.clone());
             connection.call(&operation).await
         };
         let answer = timeout(time, answer).await;
@@ -246,29 +247,54 @@ impl Nodes {
             Err(_) => format!("no answer within {time:?}"),
         };
         // The next request goes to another member.
-        let place = self.servers.move_on();
-        if let Some(used) = used {
-            let mut current = self.current.lock().await;
-            current.take_if(|current| Arc::ptr_eq(current, &used));
-        }
+        let place = self.servers.move_on(member);
         Err(Failure::passing(format!("{place}: {why}")))
     }
 
+    /// Returns a connection to the current member.
     async fn connection(&self) -> Result<Arc<Connection>, String> {
         // While one task connects, the others wait for the same connection.
         let mut current = self.current.lock().await;
-        if let Some(connection) = current.as_ref().filter(|current| !current.is_closed()) {
-            return Ok(connection.clone());
+        let member = self.servers.current();
+        if let Some((connected, connection)) = current.take()
+            && connected == member
+            && !connection.is_closed()
+        {
+            *current = Some((connected, connection.clone()));
+            return Ok(connection);
         }
-        let connection = Arc::new(self.servers.connect().await?);
-        *current = Some(connection.clone());
+        let connection = Arc::new(self.servers.connect(member).await?);
+        *current = Some((member, connection.clone()));
         Ok(connection)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::net::TcpListener;
+
+    use futures_util::future::join_all;
+
     use super::*;
+
+    #[tokio::test]
+    async fn requests_that_fail_together_skip_only_their_member() {
+        // The kernel accepts the connections of these listeners, and nothing responds.
+        let frozen = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+        let addresses = frozen
+            .each_ref()
+            .map(|listener| listener.local_addr().unwrap().to_string());
+        let leases = ZooKeeper::new(Access::at(addresses.join(","))).unwrap();
+        let nodes = &leases.provider.server;
+        let call = || nodes.call(Operation::Ping, Duration::from_millis(20));
+        tokio::time::pause();
+        for address in &addresses {
+            for failed in join_all([call(), call(), call()]).await {
+                let error = format!("{:?}", failed.err());
+                assert!(error.contains(&format!("{address}:")), "{address}: {error}");
+            }
+        }
+    }
 
     #[test]
     fn parent_must_be_a_valid_node_path() {
