@@ -65,7 +65,13 @@ impl Row for EntityType {
                 hot.percent = (f64::from(hot.percent) * weight / (own + theirs)).round() as u8;
             }
         }
-        self.hot_keys.extend(other.hot_keys);
+        // Several nodes report a key whose range has moved.
+        for hot in other.hot_keys {
+            match self.hot_keys.iter_mut().find(|known| known.key == hot.key) {
+                Some(known) => known.percent = known.percent.saturating_add(hot.percent).min(100),
+                None => self.hot_keys.push(hot),
+            }
+        }
         self.hot_keys.retain(|hot| hot.percent > 0);
         sort::by_key(&mut self.hot_keys, |hot| std::cmp::Reverse(hot.percent));
         self.hot_keys.truncate(HOT_KEYS_MAX);

@@ -242,6 +242,26 @@ mod tests {
     }
 
     #[test]
+    fn key_that_two_nodes_have_served_is_listed_once() {
+        let report = |name: &str| {
+            let hot_keys = json!([{ "key": "moved", "percent": 60 }]);
+            let report = json!({
+                "findings": [],
+                "entities": [{ "name": "t", "rate": 5, "hot_keys": hot_keys }],
+                "queues": [],
+                "read_models": [],
+            });
+            (name.to_owned(), PeerReply::Report(report.to_string()))
+        };
+        let replies = Ok([report("b"), report("c")].into());
+        let whole = whole(&[("b", "alive", 1), ("c", "alive", 1)], &replies);
+        assert_eq!(
+            json!(whole)["entities"][0]["hot_keys"],
+            json!([{ "key": "moved", "percent": 60 }])
+        );
+    }
+
+    #[test]
     fn rows_are_summed_and_only_equal_findings_are_merged() {
         let report = |name: &str, number: u64| {
             let hot_keys = json!([{ "key": name, "percent": 100 }]);
