@@ -6,14 +6,27 @@ use serde::{Deserialize, Serialize};
 use treewarden_base::sorted::SortedSet;
 
 /// What a replica publishes about itself.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
     pub(crate) address: SocketAddr,
     /// The replicas with a row that it does not reach.
     pub(crate) unreached: SortedSet<String>,
+    /// It is `None` for a replica of release 0.1.4.
+    #[serde(default)]
+    pub(crate) standing: Option<Standing>,
     /// The revision of the row, which is lower for an older replica.
     #[serde(skip)]
     pub(crate) revision: u64,
+}
+
+/// Which process a replica is, and whether it serves.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Standing {
+    pub(crate) boot: u64,
+    /// The highest revision of the rows that `unreached` covers.
+    pub(crate) seen: u64,
+    /// The revision of the row of the replica that has founded its group, while it takes part.
+    pub(crate) group: Option<u64>,
 }
 
 /// The certificate authority in PEM encoding, and the gossip key in hexadecimal.

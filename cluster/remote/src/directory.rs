@@ -25,6 +25,12 @@ pub trait Directory: Send + Sync + 'static {
     /// Returns the location of `node`. It is called with no lock held, and must not block.
     fn locate(&self, node: &NodeId) -> Location;
 
+    /// Returns whether a node that has proven the key may open a link.
+    #[doc(hidden)]
+    fn admits(&self, _node: &NodeId) -> bool {
+        true
+    }
+
     /// Returns whether this node uses relays around broken connections, and acts as one.
     #[doc(hidden)]
     fn has_relays(&self) -> bool {

@@ -571,6 +571,10 @@ impl Shared {
         if self.directory.locate(&caller.id) == Location::Down {
             return Err(Refusal::DialerDown);
         }
+        // The dialer retries, because it may only have registered a moment ago.
+        if !self.directory.admits(&caller.id) {
+            return Err(Refusal::Busy);
+        }
         match self.callers.locked().get(&caller.key()) {
             _ if self.is_tunnel(caller) => Ok(()),
             Some(served) if served.link >= caller.call.link => Err(Refusal::Outdated),

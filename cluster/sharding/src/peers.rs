@@ -4,6 +4,7 @@
 //! third nodes. Each node therefore reports its unreachable peers to the coordinator, which
 //! [moves ranges away](crate::allocator::BrokenLinks) from both ends of a broken link.
 
+use std::pin::Pin;
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -14,7 +15,10 @@ use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, NodeName, State};
 use treewarden_cluster::remote::RemoteAskError;
+use treewarden_runtime::MessageContext;
 
+use crate::Sharding;
+use crate::control::Control;
 use crate::shared::Shared;
 
 /// The most healthy owners in one round. Those of a larger cluster take turns.
@@ -54,6 +58,28 @@ impl Peers {
 
     pub(crate) fn clear(&self) {
         self.0.send_replace(SortedMap::new());
+    }
+}
+
+impl Sharding {
+    /// Returns the owners that do not respond to this node, although membership has not lost them.
+    /// Not part of the public API.
+    #[doc(hidden)]
+    pub fn unreachable_peers(&self) -> SortedSet<NodeName> {
+        let state = &self.shared.state;
+        state.peers.unreachable(&state.node)
+    }
+
+    /// Returns whether a node responds to one probe over a link. Not part of the public API.
+    #[doc(hidden)]
+    pub fn reaches(&self, peer: &NodeId) -> Pin<Box<dyn Future<Output = bool> + Send>> {
+        let control = self.shared.state.control(peer);
+        Box::pin(async move {
+            let than = u64::MAX;
+            let ask = control.ask(|reply| Control::Newer { than, reply });
+            let replied = ask.context(MessageContext::new()).timeout(INTERVAL).await;
+            matches!(replied, Ok(_) | Err(RemoteAskError::NotOpened(_)))
+        })
     }
 }
 

@@ -5,16 +5,19 @@
 //!
 //! - A lease cannot be renewed after a failover of the database, so all ranges then get new owners
 //!   and higher fencing tokens, whichever grants were lost.
+//! - A replica gossips and links only with the boots that have a row in its own database.
 //! - Gossip declares no replica down by itself. A replica is gone when its row has expired.
 //! - Of the replicas that reach the database but not each other, only some take leases.
 
 mod address;
 mod authority;
 mod batches;
+mod links;
 mod partition;
 mod registry;
 #[cfg(feature = "replicas")]
 mod secrets;
+mod trust;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -92,9 +95,9 @@ pub(super) async fn start(
         vec![DatabaseMonitor::register(system, name, &database, true).child(CHECK_EVERY)];
     let policy = registry::ByDatabase::default();
     let start = async |node: NodeConfig| {
-        Node::start(system, node.relay_links().policy(policy.clone()))
-            .await
-            .map(Arc::new)
+        let node = node.relay_links().admission(policy.trust.clone());
+        let started = Node::start(system, node.policy(policy.clone())).await;
+        started.map(Arc::new)
     };
     let node = match given {
         Some(node) => start(node).await?,
@@ -127,6 +130,7 @@ pub(super) async fn start(
             name,
             node.clone(),
             authority.clone(),
+            schema,
             policy,
             ttl,
         )),

@@ -1,9 +1,12 @@
 //! Decides which replicas stand aside when they reach the database but not each other. Sans-I/O.
 //!
 //! Both sides of such a partition could renew their sessions, and each would then own ranges that
-//! the other cannot use. Each replica therefore publishes the peers that it does not reach. Of two
-//! replicas without contact, the one with more broken links stands aside, or else the younger one.
-//! The best replica never does, so some replica always serves. Safety does not depend on this.
+//! the other cannot use. Each replica therefore publishes the peers that it does not reach, and its
+//! *group* while it takes part. A replica founds a group if none serves, and otherwise adopts the
+//! oldest one that it reaches. Of two replicas without contact, the lower [rank](Rank) wins.
+//!
+//! A newcomer joins only in contact with all serving replicas, and never counts against them. The
+//! best replica never stands aside, so some replica always serves. Safety does not depend on this.
 
 use std::time::Duration;
 
@@ -20,47 +23,106 @@ pub(super) struct Partition {
     name: String,
     /// It exceeds the TTL of a row, so a replica that has died is never confirmed.
     confirm_after: Duration,
-    /// Since when each peer has been without contact, and since when it has also ranked higher.
-    lost: SortedMap<String, (Instant, Option<Instant>)>,
-    takes_part: bool,
+    /// Since when each peer has been without contact.
+    lost: SortedMap<String, Instant>,
+    group: Option<u64>,
 }
 
-fn without_contact<'a>(rows: &'a Rows, name: &'a str) -> impl Iterator<Item = &'a String> {
-    let is_cut = move |(peer, row): &(&String, &Row)| {
-        row.unreached.contains(name) || rows[name].unreached.contains(*peer)
+/// The fields are compared in this order.
+#[derive(PartialEq, PartialOrd)]
+struct Rank<'a> {
+    /// The highest number stands for a replica that waits.
+    group: u64,
+    /// A replica that cannot join must not keep others from joining.
+    is_shut_out: bool,
+    /// The number of replicas of the same group with which it has no contact.
+    broken_links: usize,
+    revision: u64,
+    name: &'a str,
+}
+
+/// A replica of release 0.1.4 does not publish whether it serves.
+fn serves(row: &Row) -> bool {
+    row.standing.is_none_or(|standing| standing.group.is_some())
+}
+
+fn without_contact<'a>(
+    rows: &'a Rows,
+    name: &'a str,
+) -> impl Iterator<Item = (&'a String, &'a Row)> {
+    // A newcomer waits for the report of each serving replica, which may be unable to dial it.
+    let is_unseen = |row: &Row, by: &Row| {
+        !serves(row) && serves(by) && by.standing.is_some_and(|by| by.seen < row.revision)
     };
-    rows.iter().filter(is_cut).map(|(peer, _)| peer)
+    let own = &rows[name];
+    rows.iter().filter(move |(peer, row)| {
+        row.unreached.contains(name) || own.unreached.contains(*peer) || is_unseen(own, row)
+    })
+}
+
+/// Returns whether a serving replica is missed by another one, and also misses one. One that has
+/// died misses none.
+pub(super) fn is_split(rows: &Rows) -> bool {
+    let missed = |row| missed_by(rows, row);
+    let serving = rows.values().filter(|row| serves(row));
+    serving
+        .flat_map(missed)
+        .any(|row| missed(row).next().is_some())
+}
+
+fn missed_by<'a>(rows: &'a Rows, row: &'a Row) -> impl Iterator<Item = &'a Row> {
+    let missed = row.unreached.iter().filter_map(|peer| rows.get(peer));
+    missed.filter(|peer| serves(peer))
+}
+
+fn rank<'a>(rows: &'a Rows, name: &'a str) -> Rank<'a> {
+    let oldest = rows.values().filter_map(|row| row.standing?.group).min();
+    let group_of = |row: &Row| match row.standing {
+        Some(standing) => standing.group.unwrap_or(u64::MAX),
+        None => oldest.unwrap_or(0),
+    };
+    let own = &rows[name];
+    let lost = || without_contact(rows, name).map(|(_, row)| row);
+    Rank {
+        group: group_of(own),
+        is_shut_out: !serves(own) && lost().any(serves),
+        broken_links: lost().filter(|row| group_of(row) == group_of(own)).count(),
+        revision: own.revision,
+        name,
+    }
 }
 
 impl Partition {
-    pub(super) fn new(name: String, ttl: Duration) -> Self {
+    pub(super) fn new(name: String, confirm_after: Duration) -> Self {
         Self {
             name,
-            confirm_after: ttl + ttl / 2,
+            confirm_after,
             lost: SortedMap::new(),
-            takes_part: false,
+            group: None,
         }
     }
 
-    /// Takes the latest rows, which include this replica's own. Returns whether it takes part.
-    pub(super) fn update(&mut self, now: Instant, rows: &Rows) -> bool {
-        let rank = |name: &str| {
-            (
-                without_contact(rows, name).count(),
-                rows[name].revision,
-                name.to_owned(),
-            )
-        };
-        let own = rank(&self.name);
+    /// Returns this replica's group if it takes part.
+    pub(super) fn group(&self) -> Option<u64> {
+        self.group
+    }
+
+    /// Takes the latest rows, which include this replica's own.
+    pub(super) fn update(&mut self, now: Instant, rows: &Rows) {
         let before = std::mem::take(&mut self.lost);
-        for peer in without_contact(rows, &self.name) {
-            let (since, higher_since) = before.get(peer).copied().unwrap_or((now, None));
-            let higher_since = (rank(peer) < own).then(|| higher_since.unwrap_or(now));
-            self.lost.insert(peer.clone(), (since, higher_since));
+        let own = rank(rows, &self.name);
+        let mut takes_part = true;
+        for (peer, _) in without_contact(rows, &self.name) {
+            let since = before.get(peer).copied().unwrap_or(now);
+            self.lost.insert(peer.clone(), since);
+            let may_yield = self.group.is_none() || now - since >= self.confirm_after;
+            takes_part &= !(may_yield && rank(rows, peer) < own);
         }
-        let mut higher = self.lost.values().filter_map(|loss| loss.1);
-        self.takes_part = higher.all(|since| self.takes_part && now - since < self.confirm_after);
-        self.takes_part
+        let reached = rows
+            .iter()
+            .filter(|(peer, _)| !self.lost.contains_key(*peer));
+        let groups = reached.filter_map(|(_, row)| row.standing?.group);
+        self.group = takes_part.then(|| groups.min().unwrap_or(own.revision));
     }
 
     /// Returns the peers that are running, and have no contact with this replica.
@@ -68,7 +130,7 @@ impl Partition {
         let lost = self
             .lost
             .iter()
-            .filter(move |(_, loss)| now - loss.0 >= self.confirm_after);
+            .filter(move |(_, since)| now - **since >= self.confirm_after);
         lost.map(|(peer, _)| peer)
     }
 }

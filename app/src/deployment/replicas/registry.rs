@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::sorted::{SortedMap, SortedSet};
+use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
+use treewarden_cluster::node::Admission;
 use treewarden_cluster::partition::{PartitionPolicy, Verdict, View};
 use treewarden_persistence::storage::cluster_table::{Request, Verb};
 use treewarden_runtime::{Failure, HealthProblem};
@@ -18,27 +19,33 @@ use treewarden_supervisor::Child;
 
 use super::authority::{DatabaseAuthority, request};
 use super::batches::POLL_DELAY;
-use super::partition::{Partition, Rows};
+use super::links::Links;
+use super::partition::{Partition, Rows, is_split};
+use super::trust::Trust;
 use crate::base::add_check;
-use crate::protocol::replicas::Row;
+use crate::deployment::schema::Schema;
+use crate::protocol::replicas::{Row, Standing};
 
 const PREFIX: &str = "replica/";
 /// Expired rows and leases are removed after this time.
 const RETENTION: Duration = Duration::from_secs(30);
-/// The time between two rounds of a replica that is joining.
+/// The time between two rounds of a replica that is joining or has news.
 const JOIN_INTERVAL: Duration = Duration::from_millis(50);
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many peers a health problem names.
 const LISTED_MAX: usize = 8;
 
-/// The partition policy that declares unreachable members down once their rows have expired. It has
-/// the time from which each such member counts as gone.
+/// The partition policy that declares unreachable members down once their rows have expired.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ByDatabase(Arc<Mutex<SortedMap<NodeId, Instant>>>);
+pub(super) struct ByDatabase {
+    /// The time from which each such member counts as gone.
+    gone: Arc<Mutex<SortedMap<NodeId, Instant>>>,
+    pub(super) trust: Arc<Trust>,
+}
 
 impl PartitionPolicy for ByDatabase {
     fn decide(&self, view: &View) -> Verdict {
-        let gone = self.0.locked();
+        let gone = self.gone.locked();
         let now = Instant::now();
         let is_gone = |id| gone.get(id).is_some_and(|at| *at <= now);
         if view
@@ -55,13 +62,19 @@ impl PartitionPolicy for ByDatabase {
     fn is_advisory(&self) -> bool {
         true
     }
+
+    fn admits(&self, sender: &NodeId) -> bool {
+        self.trust.admits(sender)
+    }
 }
 
 pub(in crate::deployment) struct Replica {
     component: String,
     node: Arc<Node>,
     authority: DatabaseAuthority,
+    schema: Arc<dyn Schema>,
     policy: ByDatabase,
+    links: Links,
     /// How long a row is valid.
     ttl: Duration,
     /// The revision of this replica's row.
@@ -77,6 +90,7 @@ impl Replica {
         app: &str,
         node: Arc<Node>,
         authority: DatabaseAuthority,
+        schema: Arc<dyn Schema>,
         policy: ByDatabase,
         ttl: Duration,
     ) -> Arc<Self> {
@@ -84,7 +98,9 @@ impl Replica {
             component: format!("app/{app}/replicas"),
             node,
             authority,
+            schema,
             policy,
+            links: Links::default(),
             ttl,
             revision: AtomicU64::new(0),
             cut_off: Mutex::default(),
@@ -102,9 +118,11 @@ impl Replica {
             let sharding = sharding.clone();
             async move {
                 cx.ready();
+                let news = &replica.policy.trust.news;
                 tokio::select! {
                     () = cx.cancelled() => {}
                     never = replica.run(&sharding) => match never {},
+                    never = replica.links.run(&replica.node, &sharding, news) => match never {},
                 }
                 let release = request(
                     Verb::Release,
@@ -125,20 +143,17 @@ impl Replica {
     async fn run(&self, sharding: &Sharding) -> Infallible {
         let name = self.node.id().name.to_string();
         let started = Instant::now();
-        let mut partition = Partition::new(name.clone(), self.ttl);
+        let trust = &self.policy.trust;
+        let mut partition = Partition::new(name.clone(), self.ttl + POLL_DELAY);
         let mut rows = Rows::new();
         let mut was_searching = false;
         let mut listed_at = None;
+        let mut timeline = None;
         let mut complete_at = started;
+        let mut is_urgent = true;
         loop {
-            let is_joining =
-                !self.authority.takes_part.load(Relaxed) && started.elapsed() < self.ttl;
-            let delay = if is_joining {
-                Duration::ZERO
-            } else {
-                POLL_DELAY
-            };
-            let listed = self.exchange(self.own_row(&rows, sharding), delay).await;
+            let own_row = || self.own_row(&rows, partition.group(), sharding);
+            let (announced, listed) = self.exchange_soon(is_urgent, &own_row).await;
             let now = Instant::now();
             let is_late = now - listed_at.unwrap_or(started) >= self.ttl;
             *self.error.locked() = listed
@@ -146,13 +161,20 @@ impl Replica {
                 .err()
                 .filter(|_| is_late)
                 .map(ToString::to_string);
+            is_urgent = false;
             if let Ok(listed) = listed {
+                let current = self.schema.status().timeline;
+                let is_replaced = std::mem::replace(&mut timeline, current) != current;
                 // After an outage, the other replicas need time to write their rows again.
-                if listed_at.replace(now).is_some() && is_late {
+                if listed_at.replace(now).is_some() && (is_late || is_replaced) {
                     complete_at = now + self.ttl;
                 }
+                if is_replaced {
+                    trust.limit_to(complete_at);
+                }
                 rows = listed;
-                let own = self.own_row(&rows, sharding);
+                trust.extend(&rows, now + RETENTION);
+                let own = self.own_row(&rows, partition.group(), sharding);
                 let addresses: Vec<_> = own
                     .unreached
                     .iter()
@@ -164,38 +186,76 @@ impl Replica {
                 }
                 rows.insert(name.clone(), own);
                 if now >= complete_at {
-                    self.authority
-                        .takes_part
-                        .store(partition.update(now, &rows), Relaxed);
+                    trust.prune(now);
+                    partition.update(now, &rows);
+                    let takes_part = partition.group().is_some();
+                    self.authority.takes_part.store(takes_part, Relaxed);
                     self.report(&rows, partition.confirmed(now));
                     self.note_gone(&rows);
                 }
+                if is_split(&rows) {
+                    self.links.probe_all();
+                }
+                is_urgent = announced != self.own_row(&rows, partition.group(), sharding);
             }
-            sleep(delay.max(JOIN_INTERVAL)).await;
+            is_urgent |= partition.group().is_none() && started.elapsed() < self.ttl;
+            sleep(JOIN_INTERVAL).await;
         }
     }
 
-    fn own_row(&self, rows: &Rows, sharding: &Sharding) -> Row {
-        let name = self.node.id().name;
-        let without_link = sharding.isolated_from();
+    fn own_row(&self, rows: &Rows, group: Option<u64>, sharding: &Sharding) -> Row {
+        let id = self.node.id();
+        let without_link = sharding.unreachable_peers();
         let is_reached = |peer: &String| {
-            let is_alive = self
-                .node
-                .member(peer)
-                .is_some_and(|member| member.state == State::Alive);
-            peer == name.as_str() || is_alive && !without_link.contains(peer)
+            let is_linked = self.node.member(peer).is_some_and(|member| {
+                member.state == State::Alive && self.links.has_reached(&member.id)
+            });
+            peer == id.name.as_str() || is_linked && !without_link.contains(peer.as_str())
         };
+        let seen = rows.values().map(|row| row.revision).max();
+        let unreached = rows.keys().filter(|peer| !is_reached(peer));
         Row {
             address: self.node.agent().addr(),
-            unreached: SortedSet::from_iter(rows.keys().filter(|peer| !is_reached(peer)).cloned()),
+            unreached: unreached.cloned().collect(),
+            standing: Some(Standing {
+                boot: id.boot.0,
+                seen: seen.unwrap_or(0),
+                group,
+            }),
             revision: self.revision.load(Relaxed),
         }
     }
 
+    /// Exchanges rows with a later statement, or at once if there is news. Also returns the row
+    /// that it has sent.
+    async fn exchange_soon(
+        &self,
+        is_urgent: bool,
+        own_row: &(dyn Fn() -> Row + Sync),
+    ) -> (Row, Result<Rows, Failure>) {
+        let exchange = async |delay| {
+            let own = own_row();
+            let listed = self.exchange(&own, delay).await;
+            (own, listed)
+        };
+        if !is_urgent {
+            let polling = async {
+                sleep(POLL_DELAY - JOIN_INTERVAL).await;
+                exchange(POLL_DELAY).await
+            };
+            tokio::select! {
+                biased;
+                polled = polling => return polled,
+                () = self.policy.trust.news.notified() => {}
+            }
+        }
+        exchange(Duration::ZERO).await
+    }
+
     /// Writes this replica's row, and returns the valid rows.
-    async fn exchange(&self, own: Row, delay: Duration) -> Result<Rows, Failure> {
+    async fn exchange(&self, own: &Row, delay: Duration) -> Result<Rows, Failure> {
         let announce = Request {
-            value: serde_json::to_vec(&own)?,
+            value: serde_json::to_vec(own)?,
             ttl: self.ttl,
             ..request(Verb::Announce, &self.row_name(), None)
         };
@@ -225,7 +285,7 @@ impl Replica {
         members.retain(|member| {
             member.state == State::Unreachable && !rows.contains_key(member.id.name.as_str())
         });
-        let mut gone = self.policy.0.locked();
+        let mut gone = self.policy.gone.locked();
         gone.retain(|id, _| members.iter().any(|member| member.id == *id));
         for member in members {
             gone.entry(member.id).or_insert(Instant::now() + self.ttl);

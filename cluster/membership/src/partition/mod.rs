@@ -118,4 +118,10 @@ pub trait PartitionPolicy: Debug + Send {
     fn is_advisory(&self) -> bool {
         false
     }
+
+    /// Returns whether that authority knows this boot. The packets of any other one are rejected.
+    #[doc(hidden)]
+    fn admits(&self, _sender: &crate::swim::NodeId) -> bool {
+        true
+    }
 }

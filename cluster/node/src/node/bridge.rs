@@ -9,11 +9,14 @@
 //! Events notify the links, but the current view is authoritative. After missed events, the links
 //! are reconciled with that view, and a late event never overrides newer state.
 
-use std::{net::SocketAddr, sync::Weak};
+use std::{
+    net::SocketAddr,
+    sync::{Arc, Weak},
+};
 
 use treewarden_base::task;
 
-use super::Inner;
+use super::{Admission, Inner};
 use crate::{
     NEIGHBORS,
     agent::{AgentHandle, Events},
@@ -26,6 +29,7 @@ pub(super) struct Members {
     pub(super) agent: AgentHandle,
     pub(super) local_addr: SocketAddr,
     pub(super) has_relays: bool,
+    pub(super) admission: Option<Arc<dyn Admission>>,
 }
 
 impl Directory for Members {
@@ -46,11 +50,17 @@ impl Directory for Members {
             std::cmp::Ordering::Less => Location::Unknown,
             std::cmp::Ordering::Greater => Location::Down,
             std::cmp::Ordering::Equal if member.state.is_down() => Location::Down,
+            std::cmp::Ordering::Equal if !self.admits(node) => Location::Unknown,
             std::cmp::Ordering::Equal => match member.record.metadata.stream_addr {
                 Some(addr) => Location::At(addr),
                 None => Location::Unknown,
             },
         }
+    }
+
+    fn admits(&self, node: &NodeId) -> bool {
+        let admission = self.admission.as_ref();
+        admission.is_none_or(|admission| *node == self.agent.id() || admission.admits(node))
     }
 
     fn has_relays(&self) -> bool {

@@ -10,7 +10,7 @@ use super::secrets::KeyFile;
 use crate::{
     agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Security, Seed},
     datagram::{Key, KeyFileError, Keyring},
-    membership::{Config, Metadata, NodeName, canonical},
+    membership::{Config, Metadata, NodeId, NodeName, canonical},
     partition::{Advisory, Dispensable, Lease, LeaseMajority, PartitionPolicy, SideLease},
     remote::{LinkConfig, LinkConfigError},
     transport::{Credentials, Gate, Identity},
@@ -42,6 +42,7 @@ pub struct NodeConfig {
     partition_lease: Option<Arc<dyn lease::Lease>>,
     dispensable: Option<Dispensable>,
     pub(super) has_relays: bool,
+    pub(super) admission: Option<Arc<dyn Admission>>,
     pub(super) rejoin: Option<Rejoin>,
     pub(super) metadata: Metadata,
     pub(super) links: LinkConfig,
@@ -52,6 +53,13 @@ pub struct NodeConfig {
     /// The file that this configuration was read from.
     #[cfg(feature = "file")]
     pub(super) file: super::file::Origin,
+}
+
+/// Decides which holders of the cluster key are peers. Not part of the public API.
+#[doc(hidden)]
+pub trait Admission: fmt::Debug + Send + Sync {
+    /// Returns whether this boot belongs to the cluster. It must not block.
+    fn admits(&self, node: &NodeId) -> bool;
 }
 
 /// The protection of a node's links.
@@ -82,6 +90,7 @@ impl NodeConfig {
             partition_lease: None,
             dispensable: None,
             has_relays: false,
+            admission: None,
             rejoin: None,
             metadata: Metadata::default(),
             links: LinkConfig::default(),
@@ -193,6 +202,13 @@ impl NodeConfig {
         is_dispensable: impl Fn(&NodeName) -> bool + Send + Sync + 'static,
     ) -> Self {
         self.dispensable = Some(Dispensable(Box::new(is_dispensable)));
+        self
+    }
+
+    /// Limits links to the boots that an authority knows. Not part of the public API.
+    #[doc(hidden)]
+    pub fn admission(mut self, admission: Arc<dyn Admission>) -> Self {
+        self.admission = Some(admission);
         self
     }
 

@@ -54,6 +54,8 @@ pub use crate::{
     agent::{Preset, Rejoin, Seed},
     datagram::Key,
 };
+#[doc(hidden)]
+pub use config::Admission;
 pub use config::{LinkSecurity, NodeConfig, NodeError, Protocol};
 pub use consensus::{ConsensusSettings, VotersError};
 #[cfg(feature = "file")]
@@ -176,6 +178,7 @@ impl Node {
         let metadata = config.metadata_at(local_addr);
         let is_secondary = config.is_secondary;
         let has_relays = config.has_relays;
+        let admission = config.admission.clone();
         let founds = config.seeds.is_empty();
         let seeds = setup::Seeds::of(&config.seeds);
         let cluster = config.cluster.clone();
@@ -199,6 +202,7 @@ impl Node {
             agent: agent.clone(),
             local_addr,
             has_relays,
+            admission,
         });
         let credentials = match &security {
             LinkSecurity::Tls(credentials) => Some(credentials.clone()),

@@ -41,6 +41,8 @@ impl Machine {
             .and_then(|packet| {
                 if packet.header.from == self.id {
                     Err(PacketError::FromMyself)
+                } else if !self.policy.admits(&packet.header.from) {
+                    Err(PacketError::NotRegistered)
                 } else {
                     Ok(packet)
                 }

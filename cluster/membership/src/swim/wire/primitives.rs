@@ -36,6 +36,9 @@ pub enum PacketError {
     /// The packet claims to come from this boot itself.
     #[error("the packet comes from this node itself")]
     FromMyself,
+    /// The sender has the key, but is not registered with the cluster's authority.
+    #[error("the packet comes from a node that is not registered")]
+    NotRegistered,
 }
 
 /// A cursor over the unread bytes.
