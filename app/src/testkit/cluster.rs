@@ -9,6 +9,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
+use treewarden_base::sync::MutexExt;
 use treewarden_cluster::NodeConfig;
 use treewarden_cluster::node::{ConsensusSettings, Key};
 use treewarden_cluster::transport::Gate;
@@ -73,6 +74,8 @@ pub(super) struct Slot<T> {
     /// The name at the latest start, and the number of starts. A replica never repeats a name.
     name: Option<String>,
     starts: u32,
+    /// A process of another service that uses the machine until this node starts again.
+    stranger: Option<Running<()>>,
     gate: Gate,
 }
 
@@ -248,6 +251,7 @@ impl<T: Send + 'static> TestCluster<T> {
         Simulation::note(format_args!("node {node}: starting"));
         let config = self.config(node)?;
         let slot = &mut self.nodes[node];
+        slot.stranger = None;
         let running = Running::start(
             &name(node),
             slot.machine.as_ref(),
@@ -405,17 +409,74 @@ impl<T: Send + 'static> TestCluster<T> {
         problems
     }
 
+    /// Copies the database of identical replicas, and starts another service on the copy. Its first
+    /// replica gets the address of the stopped `node`. It has the same secrets, the same names of
+    /// nodes, and default settings. Drop it before you restart `node`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the nodes are not identical replicas, or if the new replica cannot start.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a [`Simulation`], or if `node` is running.
+    pub async fn start_copy(&self, node: usize) -> Result<Self, Failure> {
+        self.start_copy_with(node, self.build.clone()).await
+    }
+
+    /// Like [`start_copy`](Self::start_copy), without the app's code, whose effects a test observes.
+    pub(super) async fn give_address_to_copy(&mut self, node: usize) -> Result<(), Failure> {
+        let mut copy = self.start_copy_with(node, Arc::new(|_| Ok(()))).await?;
+        self.nodes[node].stranger = copy.nodes[0].running.take();
+        Ok(())
+    }
+
+    async fn start_copy_with<U: Send + 'static>(
+        &self,
+        node: usize,
+        build: Build<U>,
+    ) -> Result<TestCluster<U>, Failure> {
+        assert!(self.nodes[node].running.is_none(), "node {node} is running");
+        let Some(url) = &self.replicas_url else {
+            return Err(Failure::msg("only identical replicas can be copied"));
+        };
+        Simulation::note(format_args!("node {node}: a copy gets its address"));
+        let machine = self.machine(node).clone();
+        let url = machine.world.database.locked().copy(url);
+        let mut copy = TestCluster {
+            nodes: Vec::new(),
+            observers: Vec::new(),
+            build,
+            configure: Box::new(|config| config),
+            disk_size: None,
+            voters: Vec::new(),
+            replicas_url: Some(url),
+            key: self.key,
+            isolated: Vec::new(),
+            dir: tempfile::Builder::new().prefix("treewarden-").tempdir()?,
+        };
+        copy.push_on(Some(machine)).await?;
+        Ok(copy)
+    }
+
     async fn push(&mut self) -> Result<usize, Failure> {
         let node = self.nodes.len();
         let machine = World::current().map(|world| Machine::new(&world, &name(node)));
+        self.push_on(machine.inspect(|machine| machine.disk.set_size(self.disk_size)))
+            .await
+    }
+
+    async fn push_on(&mut self, machine: Option<Arc<Machine>>) -> Result<usize, Failure> {
+        let node = self.nodes.len();
         self.nodes.push(Slot {
-            machine: machine.inspect(|machine| machine.disk.set_size(self.disk_size)),
+            machine,
             faults: Vec::new(),
             running: None,
             build: self.build.clone(),
             address: None,
             name: None,
             starts: 0,
+            stranger: None,
             gate: Gate::new(),
         });
         self.restart(node).await.map(|()| node)

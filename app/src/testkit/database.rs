@@ -49,6 +49,12 @@ impl TestDatabase {
         self.world.database.locked().latency = latency;
     }
 
+    /// Steps the server's clock by this many seconds. The leases of replicas expire by that clock.
+    pub fn step_clock(&self, seconds: i64) {
+        Simulation::note(format_args!("database: the clock steps by {seconds} s"));
+        self.world.database.locked().clock_offset += seconds;
+    }
+
     /// Makes this handle's next [failover](Self::fail_over) lose all commits from now on.
     pub fn stop_replication(&mut self) {
         Simulation::note("database: the standby falls behind");

@@ -21,14 +21,17 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 impl<T: Send + 'static> TestCluster<T> {
     /// Like [`random_faults`](Self::random_faults), with faults that overlap, last for minutes in
     /// a long run, and are repaired one node at a time. It also breaks links, splits the network, and
-    /// stops all nodes that do not vote. At the end it repairs all nodes.
+    /// stops all nodes that do not vote. For identical replicas, it sets the database's clock back,
+    /// and gives the address of a dead replica to a [copy](Self::start_copy) of the service, which
+    /// runs none of the app's code. At the end it repairs all nodes.
     ///
     /// While faults persist, it checks that a connected majority serves. If most voters are healthy
     /// and reach each other, at least through a third node, then each healthy node on their side
     /// must be ready and pass `serves` within 15 seconds. Without a database, this is checked only
     /// while at most one node is missing, because any two may hold most replicas of a volume. While
     /// a disk or a network is slow, the limit is two minutes. Identical replicas need only a
-    /// majority of those that run.
+    /// majority of those that run. If that majority includes newcomers, the replicas that they
+    /// cannot reach may serve instead.
     ///
     /// `serves` should make a few calls through the given node. It is repeated if it fails, and
     /// cancelled if it takes two seconds on a cluster that is not slow.
@@ -45,22 +48,24 @@ impl<T: Send + 'static> TestCluster<T> {
         Simulation::forbid_panics();
         let started = Instant::now();
         let nodes = self.running();
+        let mut serving = Vec::new();
         while started.elapsed() < duration {
             self.harsh_step(&nodes).await;
+            let before = std::mem::take(&mut serving);
             // Some faults hit a cluster that is still reacting to the previous one.
             if below(4) > 0 {
-                self.check_liveness(&nodes, &serves).await;
+                serving = self.check_liveness(&nodes, &before, &serves).await;
             }
             if below(8) > 0 {
                 sleep(random_span()).await;
             } else {
                 // Replicas are rebuilt on other nodes after a minute.
                 sleep(Duration::from_secs(random(30..130)).min(duration)).await;
-                self.check_liveness(&nodes, &serves).await;
+                serving = self.check_liveness(&nodes, &before, &serves).await;
             }
         }
         while self.repair_one(&nodes).await {
-            self.check_liveness(&nodes, &serves).await;
+            serving = self.check_liveness(&nodes, &serving, &serves).await;
         }
         self.ready().await;
     }
@@ -75,6 +80,9 @@ impl<T: Send + 'static> TestCluster<T> {
             return;
         }
         let node = peers.remove(below(peers.len()));
+        if self.replicas_url.is_some() && below(5) == 0 {
+            return self.mislead_replicas(node).await;
+        }
         match below(12) {
             0 if self.nodes[node].faults.is_empty() => self.stop(node).await,
             1 if !peers.is_empty() => {
@@ -93,6 +101,17 @@ impl<T: Send + 'static> TestCluster<T> {
                 }
             }
             _ => self.inject(node, random_fault(&peers)),
+        }
+    }
+
+    /// A forward step of the clock is left out, because it allows stale reads.
+    async fn mislead_replicas(&mut self, node: usize) {
+        if self.nodes[node].faults.is_empty() && below(2) == 0 {
+            self.inject(node, NodeFault::Kill);
+            let started = self.give_address_to_copy(node).await;
+            started.unwrap_or_else(|error| panic!("failed to start a copy: {error:#}"));
+        } else if let Some(database) = self.database() {
+            database.step_clock(-pick(&[1, 600, 400 * 24 * 3600]));
         }
     }
 
@@ -144,14 +163,24 @@ impl<T: Send + 'static> TestCluster<T> {
         })
     }
 
+    /// Returns the majority if it serves. `before` is the one that served before the latest step.
     async fn check_liveness(
         &self,
         nodes: &[usize],
+        before: &[usize],
         serves: &impl AsyncFn(&T) -> Result<(), Failure>,
-    ) {
+    ) -> Vec<usize> {
         let Some(majority) = self.majority(nodes) else {
-            return;
+            return Vec::new();
         };
+        // Newcomers never displace the replicas that serve.
+        let has_newcomers =
+            self.replicas_url.is_some() && majority.iter().any(|node| !before.contains(node));
+        let mut rivals = self.running();
+        rivals.retain(|node| {
+            let is_paused = self.nodes[*node].faults.contains(&NodeFault::Pause);
+            has_newcomers && !majority.contains(node) && !is_paused
+        });
         let mut faults = self.nodes.iter().flat_map(|slot| &slot.faults);
         let factor = if faults.any(is_slow) { SLOW_FACTOR } else { 1 };
         let check = async |node: usize| {
@@ -171,14 +200,21 @@ impl<T: Send + 'static> TestCluster<T> {
         let started = Instant::now();
         let limit = SERVES_WITHIN * factor;
         while let Err(why) = try_join_all(majority.iter().map(|&node| check(node))).await {
-            assert!(
-                started.elapsed() < limit,
-                "the nodes {majority:?} are a connected majority, but after {limit:?} {why}"
-            );
+            if started.elapsed() >= limit {
+                for &rival in &rivals {
+                    if check(rival).await.is_ok() {
+                        return Vec::new();
+                    }
+                }
+                panic!(
+                    "the nodes {majority:?} are a connected majority, but after {limit:?} {why}"
+                );
+            }
             sleep(RETRY_PAUSE).await;
         }
         let took = started.elapsed();
         Simulation::note(format_args!("nodes {majority:?} serve after {took:?}"));
+        majority
     }
 }
 

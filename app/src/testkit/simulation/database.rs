@@ -26,6 +26,9 @@ use super::process::{machine_name, now};
 use super::world::World;
 use crate::deployment::schema::{Schema, SchemaStatus};
 
+/// The seconds that the server's clock shows at the start of a run.
+const CLOCK_START: u64 = 1 << 32;
+
 #[derive(Clone, Default)]
 pub(super) struct Stored {
     pub(super) epoch: Epoch,
@@ -47,6 +50,8 @@ pub(crate) struct Database {
     pub(crate) contents: Contents,
     pub(crate) is_down: bool,
     pub(crate) requests: u64,
+    /// The seconds by which the server's clock is ahead.
+    pub(crate) clock_offset: i64,
     /// The time that is added to each request of each machine.
     pub(crate) latency: Duration,
     /// The routes by the names of their machines. The others have no fault.
@@ -98,6 +103,24 @@ impl Database {
     pub(crate) fn rows(&mut self) -> impl Iterator<Item = &mut MemoryRows> {
         let stores = self.contents.0.values_mut().flat_map(Stores::values_mut);
         stores.map(|store| &mut store.rows)
+    }
+
+    /// Copies the replicas' schemas of a URL like a dump, and returns the URL of the copy.
+    pub(crate) fn copy(&mut self, url: &str) -> String {
+        let Contents(stores, tables) = &mut self.contents;
+        let copy = format!("{url}/copy-{}", stores.len());
+        let prefix = format!("{url} ");
+        for (schema, table) in tables.clone() {
+            if let Some(name) = schema.strip_prefix(&prefix) {
+                stores.insert(format!("{copy} {name}"), stores[&schema].clone());
+                tables.insert(format!("{copy} {name}"), table.copy());
+            }
+        }
+        copy
+    }
+
+    fn time(&self) -> Duration {
+        now() + Duration::from_secs(CLOCK_START.saturating_add_signed(self.clock_offset))
     }
 
     pub(crate) fn fail_over_to(&mut self, standby: Contents) {
@@ -232,8 +255,9 @@ impl Schema for Connection {
             let timeline = self.execute(Via::Dedicated, |_, timeline| timeline.number)?;
             let execute = |request| {
                 let mut server = self.world.database.locked();
+                let time = server.time();
                 let table = server.contents.1.entry(self.schema.clone()).or_default();
-                table.execute(now(), request, timeline, highest)
+                table.execute(time, request, timeline, highest)
             };
             let replies = requests.into_iter().map(execute).collect();
             sleep(self.latency()).await;

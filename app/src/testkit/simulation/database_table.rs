@@ -8,25 +8,58 @@ use std::time::Duration;
 
 use treewarden_persistence::storage::cluster_table::{Entry, Request, Verb};
 
+/// The shortest time between two ticks, which mark the expired leases.
+const TICK: Duration = Duration::from_millis(250);
+
 #[derive(Clone)]
 struct Row {
     revision: u64,
     value: Vec<u8>,
     ends: Option<Duration>,
-    timeline: u64,
+    /// It is `None` once a lease is released or marked as expired.
+    timeline: Option<u64>,
 }
 
 #[derive(Clone, Default)]
-pub(super) struct ClusterTable(BTreeMap<String, Row>);
+pub(super) struct ClusterTable {
+    rows: BTreeMap<String, Row>,
+    /// The sum of the backward steps of the server's clock.
+    ahead: Duration,
+    tick: Duration,
+}
 
 impl ClusterTable {
+    /// Returns the table as a copy has it, whose timeline is another one.
+    pub(super) fn copy(&self) -> Self {
+        let mut copy = self.clone();
+        copy.rows.values_mut().for_each(|row| row.timeline = None);
+        copy
+    }
+
+    /// Returns the time by which leases expire.
+    fn moment(&mut self, server_time: Duration) -> Duration {
+        self.ahead = self.ahead.max(self.tick.saturating_sub(server_time));
+        let now = server_time + self.ahead;
+        if now > self.tick + TICK {
+            self.tick = now;
+            for row in self.rows.values_mut() {
+                if row.ends.is_some_and(|ends| ends <= now) {
+                    row.timeline = None;
+                }
+            }
+        }
+        now
+    }
+
     pub(super) fn execute(
         &mut self,
-        now: Duration,
+        server_time: Duration,
         request: Request,
         timeline: u64,
         highest: u64,
     ) -> Vec<Entry> {
+        let now = self.moment(server_time);
+        let timeline = Some(timeline);
         let Request {
             verb,
             name,
@@ -41,14 +74,14 @@ impl ClusterTable {
             value: value.into(),
         };
         let is_valid = |row: &Row| row.ends > Some(now);
-        let changed = match (verb, self.0.get_mut(&name)) {
+        let changed = match (verb, self.rows.get_mut(&name)) {
             (Verb::List, _) => {
-                self.0
+                self.rows
                     .retain(|_, row| row.ends.is_none_or(|ends| ends + ttl >= now));
                 let valid = self
-                    .0
+                    .rows
                     .iter()
-                    .filter(|(key, row)| key.starts_with(&name) && is_valid(row));
+                    .filter(|(key, row)| key.starts_with(&name) && row.timeline == timeline);
                 return valid
                     .map(|(name, row)| entry(name, row.revision, &row.value))
                     .collect();
@@ -56,11 +89,14 @@ impl ClusterTable {
             (Verb::Read, Some(row)) if revision == Some(row.revision) => Some(row.revision),
             (Verb::Read, Some(row)) => return vec![entry(&name, row.revision, &row.value)],
             (Verb::Release, Some(row)) if revision == Some(row.revision) => {
-                row.ends = Some(now);
+                row.ends = Some(self.tick);
+                row.timeline = None;
                 revision
             }
             (Verb::Announce, Some(row)) => {
-                (row.value, row.ends) = (value, ends);
+                row.value = value;
+                row.ends = row.ends.max(ends);
+                row.timeline = timeline;
                 Some(row.revision)
             }
             (Verb::Acquire, Some(row)) if is_valid(row) => {
@@ -74,11 +110,11 @@ impl ClusterTable {
             (Verb::Write, row) if row.as_ref().map(|row| row.revision) != revision => None,
             (Verb::Write | Verb::Acquire | Verb::Announce, _) => {
                 let revision = 1 + self
-                    .0
+                    .rows
                     .values()
                     .map(|row| row.revision)
                     .fold(highest, u64::max);
-                self.0.insert(
+                self.rows.insert(
                     name.clone(),
                     Row {
                         revision,

@@ -1,5 +1,7 @@
 //! Identical replicas, whose authority is their database.
 
+mod members;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
