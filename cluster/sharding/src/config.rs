@@ -131,7 +131,9 @@ impl ShardingConfig {
     /// seconds.
     ///
     /// A node that gave up its ranges because of a broken link gets none for ten times as long
-    /// after the link has healed, but for at most a minute.
+    /// after the link has healed, but for at most a minute. A node that has lost its session with
+    /// its ranges must first respond promptly for twice as long. That time doubles with each further
+    /// loss within five minutes, up to a minute.
     #[must_use]
     pub fn balance_after(mut self, calm: Duration) -> Self {
         self.calm = calm;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::pin::Pin;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -192,6 +193,20 @@ impl Sharding {
         health::accept_store_loss(&self.shared, kind, Some(range))
             .await
             .map(drop)
+    }
+
+    /// Returns whether the [child](Self::child) is running. Not part of the public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_running(&self) -> bool {
+        self.shared.is_running.load(Ordering::Relaxed)
+    }
+
+    /// Sets whether this node does without a session. It then closes all its ranges at once, and
+    /// only forwards messages. Not part of the public API.
+    #[doc(hidden)]
+    pub fn stand_aside(&self, is_aside: bool) {
+        self.shared.state.stands_aside.send_replace(is_aside);
     }
 
     /// Returns the owner of a key, according to the latest assignment that this node knows.

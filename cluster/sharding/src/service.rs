@@ -36,8 +36,6 @@ const FAREWELL_MIN: Duration = Duration::from_secs(2);
 const AUDIT_INTERVAL: Duration = Duration::from_secs(1);
 /// The pause before the layout is read again from an unavailable Raft store.
 const LAYOUT_PAUSE: Duration = Duration::from_millis(50);
-/// How long the release of the session's lease may take.
-const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the longest time for which a node that is stopped hands its ranges over.
 pub(crate) fn leave_max(shared: &Shared) -> Duration {
@@ -81,14 +79,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         }
         record_layout(&shared).await;
         backups::until_decided(&shared.catalog).await;
-        session::keep(
-            (&state.node, &state.config.leases, &state.config.name),
-            state.config.session,
-            &state.session,
-            &state.expiry,
-            |deadline| close_all(&shared, deadline),
-        )
-        .await;
+        session::keep(state, |deadline| close_all(&shared, deadline)).await;
     };
     let leaving = async {
         cx.cancelled().await;
@@ -112,8 +103,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let session = state.session.send_replace(None);
     close_all(&shared, Instant::now() + state.config.hand_over).await;
     if let Some(session) = session {
-        let leases = &*state.config.leases;
-        session.release(leases, RELEASE_TIMEOUT).await;
+        session.release(&*state.config.leases).await;
     }
     Ok(())
 }
@@ -140,7 +130,7 @@ impl Drop for Cleanup {
             let config = &shared.state.config;
             // If the ranges take longer to close, the lease has expired anyway.
             if timeout(config.session, shared.emptied()).await.is_ok() {
-                session.release(&*config.leases, RELEASE_TIMEOUT).await;
+                session.release(&*config.leases).await;
             }
         });
     }

@@ -27,6 +27,8 @@ pub(crate) struct NodeState {
     /// The latest session of each node whose ranges were reassigned because it had expired.
     lost: Mutex<HashMap<NodeName, u64>>,
     pub(crate) session: watch::Sender<Option<Session>>,
+    /// Whether this node does without a session, because it cannot use its storage.
+    pub(crate) stands_aside: watch::Sender<bool>,
     /// The deadline of the latest session, which stays here after that session has ended.
     pub(crate) expiry: Mutex<Arc<Expiry>>,
     /// The deadline for closing all ranges after the session has ended.
@@ -49,6 +51,7 @@ impl NodeState {
             table: watch::Sender::default(),
             lost: Mutex::default(),
             session: watch::Sender::default(),
+            stands_aside: watch::Sender::default(),
             expiry: Mutex::default(),
             closes_by: Mutex::default(),
             coordinator: Mutex::default(),

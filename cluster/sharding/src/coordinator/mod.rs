@@ -11,6 +11,7 @@
 //! node's session, which succeeds only after that session has ended.
 
 mod outage;
+mod probation;
 mod roster;
 
 use std::pin::pin;
@@ -29,6 +30,7 @@ use treewarden_consensus::disks::{Triage, Verdict};
 use treewarden_leases::{Held, hold};
 use treewarden_runtime::{MessageContext, SystemEvent};
 
+use self::probation::Probation;
 use self::roster::Roster;
 use crate::allocator::{Allocator, Availability, BrokenLinks, Member, View};
 use crate::authority::AuthorityError;
@@ -78,6 +80,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             shared: &shared,
             allocator: Allocator::new(config.limits()),
             links: BrokenLinks::new(config.calm.saturating_mul(10).min(LINK_HOLD_MAX)),
+            probation: Probation::new(config.calm.saturating_mul(2), config.is_on_database()),
             roster: Roster::default(),
             disks: Triage::default(),
             started,
@@ -124,6 +127,7 @@ struct Term<'s> {
     shared: &'s Arc<Shared>,
     allocator: Allocator,
     links: BrokenLinks,
+    probation: Probation,
     roster: Roster,
     disks: Triage,
     /// When the sharding started on this node.
@@ -175,7 +179,7 @@ impl Term<'_> {
             };
             let raft = state.config.raft();
             let disks = raft.map_or(Verdict::Balance, |raft| self.disks.poll(raft));
-            let view = self.view(&disks);
+            let view = self.view(&table, &disks);
             let now = self.since.elapsed();
             let mut changes = self.allocator.decide(now, &table, &view);
             changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
@@ -330,7 +334,7 @@ impl Term<'_> {
         is_resolved
     }
 
-    fn view(&mut self, disks: &Verdict) -> View {
+    fn view(&mut self, table: &Table, disks: &Verdict) -> View {
         // A late reply can come from a session that has ended since.
         let members = self.roster.members.values();
         let members = members.filter(|member| !self.over.contains(&member.owner));
@@ -354,7 +358,37 @@ impl Term<'_> {
             tracing::warn!(sharding = self.shared.state.config.name, %node, "moving all ranges off a node, because its link to another node is broken");
         }
         self.cut_off = cut_off;
+        self.update_probation(now, table, &members);
+        self.probation.apply(now, &mut members);
         View::new(members, self.over.clone())
+    }
+
+    fn update_probation(&mut self, now: Duration, table: &Table, members: &[Member]) {
+        let state = &self.shared.state;
+        let owners = table.owners();
+        for owner in &owners {
+            let is_later = |member: &Member| {
+                member.owner.node.name == owner.node.name && member.owner.session > owner.session
+            };
+            if self.over.contains(owner) || members.iter().any(is_later) {
+                self.probation.lost(now, owner);
+            }
+        }
+        for Member { owner, .. } in members {
+            let name = &owner.node.name;
+            // A replica has a new name after each start, but usually keeps its IP.
+            let machine = || match state.node.member(name.as_str()) {
+                Some(member) if state.config.is_on_database() => {
+                    member.record.addr.ip().to_string()
+                }
+                _ => name.to_string(),
+            };
+            let is_silent = self.roster.is_silent(name);
+            self.probation.observe(now, owner, is_silent, machine);
+        }
+        self.probation.forget(now, |owner| {
+            owners.contains(owner) || members.iter().any(|member| member.owner == *owner)
+        });
     }
 
     /// Releases the session leases of lost nodes, so that these nodes can start new sessions.

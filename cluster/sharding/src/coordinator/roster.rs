@@ -96,6 +96,11 @@ impl Roster {
             && !self.silent.contains(&owner.node.name)
     }
 
+    /// Returns whether a member has failed to confirm its session in the latest round.
+    pub(super) fn is_silent(&self, name: &NodeName) -> bool {
+        self.silent.contains(name)
+    }
+
     /// Returns the reports that can show a broken link. In a large cluster only a few nodes probe a
     /// failed one at first, so a report counts only if that peer responds to the coordinator.
     pub(super) fn broken_links(&self) -> Reports {

@@ -18,6 +18,7 @@ pub(crate) use self::monitor::{Findings, monitor};
 pub(crate) use self::refusals::accept_store_loss;
 use crate::kind::{AnyKind, Obstacle};
 use crate::shared::Shared;
+use crate::state::NodeState;
 use crate::table::Range;
 
 /// How many ranges or nodes a health problem lists.
@@ -90,23 +91,41 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
         .map(|owner| state.node.member(owner.name.as_str()));
     let can_forward =
         members.all(|member| member.is_some_and(|member| member.state.is_reachable()));
-    let problem = match (is_running, has_ranges || owners.is_empty() || !can_forward) {
-        (true, true) => {
-            HealthProblem::not_ready(name, "this node has no session and cannot serve its keys")
-        }
-        (true, false) => {
-            HealthProblem::degraded(name, "this node has no session and only forwards messages")
-        }
-        (false, _) => {
-            let reason = "the sharding child is not running, but this node is assigned ranges";
-            return has_ranges.then(|| HealthProblem::not_ready(name, reason));
-        }
+    if !is_running {
+        let reason = "the sharding child is not running, but this node is assigned ranges";
+        return has_ranges.then(|| HealthProblem::not_ready(name, reason));
+    }
+    let reason = "this node has no session and cannot serve its keys";
+    let problem = if owners.is_empty() {
+        HealthProblem::not_ready(name, reason)
+    } else if !has_ranges && can_forward {
+        HealthProblem::degraded(name, "this node has no session and only forwards messages")
+    } else if state.config.is_on_database() && reaches_most_owners(state) {
+        // Either the others take its ranges over, or they have lost the database too.
+        HealthProblem::degraded(name, reason)
+    } else {
+        HealthProblem::not_ready(name, reason)
     };
     Some(problem.with_detail(if state.config.is_on_database() {
         "check the database, and the way to it"
     } else {
         "check the Raft store or the lease provider, and the way to it"
     }))
+}
+
+/// Returns whether this node and the owners that it reaches outnumber those that it does not reach.
+fn reaches_most_owners(state: &NodeState) -> bool {
+    let mut reached = 1;
+    let mut unreached = 0;
+    let owners = state.table().nodes();
+    for owner in owners.iter().filter(|owner| owner.name != state.name) {
+        match state.node.member(owner.name.as_str()) {
+            Some(member) if member.state.is_reachable() => reached += 1,
+            Some(member) if member.state.is_down() => {}
+            _ => unreached += 1,
+        }
+    }
+    reached > unreached
 }
 
 fn unreachable(shared: &Shared, name: &str) -> Option<HealthProblem> {
@@ -207,7 +226,10 @@ fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
     let (first, error) = failing.first()?;
     let count = failing.len();
     let reason = format!("{count} of {} stores in use fail to open", count + working);
-    let problem = if count > working && count >= FAILING_STORES_MIN.min(owned.len()) {
+    // An unavailable database fails the stores of all nodes.
+    let is_own = |(range, _): &&(Range, String)| !stores.awaits_server(*range);
+    let own = failing.iter().filter(is_own).count();
+    let problem = if own > working && own >= FAILING_STORES_MIN.min(owned.len()) {
         HealthProblem::not_ready(name, reason)
     } else {
         HealthProblem::degraded(name, reason)

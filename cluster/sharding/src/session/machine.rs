@@ -27,6 +27,8 @@ pub(crate) enum Change {
 #[derive(Debug)]
 pub(crate) struct Machine {
     ttl: Duration,
+    /// The time after which a renewal without a response is repeated.
+    renewal_timeout: Duration,
     /// The token, and when the last request that succeeded was sent.
     has: Option<(Token, Duration)>,
     asked_at: Duration,
@@ -37,10 +39,17 @@ impl Machine {
     pub(crate) fn new(ttl: Duration) -> Self {
         Self {
             ttl,
+            renewal_timeout: ttl / 3,
             has: None,
             asked_at: Duration::ZERO,
             ask_at: Duration::ZERO,
         }
+    }
+
+    /// Lets a renewal take as long as the session lasts. It suits a provider that sends requests in
+    /// order on one connection, where a repeated request would only wait behind the slow one.
+    pub(crate) fn wait_for_slow_renewals(&mut self) {
+        self.renewal_timeout = self.ttl;
     }
 
     pub(crate) fn next(&mut self, now: Duration) -> Next {
@@ -53,7 +62,7 @@ impl Machine {
             None => self.ttl / 2,
             Some((_, since)) => {
                 let left = (since + self.usable()).saturating_sub(now);
-                left.min(self.ttl / 3).max(Duration::from_millis(1))
+                left.min(self.renewal_timeout).max(Duration::from_millis(1))
             }
         })
     }

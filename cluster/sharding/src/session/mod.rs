@@ -8,7 +8,7 @@
 //! | Time since the last successful request was sent | Event |
 //! |---|---|
 //! | 1/8 of the TTL | The node renews the lease, and retries until that succeeds. |
-//! | 7/8 of the TTL | The node ends the session and closes its ranges. |
+//! | 7/8 of the TTL | The node ends the session, closes its ranges and releases the lease. |
 //! | 98% of the TTL | Entities receive no more messages, and their replies are withheld. |
 //!
 //! The last 2% allow for a clock that is slower than that of the lease provider.
@@ -16,25 +16,26 @@
 mod expiry;
 pub(crate) mod machine;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::clock::Clock;
 use treewarden_base::env::PerProcess;
-use treewarden_base::lease::{Lease, Token};
+use treewarden_base::lease::{Lease, LeaseError, Token};
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::Node;
 use treewarden_cluster::membership::NodeId;
 
 pub(crate) use self::expiry::Expiry;
 use self::machine::{Change, Machine, Next};
+use crate::state::NodeState;
 use crate::table::Owner;
 
 /// The longest time between two checks whether the node has rejoined with a new boot.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// How long the release of the session's lease may take.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A session that this node has.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,37 +59,45 @@ pub(crate) fn unique_holder(node: &NodeId) -> String {
 
 impl Session {
     /// Releases the lease, so that other nodes need not wait for it. All ranges must be closed.
-    pub(crate) async fn release(self, leases: &dyn Lease, within: Duration) {
+    /// Returns `false` if the request has failed.
+    pub(crate) async fn release(&self, leases: &dyn Lease) -> bool {
         let (name, owner) = &self.lease;
-        let released = timeout(
-            within,
-            leases.release(name, owner, Token(self.owner.session)),
-        );
-        match released.await {
-            Ok(Ok(())) => {}
+        let releasing = leases.release(name, owner, Token(self.owner.session));
+        match timeout(RELEASE_TIMEOUT, releasing).await {
+            Ok(Ok(())) => return true,
             Ok(Err(error)) => {
                 tracing::debug!(%error, "failed to release the session; it will expire")
             }
             Err(_) => tracing::debug!("failed to release the session; it will expire"),
         }
+        false
     }
 }
 
-/// Keeps a session whenever possible, and publishes it in `current`. After a session has ended, the
-/// next one starts only when `emptied` has closed all ranges.
+/// Keeps a session whenever possible, and publishes it in `state`. After a session has ended, its
+/// lease is released and the next one starts only when `emptied` has closed all ranges.
 pub(crate) async fn keep<F: Future<Output = ()>>(
-    (node, leases, space): (&Node, &Arc<dyn Lease>, &str),
-    ttl: Duration,
-    current: &watch::Sender<Option<Session>>,
-    latest: &Mutex<Arc<Expiry>>,
+    state: &NodeState,
     emptied: impl Fn(Instant) -> F,
 ) {
+    let node = &state.node;
+    let leases = &*state.config.leases;
+    let space = state.config.name.as_str();
+    let ttl = state.config.session;
+    let mut stands_aside = state.stands_aside.subscribe();
+    // The previous session, if its release has failed. A delayed renewal may have extended it.
+    let mut unreleased: Option<Session> = None;
     let clock = Clock::start();
     loop {
+        // The sender outlives this call.
+        let _ = stands_aside.wait_for(|is_aside| !is_aside).await;
         let id = node.id();
         let name = lease_name(space, id.name.as_str());
         let owner = unique_holder(&id);
         let mut machine = Machine::new(ttl);
+        if state.config.is_on_database() {
+            machine.wait_for_slow_renewals();
+        }
         let mut expiry: Option<Arc<Expiry>> = None;
         loop {
             let mut change = match machine.next(clock.now()) {
@@ -97,6 +106,12 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     let answer = asked.ok();
                     if let Some(Err(error)) = &answer {
                         tracing::debug!(lease = name, %error, "failed to acquire or renew the session");
+                    }
+                    if matches!(answer, Some(Err(LeaseError::Held)))
+                        && let Some(previous) = &unreleased
+                        && previous.release(leases).await
+                    {
+                        unreleased = None;
                     }
                     machine.answered(clock.now(), answer)
                 }
@@ -124,8 +139,9 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                         session = token.0,
                         "this node has a session and can own ranges"
                     );
-                    *latest.locked() = expiry.insert(Arc::new(Expiry::new(left))).clone();
-                    current.send_replace(Some(session));
+                    unreleased = None;
+                    *state.expiry.locked() = expiry.insert(Arc::new(Expiry::new(left))).clone();
+                    state.session.send_replace(Some(session));
                 }
                 Change::Ended => {
                     tracing::warn!(
@@ -135,8 +151,11 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     break;
                 }
             }
+            if *stands_aside.borrow() {
+                break;
+            }
             if node.id() != id {
-                if current.borrow().is_some() {
+                if state.session().is_some() {
                     tracing::warn!(
                         space,
                         "this node was declared down and has rejoined with a new boot; closing all ranges"
@@ -145,8 +164,18 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                 break;
             }
         }
-        let left = machine.lapses_at().saturating_sub(clock.now());
-        current.send_replace(None);
+        // The handlers of a node that stands aside cannot commit, so it does not wait for them.
+        let left = if *stands_aside.borrow() {
+            Duration::ZERO
+        } else {
+            machine.lapses_at().saturating_sub(clock.now())
+        };
+        let ended = state.session.send_replace(None);
         emptied(Instant::now() + left).await;
+        if let Some(ended) = ended
+            && !ended.release(leases).await
+        {
+            unreleased = Some(ended);
+        }
     }
 }

@@ -376,6 +376,12 @@ impl Stores {
         )
     }
 
+    /// Returns whether a store has failed to open because the server of its storage is unavailable.
+    pub(crate) fn awaits_server(&self, range: Range) -> bool {
+        let error = self.local(range).open_error.borrow();
+        matches!(&*error, Some(OpenError::Storage(error)) if error.is_outage())
+    }
+
     /// Returns why the latest attempt to open a store has failed, unless the store is refused.
     pub(crate) fn open_error(&self, range: Range) -> Option<String> {
         let local = self.local(range);
