@@ -81,7 +81,13 @@ async fn ask_for_trial(shared: &Shared, request: EntityRequest) -> Attempted {
     let (_, key) = request.entity.split_once('/').unwrap_or_default();
     let limit = shared.call_timeout.min(DELAY_MAX) + TRIAL_MARGIN;
     let range = Range::of(&key.into());
-    match shared.call_range_within(range, TRIAL, &sent, limit).await {
+    let failover = shared.agreement.failover(range);
+    let called = tokio::select! {
+        biased;
+        called = shared.call_range_within(range, TRIAL, &sent, limit) => called,
+        () = failover => return failure(Cause::Interrupted, AskError::Disconnected),
+    };
+    match called {
         Ok(attempted) => attempted,
         Err(error) if RangeErrorKind::UnknownService.matches(&error) => ask(shared, request).await,
         Err(error) => failure(Cause::Interrupted, error),

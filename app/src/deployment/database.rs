@@ -1,7 +1,9 @@
 //! [`Database`]: the PostgreSQL schema of an app, and the names of its stores.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use tokio::time::{Instant, sleep};
 use treewarden_base::env::fs;
 use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::Storage;
@@ -12,6 +14,10 @@ use crate::base::data_dir::{DataDir, Mode};
 use crate::base::{AppConfig, AppError, Formats};
 
 const RANGES: &str = "ranges/";
+
+/// How long a starting node waits for a database that is unavailable, and the pause between attempts.
+const START_TIMEOUT: Duration = Duration::from_secs(300);
+const START_PAUSE: Duration = Duration::from_millis(500);
 
 /// After this many bytes of changes, a single process or a range deletes its replaced rows.
 const SEGMENT_BYTES: (u64, u64) = (2 << 20, 128 << 10);
@@ -80,12 +86,36 @@ impl Database {
         Ok(self.service.store_names().await?)
     }
 
+    /// Waits for the end of an outage. A node that exited instead would be restarted with a growing
+    /// delay, long after the others have recovered.
+    async fn until_available(&self) -> Result<(), AppError> {
+        let deadline = Instant::now() + START_TIMEOUT;
+        let mut is_logged = false;
+        loop {
+            match self.service.store_names().await {
+                Err(error) if error.is_outage() && Instant::now() < deadline => {
+                    if !std::mem::replace(&mut is_logged, true) {
+                        tracing::warn!(
+                            target: "treewarden::app",
+                            %error, "the database is unavailable; waiting for up to {START_TIMEOUT:?}"
+                        );
+                    }
+                    sleep(START_PAUSE).await;
+                }
+                result => return Ok(result.map(drop)?),
+            }
+        }
+    }
+
     /// Refuses a schema that has the stores of the other deployment. The data directory cannot
     /// reveal that, because a process on PostgreSQL may start with an empty one.
     ///
     /// Also refuses a schema that another service owns, or that lacks the store that a single
-    /// process has opened before.
+    /// process has opened before. A node of a cluster first waits for the database.
     pub(super) async fn check(&self, mode: Mode, dir: &DataDir) -> Result<(), AppError> {
+        if mode == Mode::ClusterOnPostgres {
+            self.until_available().await?;
+        }
         let names = self.store_names().await?;
         if mode == Mode::Postgres && names.is_empty() && fs::exists(&dir.record_file()) {
             return Err(AppError::OtherData(format!(

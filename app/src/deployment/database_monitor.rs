@@ -19,6 +19,8 @@ pub(super) const CHECK_EVERY: Duration = Duration::from_millis(500);
 pub(super) const CHILD: &str = "$database";
 /// A shorter interruption is not reported as an outage.
 const OUTAGE_AFTER: Duration = Duration::from_secs(3);
+/// A check that takes this long shows a problem, although it succeeds.
+const SLOW_CHECK: Duration = Duration::from_secs(1);
 /// How long a rollback or a failover stays in the health and in the gauges.
 const REPORTED_FOR: Duration = Duration::from_secs(3600);
 
@@ -33,6 +35,8 @@ pub(super) struct DatabaseMonitor {
 struct Findings {
     /// The start of the first check since the last successful one.
     waiting_since: Option<Instant>,
+    /// The start of the first check since the last one that was successful and not slow.
+    doubted_since: Option<Instant>,
     error: Option<String>,
     rollbacks: Recent,
     replacements: Recent,
@@ -90,14 +94,22 @@ impl DatabaseMonitor {
 
     pub(super) async fn keep_checking(&self, interval: Duration) {
         loop {
-            self.findings
-                .locked()
-                .waiting_since
-                .get_or_insert_with(Instant::now);
+            let started = Instant::now();
+            self.findings.locked().waiting_since.get_or_insert(started);
+            self.findings.locked().doubted_since.get_or_insert(started);
             let error = self.service.check().await.err();
+            let has_passed = error.is_none() && started.elapsed() < SLOW_CHECK;
+            self.findings.locked().doubted_since.take_if(|_| has_passed);
             self.record(error.map(|error| error.to_string()));
-            sleep(interval).await;
+            sleep(if has_passed { interval } else { CHECK_EVERY }).await;
         }
+    }
+
+    /// Returns whether the checks have been failing or slow for a second.
+    #[cfg(feature = "cluster")]
+    pub(super) fn is_impaired(&self) -> bool {
+        let since = self.findings.locked().doubted_since;
+        since.is_some_and(|since| since.elapsed() >= SLOW_CHECK)
     }
 
     fn record(&self, error: Option<String>) {

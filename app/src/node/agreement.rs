@@ -20,6 +20,11 @@ pub(crate) trait Agreement: Send + Sync {
         Box::pin(std::future::pending())
     }
 
+    /// Returns whether a range without an owner can still get one that this process reaches.
+    fn expects_owners(&self) -> bool {
+        false
+    }
+
     /// Raises the format level, or describes the nodes that prevent that, apart from `ignored`.
     fn upgrade_formats<'a>(
         &'a self,

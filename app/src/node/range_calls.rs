@@ -191,9 +191,11 @@ impl Shared {
             let may_pass = |error: &Failure| {
                 let kinds = [RangeErrorKind::Interrupted, RangeErrorKind::StoreClosed];
                 let is_in_time = Instant::now() + QUERY_PAUSE < deadline;
+                let is_awaited =
+                    RangeErrorKind::Unavailable.matches(error) && self.agreement.expects_owners();
                 self.profile.repeats_calls
                     && is_in_time
-                    && kinds.iter().any(|kind| kind.matches(error))
+                    && (is_awaited || kinds.iter().any(|kind| kind.matches(error)))
             };
             loop {
                 let failover = self.agreement.failover(range);

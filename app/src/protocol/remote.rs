@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use treewarden_persistence::AppendError;
 use treewarden_persistence::actor::CodecError;
+use treewarden_persistence::storage::StorageError;
+use treewarden_persistence::{AppendError, OpenError, ReadError, SnapshotError};
 use treewarden_runtime::{AskError, Failure, Reply};
 
 use crate::base::Range;
@@ -37,6 +38,7 @@ impl RemoteMessage for RangeCall {
 const OTHER: &str = "#0 ";
 const UNKNOWN_SERVICE: &str = "#1 ";
 const STORE_CLOSED: &str = "#2 ";
+const UNAVAILABLE: &str = "#3 ";
 /// Earlier releases have no codes. They send and expect these texts, which therefore cannot change.
 const UNKNOWN_SERVICE_TEXT: &str = "the owner's version does not have";
 const STORE_CLOSED_TEXT: &str = "the store is closed; nothing was written";
@@ -58,6 +60,8 @@ pub(crate) enum RangeErrorKind {
     StoreClosed,
     /// The call or its reply was lost with a link or a node.
     Interrupted,
+    /// The range has had no owner in time, or the database of its store is unavailable.
+    Unavailable,
     Other,
 }
 
@@ -68,6 +72,7 @@ impl RangeError {
         let (kind, cause) = match coded.filter(|(code, _)| code.starts_with('#')) {
             Some((UNKNOWN_SERVICE, cause)) => (RangeErrorKind::UnknownService, cause),
             Some((STORE_CLOSED, cause)) => (RangeErrorKind::StoreClosed, cause),
+            Some((UNAVAILABLE, cause)) => (RangeErrorKind::Unavailable, cause),
             Some((_, cause)) => (RangeErrorKind::Other, cause),
             None if reply.starts_with(UNKNOWN_SERVICE_TEXT) => {
                 (RangeErrorKind::UnknownService, &*reply)
@@ -94,6 +99,7 @@ impl RangeError {
             AskError::Disconnected | AskError::NoReply | AskError::CrashedBeforeHandling => {
                 RangeErrorKind::Interrupted
             }
+            AskError::Dead | AskError::Refused => RangeErrorKind::Unavailable,
             _ => RangeErrorKind::Other,
         };
         let cause = error.to_string();
@@ -114,10 +120,26 @@ impl RangeError {
             format!("{STORE_CLOSED}{STORE_CLOSED_TEXT}")
         } else if is_store_closed {
             format!("{STORE_CLOSED}{STORE_CLOSED_TEXT} ({error:#})")
+        } else if is_outage(error) {
+            format!("{UNAVAILABLE}{error:#}")
         } else {
             format!("{OTHER}{error:#}")
         }
     }
+}
+
+/// Returns whether the cause of a failure is an unavailable database.
+pub(crate) fn is_outage(error: &Failure) -> bool {
+    error.chain().any(|cause| {
+        let snapshot = cause.downcast_ref::<SnapshotError>();
+        let read = snapshot.map(|snapshot| &snapshot.error);
+        match (cause.downcast_ref(), read.or(cause.downcast_ref())) {
+            (Some(OpenError::Storage(error)), _) | (_, Some(ReadError::Storage(error))) => {
+                error.is_outage()
+            }
+            _ => cause.downcast_ref().is_some_and(StorageError::is_outage),
+        }
+    })
 }
 
 impl RangeErrorKind {
@@ -134,6 +156,15 @@ pub(crate) struct ReadClock(pub(crate) Reply<Duration>);
 
 impl RemoteMessage for ReadClock {
     const NAME: &'static str = "treewarden/app/clock";
+    const VERSION: u32 = 1;
+}
+
+/// Asks whether the receiver has a session, and passes a check of the database now.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct CheckDatabase(pub(crate) Reply<bool>);
+
+impl RemoteMessage for CheckDatabase {
+    const NAME: &'static str = "treewarden/app/check-database";
     const VERSION: u32 = 1;
 }
 

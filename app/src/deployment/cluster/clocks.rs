@@ -10,11 +10,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::clock::wall_clock;
 use treewarden_base::join::join_all;
-use treewarden_base::sort;
 use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::internal::Server;
-use treewarden_cluster::membership::{NodeId, State};
+use treewarden_cluster::membership::NodeId;
 use treewarden_runtime::{Failure, HealthProblem, MetricFamily, System};
 use treewarden_supervisor::{Child, TaskContext};
 
@@ -76,13 +75,7 @@ impl Clocks {
         let mut was_wrong = false;
         loop {
             sleep(MEASURE_EVERY).await;
-            let mut peers = self.peers.node.members();
-            peers.retain(|peer| matches!(peer.state, State::Alive));
-            let own = self.peers.node.id().name;
-            sort::by_key(&mut peers, |peer| {
-                (peer.id.name < own, peer.id.name.clone())
-            });
-            peers.truncate(treewarden_cluster::NEIGHBORS);
+            let peers = self.peers.neighbors();
             let offsets = join_all(peers.iter().map(|peer| self.measure(&peer.id))).await;
             let offsets: Offsets = offsets.into_iter().flatten().collect();
             let problem = problem(&self.name, &offsets);

@@ -2,21 +2,18 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use treewarden_base::env;
 use treewarden_consensus::Consensus;
 use treewarden_consensus::disks::{self, DiskFault, Disks, Triage};
 
 use super::peers::Peers;
+use super::probation::Probation;
 use crate::deployment::database::store_name;
 use crate::node::{Disk, Fault};
 
 const POLL: Duration = Duration::from_millis(250);
-/// The shortest and the longest time that a disk must work before its node gets work again.
-const PROBATION: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(60));
-/// A fault after this much time without one gets the shortest probation again.
-const FORGET_AFTER: Duration = Duration::from_secs(300);
 
 pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -> Infallible {
     let mut probation = Probation::default();
@@ -29,7 +26,8 @@ pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -
             Fault::Hanging => DiskFault::Hanging,
             Fault::Failing => DiskFault::Failing,
         });
-        let fault = probation.apply(now, found);
+        let is_recovering = probation.update(now, found.is_some());
+        let fault = found.or(is_recovering.then_some(DiskFault::Recovering));
         let published = disks::publish(&peers.node, fault).await;
         if let (Err(error), false) = (&published, has_failed) {
             tracing::warn!(
@@ -60,30 +58,6 @@ fn needs_full_disk(nodes: &[String], disks: &Disks) -> bool {
     full > 0 && 2 * (reachable.count() - full) <= nodes.len()
 }
 
-/// Delays the return of a node, twice as long after each relapse (sans-I/O).
-#[derive(Default)]
-struct Probation {
-    last_fault: Option<Instant>,
-    length: Duration,
-}
-
-impl Probation {
-    /// Returns the state to publish.
-    fn apply(&mut self, now: Instant, fault: Option<DiskFault>) -> Option<DiskFault> {
-        let healthy_for = self.last_fault.map_or(Duration::MAX, |at| now - at);
-        if fault.is_none() {
-            return (healthy_for < self.length).then_some(DiskFault::Recovering);
-        }
-        if healthy_for >= FORGET_AFTER {
-            self.length = PROBATION.0;
-        } else if healthy_for >= self.length {
-            self.length = PROBATION.1.min(2 * self.length);
-        }
-        self.last_fault = Some(now);
-        fault
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -101,18 +75,5 @@ mod tests {
             let disks = nodes.iter().cloned().zip(faults.iter().copied()).collect();
             assert_eq!(needs_full_disk(&nodes, &disks), is_rejected, "{faults:?}");
         }
-    }
-
-    #[test]
-    fn node_whose_disk_keeps_failing_stops_returning() {
-        let mut probation = Probation::default();
-        let start = Instant::now();
-        let returns = (0..200).filter(|&second| {
-            let fault = (second % 10 == 0).then_some(DiskFault::Failing);
-            probation
-                .apply(start + Duration::from_secs(second), fault)
-                .is_none()
-        });
-        assert!(returns.eq((3..10).chain(16..20)));
     }
 }

@@ -2,10 +2,12 @@
 
 mod capacity;
 mod clocks;
+mod database_access;
 mod disks;
 mod formats;
 mod gossip;
 mod peers;
+mod probation;
 mod reports;
 mod suspects;
 
@@ -52,6 +54,8 @@ pub(super) struct Foundation {
     pub(super) authority: Arc<dyn Authority>,
     pub(super) stores: Stores,
     pub(super) volumes: Option<Volumes>,
+    /// The monitor of the database, if the stores are there.
+    pub(super) monitor: Option<Arc<DatabaseMonitor>>,
     /// Whether the database has stores.
     pub(super) has_data: bool,
     pub(super) children: Vec<Child>,
@@ -134,10 +138,12 @@ impl Foundation {
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
         let mut children = vec![consensus.child()];
-        children.extend(database.as_ref().map(|database| {
-            DatabaseMonitor::register(system, name, database, true)
-                .node_child(membership, consensus.clone())
-        }));
+        let monitor = database
+            .as_ref()
+            .map(|database| DatabaseMonitor::register(system, name, database, true));
+        if let Some(monitor) = &monitor {
+            children.push(monitor.clone().node_child(membership, consensus.clone()));
+        }
         let (volumes, stores) = match database {
             Some(database) => (None, Stores::new(move |range| database.of_range(range))),
             None => {
@@ -161,6 +167,7 @@ impl Foundation {
             authority: Arc::new(consensus),
             stores,
             volumes,
+            monitor,
             has_data,
             children,
             replica: None,
@@ -185,6 +192,7 @@ impl Cluster {
             authority,
             stores,
             volumes,
+            monitor,
             has_data,
             mut children,
             replica,
@@ -216,6 +224,7 @@ impl Cluster {
         gossip.attach(&peers);
         children.extend(replica.map(|replica| replica.child(peers.sharding.clone())));
         children.push(peers.clone().format_level_child());
+        children.extend(monitor.map(|monitor| database_access::child(peers.clone(), monitor)));
         Ok(Some(Self {
             peers,
             stores: stores.of_app().index_cache(config.index_cache()),

@@ -5,7 +5,9 @@ use std::sync::{Arc, Mutex, Weak};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
+use treewarden_base::sort;
 use treewarden_cluster::Node;
+use treewarden_cluster::membership::{MemberInfo, State};
 use treewarden_runtime::Failure;
 use treewarden_sharding::{Authority, Sharding};
 use treewarden_volumes::Volumes;
@@ -27,6 +29,20 @@ pub(crate) struct Peers {
     /// Whether the database has stores. The service is then not new, even if its Raft store is.
     pub(super) has_data: bool,
     pub(super) announced: Arc<Announced>,
+}
+
+impl Peers {
+    /// Returns a few alive members, whose names follow that of this node.
+    pub(super) fn neighbors(&self) -> Vec<MemberInfo> {
+        let mut members = self.node.members();
+        members.retain(|member| member.state == State::Alive);
+        let own = self.node.id().name;
+        sort::by_key(&mut members, |member| {
+            (member.id.name < own, member.id.name.clone())
+        });
+        members.truncate(treewarden_cluster::NEIGHBORS);
+        members
+    }
 }
 
 pub(super) const PROFILE: Profile = Profile {
@@ -56,6 +72,11 @@ impl Agreement for ClusterAgreement {
             Some(peers) => peers.sharding.failover(range.0),
             None => Box::pin(std::future::pending()),
         }
+    }
+
+    fn expects_owners(&self) -> bool {
+        let peers = self.0.upgrade();
+        peers.is_some_and(|peers| peers.sharding.is_running())
     }
 
     fn upgrade_formats<'a>(

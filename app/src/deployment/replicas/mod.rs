@@ -90,9 +90,9 @@ pub(super) async fn start(
 
     let batches = Batches::start(schema.clone());
     let authority = DatabaseAuthority::new(batches.clone());
+    let monitor = DatabaseMonitor::register(system, name, &database, true);
     #[cfg_attr(not(feature = "replicas"), allow(unused_mut))]
-    let mut children =
-        vec![DatabaseMonitor::register(system, name, &database, true).child(CHECK_EVERY)];
+    let mut children = vec![monitor.clone().child(CHECK_EVERY)];
     let policy = registry::ByDatabase::default();
     let start = async |node: NodeConfig| {
         let node = node.relay_links().admission(policy.trust.clone());
@@ -138,6 +138,7 @@ pub(super) async fn start(
         authority: Arc::new(authority),
         stores: Stores::new(move |range| database.of_range(range)),
         volumes: None,
+        monitor: Some(monitor),
         has_data,
         children,
     })

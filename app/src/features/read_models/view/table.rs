@@ -22,7 +22,7 @@ use treewarden_runtime::Failure;
 use super::journals::{Journals, RowChange, read};
 use crate::base::Ranges;
 use crate::features::read_models::status::why_behind;
-use crate::protocol::{CHECKPOINT, Checkpoint, Definition, RowData, RowId, Span};
+use crate::protocol::{CHECKPOINT, Checkpoint, Definition, RowData, RowId, Span, is_outage};
 
 /// A response ends with the row that exceeds this size.
 const RESPONSE_BYTES: usize = 4 << 20;
@@ -46,6 +46,8 @@ struct State {
     indexes: Option<Vec<String>>,
     /// The description of a row that an index has set aside.
     aside: Option<String>,
+    /// Whether a query has found the database unavailable. The projection may not have retried yet.
+    has_met_outage: bool,
 }
 
 impl Table {
@@ -151,6 +153,7 @@ impl Table {
     fn adopt(&self, checkpoint: Option<&Checkpoint>) -> Result<Cursor, Failure> {
         let mut state = self.state.locked();
         let before = std::mem::take(&mut *state);
+        state.has_met_outage = before.has_met_outage;
         let Some(checkpoint) = checkpoint else {
             state.generation = before.generation.or_else(|| Some(fresh_seed()));
             state.is_built = before.is_built;
@@ -283,12 +286,26 @@ impl Table {
                     generation => generation,
                 }
             };
-            if projection.failure().is_some() || started.elapsed() >= wait {
+            let is_failing = projection.failure().is_some() && !self.follows_outage().await?;
+            if is_failing || started.elapsed() >= wait {
+                self.state.locked().has_met_outage = false;
                 let why = why_behind(projection);
                 return Err(Failure::msg(format!("the view is being built, and {why}")));
             }
             let caught_up = timeout(CHECK_EVERY, projection.caught_up()).await;
             caught_up_in = caught_up.ok().transpose()?.and(generation);
+        }
+    }
+
+    /// Returns whether an outage that has ended may explain a failure of the projection. During the
+    /// outage it returns that error, for which the caller repeats its query.
+    async fn follows_outage(&self) -> Result<bool, Failure> {
+        match read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await {
+            Err(error) if is_outage(&error) => {
+                self.state.locked().has_met_outage = true;
+                Err(error)
+            }
+            _ => Ok(self.state.locked().has_met_outage),
         }
     }
 
