@@ -67,27 +67,62 @@ impl Order {
 
 type Cluster = TestCluster<Entities<Counter>>;
 
-async fn start(has_database: bool) -> Cluster {
-    let builder = TestClusterBuilder::new(3).configure(move |config| {
-        if has_database {
-            config.database_url("postgres://db")
-        } else {
-            config
-        }
-    });
-    builder.start(|app| Ok(app.entities()?)).await.unwrap()
+/// A deployment.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum On {
+    Volumes,
+    /// Voters with a database.
+    Voters,
+    Replicas,
 }
 
-/// Returns the node that fails and its fault, given the leader of the Raft store.
-type Fault = fn(usize) -> (usize, NodeFault);
+const ALL: &[On] = &[On::Volumes, On::Voters, On::Replicas];
+const WITH_DATABASE: &[On] = &[On::Voters, On::Replicas];
+
+impl On {
+    pub(super) fn three_nodes(self) -> TestClusterBuilder {
+        let builder = TestClusterBuilder::new(3);
+        match self {
+            Self::Volumes => builder,
+            Self::Voters => builder.configure(|config| config.database_url("postgres://db")),
+            Self::Replicas => builder.cluster_on_postgres("postgres://db"),
+        }
+    }
+}
+
+async fn start(on: On) -> Cluster {
+    let starting = on.three_nodes().start(|app| Ok(app.entities()?));
+    starting.await.unwrap()
+}
+
+#[derive(Clone, Copy)]
+enum Fault {
+    /// A fault of the Raft leader, or of the replica that coordinates.
+    Leader(NodeFault),
+    /// A fault of another node.
+    Follower(NodeFault),
+    /// A fault of the link from that node to the leader.
+    Link(fn(usize) -> NodeFault),
+    /// Each request of each node to the database takes this much longer.
+    SlowDatabase(Duration),
+}
 
 /// Adds to each key twice a second, with and without an idempotency key, while a fault starts.
 /// Returns the duration of the slowest call.
-async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
+async fn slowest_call(on: On, keys: u64, fault: Fault) -> Duration {
     const ROUNDS: u64 = 20;
-    let mut cluster = start(has_database).await;
-    let (victim, fault) = fault(raft_leader(&cluster).unwrap());
-    let survives = |node: &usize| *node != victim || matches!(fault, NodeFault::CannotSendTo(_));
+    let mut cluster = start(on).await;
+    let leader = match on {
+        On::Volumes | On::Voters => raft_leader(&cluster).unwrap(),
+        // The first replica is the coordinator.
+        On::Replicas => 0,
+    };
+    let follower = (leader + 1) % 3;
+    let survives = |node: &usize| match fault {
+        Fault::Leader(_) => *node != leader,
+        Fault::Follower(_) => *node != follower,
+        Fault::Link(_) | Fault::SlowDatabase(_) => true,
+    };
     let nodes: Vec<_> = (0..3)
         .filter(survives)
         .map(|node| cluster.node(node).clone())
@@ -105,7 +140,12 @@ async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
         .map(|key| join_all((0..ROUNDS).map(|round| call(round, key))))
         .collect();
     sleep(Duration::from_millis(Simulation::random(1000..2000))).await;
-    cluster.inject(victim, fault);
+    match fault {
+        Fault::Leader(fault) => cluster.inject(leader, fault),
+        Fault::Follower(fault) => cluster.inject(follower, fault),
+        Fault::Link(fault) => cluster.inject(follower, fault(leader)),
+        Fault::SlowDatabase(latency) => cluster.database().unwrap().set_latency(latency),
+    }
     let mut slowest = Duration::ZERO;
     for (key, calls) in (0..keys).zip(calls) {
         let (replies, times): (Vec<_>, Vec<_>) =
@@ -119,65 +159,109 @@ async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
     slowest
 }
 
-fn no_call_fails(name: &str, fault: Fault) {
+fn no_call_fails(name: &str, deployments: &[On], fault: Fault) {
     let (ranges, keys) = soak((8, 12), (256, 60));
-    for (storage, has_database) in [("volumes", false), ("database", true)] {
+    for &on in deployments {
+        // Replicas that are partitioned keep their sessions, and must first agree on a side.
+        let limit = match (on, fault) {
+            (On::Replicas, Fault::Follower(NodeFault::Isolated | NodeFault::NoTcp)) => 10 * SECOND,
+            _ => 6 * SECOND,
+        };
         let times = Mutex::new(Vec::new());
         Simulation::new().ranges(&[ranges]).run(async || {
-            let slowest = slowest_call(has_database, keys, fault).await;
-            assert!(
-                slowest <= 6 * SECOND,
-                "a call took {slowest:?} on {storage}"
-            );
+            let slowest = slowest_call(on, keys, fault).await;
+            assert!(slowest <= limit, "a call took {slowest:?} on {on:?}");
             times.lock().unwrap().push(slowest);
         });
         let slowest = times.into_inner().unwrap().into_iter().max().unwrap();
-        println!("{name}, {storage}: the slowest call took {slowest:.1?}");
+        println!("{name}, {on:?}: the slowest call took {slowest:.1?}");
     }
 }
 
 #[test]
 fn no_call_fails_after_a_kill() {
-    no_call_fails("kill", |leader| ((leader + 1) % 3, NodeFault::Kill));
+    no_call_fails("kill", ALL, Fault::Follower(NodeFault::Kill));
 }
 
 #[test]
 fn no_call_fails_after_a_power_loss() {
-    no_call_fails("power loss", |leader| {
-        ((leader + 1) % 3, NodeFault::PowerLoss)
-    });
+    no_call_fails("power loss", ALL, Fault::Follower(NodeFault::PowerLoss));
 }
 
 #[test]
 fn no_call_fails_during_a_pause() {
-    no_call_fails("pause", |leader| ((leader + 1) % 3, NodeFault::Pause));
+    no_call_fails("pause", ALL, Fault::Follower(NodeFault::Pause));
 }
 
 #[test]
 fn no_call_fails_during_an_isolation() {
-    no_call_fails("isolation", |leader| {
-        ((leader + 1) % 3, NodeFault::Isolated)
-    });
+    no_call_fails("isolation", ALL, Fault::Follower(NodeFault::Isolated));
 }
 
 #[test]
 fn no_call_fails_after_the_loss_of_the_raft_leader() {
-    no_call_fails("loss of the Raft leader", |leader| {
-        (leader, NodeFault::PowerLoss)
-    });
+    no_call_fails(
+        "loss of the leader",
+        ALL,
+        Fault::Leader(NodeFault::PowerLoss),
+    );
 }
 
 #[test]
 fn no_call_fails_while_one_link_is_broken() {
-    no_call_fails("broken link", |leader| {
-        ((leader + 1) % 3, NodeFault::CannotSendTo(leader))
-    });
+    no_call_fails("broken link", ALL, Fault::Link(NodeFault::CannotSendTo));
+}
+
+#[test]
+fn no_call_fails_while_one_link_has_no_tcp() {
+    no_call_fails("link without TCP", ALL, Fault::Link(NodeFault::NoTcpTo));
+}
+
+#[test]
+fn no_call_fails_while_one_node_has_no_tcp() {
+    no_call_fails("node without TCP", ALL, Fault::Follower(NodeFault::NoTcp));
+}
+
+#[test]
+fn no_call_fails_while_one_node_has_no_database() {
+    no_call_fails(
+        "node without the database",
+        WITH_DATABASE,
+        Fault::Follower(NodeFault::NoDatabase),
+    );
+}
+
+#[test]
+fn no_call_fails_while_one_node_has_no_pool() {
+    no_call_fails(
+        "node without its pool",
+        &[On::Replicas],
+        Fault::Follower(NodeFault::NoDatabasePool),
+    );
+}
+
+#[test]
+fn no_call_fails_while_one_node_has_a_slow_database() {
+    no_call_fails(
+        "slow route to the database",
+        WITH_DATABASE,
+        Fault::Follower(NodeFault::DatabaseSlow(2 * SECOND)),
+    );
+}
+
+#[test]
+fn no_call_fails_while_the_database_is_slow() {
+    no_call_fails(
+        "slow database",
+        WITH_DATABASE,
+        Fault::SlowDatabase(SECOND / 4),
+    );
 }
 
 #[test]
 fn call_whose_reply_was_lost_gets_that_reply_from_the_next_owner() {
     simulate_small(async || {
-        let mut cluster = start(true).await;
+        let mut cluster = start(On::Voters).await;
         let owner = cluster.owner(1).unwrap();
         let counter = cluster.node((owner + 1) % 3).of(1);
         assert_eq!(counter.add().await, Ok(1));
@@ -197,7 +281,7 @@ fn call_whose_reply_was_lost_gets_that_reply_from_the_next_owner() {
 fn attempts_that_a_paused_node_delivers_late_have_no_effect() {
     for pause in [SECOND, 70 * SECOND] {
         simulate_small(async || {
-            let mut cluster = start(true).await;
+            let mut cluster = start(On::Voters).await;
             let owner = cluster.owner(1).unwrap();
             let counter = cluster.node((owner + 1) % 3).of(1);
             assert_eq!(counter.total().await, Ok(0));
