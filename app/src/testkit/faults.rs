@@ -219,9 +219,10 @@ impl<T: Send + 'static> TestCluster<T> {
     /// until the cluster is [ready](Self::ready). Run a workload beside it, with a
     /// [`client`](Self::client).
     ///
-    /// It uses every [`NodeFault`], on one or two nodes at a time. It also cuts the power of all
-    /// nodes, restarts them in turn, adds and removes nodes, and stops the database. It corrupts a
-    /// disk only while the other replicas are intact, so the app must lose no acknowledged data.
+    /// It uses every [`NodeFault`] except those of TCP and the database, on one or two nodes at a
+    /// time. It also cuts the power of all nodes, restarts them in turn, adds and removes nodes, and
+    /// stops the database. It corrupts a disk only while the other replicas are intact, so the app
+    /// must lose no acknowledged data.
     ///
     /// # Panics
     ///
