@@ -65,6 +65,7 @@ pub(super) enum QueueDiscipline {
 }
 
 impl QueueDiscipline {
+    #[inline]
     pub(super) fn len(&self) -> usize {
         match self {
             Self::Arrival(queue) => queue.len(),
@@ -74,11 +75,13 @@ impl QueueDiscipline {
         }
     }
 
+    #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
     /// Adds a message. The caller has checked the capacity, and `tag` matches the discipline.
+    #[inline]
     pub(super) fn push(&mut self, message: Weighed, tag: Tag) {
         match (self, tag) {
             (Self::Arrival(queue), _) => queue.push(message),
@@ -102,6 +105,7 @@ impl QueueDiscipline {
     }
 
     /// Removes the next message. Disciplines that shed require `now`.
+    #[inline]
     pub(super) fn pop(&mut self, now: Option<Instant>) -> Option<Dequeued> {
         match (self, now) {
             (Self::Arrival(queue), _) => queue.pop(),
@@ -185,10 +189,12 @@ impl ArrivalQueue {
         }
     }
 
+    #[inline]
     fn len(&self) -> usize {
         self.waiting.len()
     }
 
+    #[inline]
     fn push(&mut self, message: Weighed) {
         self.waiting.push_back(Queued::Ordinary(message));
     }
@@ -197,6 +203,7 @@ impl ArrivalQueue {
         self.waiting.push_back(Queued::Reserved(value));
     }
 
+    #[inline]
     fn pop(&mut self) -> Option<Dequeued> {
         Some(match self.waiting.pop_front()? {
             Queued::Ordinary(message) => Dequeued::Served(message),

@@ -247,6 +247,7 @@ impl<T> Watchable for WaitList<T> {
 }
 
 impl Senders {
+    #[inline]
     fn join(&mut self, ticket: u64, slot: usize, waker: &Waker) -> WaitKey {
         let waiter = Some(Waiter {
             value: slot,
@@ -260,6 +261,7 @@ impl Senders {
         }
     }
 
+    #[inline]
     fn pop_front(&mut self) -> Option<Waiter<usize>> {
         let waiter = self.line.pop_front()?.waiter?;
         self.waiting -= 1;
@@ -267,6 +269,7 @@ impl Senders {
         Some(waiter)
     }
 
+    #[inline]
     fn take_returned(&mut self, key: &WaitKey) -> Option<usize> {
         self.returned.remove(&key.ticket)
     }
@@ -335,6 +338,7 @@ impl Senders {
         found.ok()
     }
 
+    #[inline]
     fn close_holes(&mut self) {
         while self
             .line
