@@ -1,8 +1,9 @@
 //! The table through which the replicas of an app coordinate. Not part of the public API.
 //!
-//! An entry is a key, or a lease that expires by the database's clock. Each new revision exceeds all
-//! others in the table, the highest that the caller has seen, and the time in milliseconds. Revisions
-//! therefore serve as fencing tokens, even after the database has lost commits.
+//! An entry is a key, or a lease that expires by the database's clock, whose backward steps are
+//! skipped. Each new revision exceeds all others in the table, the highest that the caller has seen,
+//! and the time in milliseconds. Revisions therefore serve as fencing tokens, even after the
+//! database has lost commits.
 
 use std::time::Duration;
 
@@ -25,8 +26,8 @@ pub enum Verb {
     Release,
     /// Writes a lease unconditionally, and keeps its revision.
     Announce,
-    /// Returns the valid leases whose names start with the request's name, and removes all leases
-    /// that expired more than the request's TTL ago.
+    /// Returns the leases of the current timeline whose names start with the request's name, until
+    /// 250 ms after their expiry at most. It removes those that expired more than its TTL ago.
     List,
 }
 

@@ -1,6 +1,7 @@
 //! Identical replicas as real processes, on a real PostgreSQL server.
 
 mod fleet;
+mod table;
 
 use std::fs;
 
@@ -112,10 +113,15 @@ fn replicas_work_through_a_pooler_with_least_privilege() {
     let url = server.url_at(pooler.port);
     server.sql(&Postgres::schema_sql("shop", Some("service")).unwrap());
     // This is what release 0.1.3 has created.
-    server.sql("DROP TABLE shop.cluster_entry; DROP FUNCTION shop.cluster_exchange");
+    server.sql(
+        "DROP TABLE shop.cluster_entry, shop.cluster_renewal; DROP FUNCTION shop.cluster_exchange",
+    );
     let refusal = Process::replica(&url).refusal();
     assert!(refusal.contains("store schema --replicas"), "{refusal}");
-    server.sql(&Postgres::replicas_sql("shop", Some("service")).unwrap());
+    server.sql(&format!(
+        "SET search_path = shop; {}; GRANT ALL ON cluster_entry TO service",
+        table::RELEASED
+    ));
 
     let mut replicas = vec![Process::start(&[
         ("DATABASE_URL", &url),
@@ -124,12 +130,38 @@ fn replicas_work_through_a_pooler_with_least_privilege() {
     ])];
     grow(&mut replicas, &url, 2);
     replicas[0].add_to_all(1);
+    // The replicas work with the table of release 0.1.4, and while it is updated.
+    assert!(replicas[0].log().contains("store schema --replicas"));
+    server.sql(&Postgres::replicas_sql("shop", Some("service")).unwrap());
     assert_eq!(replicas[1].add_to_all(1), 2 * KEYS);
     let key =
         server.sql("SELECT encode(value, 'escape') FROM shop.cluster_entry WHERE name = 'secrets'");
     let key = key.rsplit('"').nth(1).unwrap();
     let log = replicas[0].log();
     assert!(key.len() == 64 && !log.contains(key) && !log.contains("PRIVATE KEY"));
+}
+
+#[test]
+fn replicas_start_together_with_any_default_isolation() {
+    let Some((server, url)) = server() else {
+        return;
+    };
+    server.sql(&Postgres::schema_sql("shop", None).unwrap());
+    // The first replica commits its secrets only once the second one waits to store its own.
+    server.sql(
+        "CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+             WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted) AND clock_timestamp() < now() + '2 s'
+             LOOP PERFORM pg_sleep(0.02); END LOOP;
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER slowly AFTER INSERT ON shop.cluster_entry
+         FOR EACH ROW WHEN (NEW.name = 'secrets') EXECUTE FUNCTION slowly();
+         ALTER ROLE ALL SET default_transaction_isolation = serializable",
+    );
+    let mut replicas = Vec::new();
+    grow(&mut replicas, &url, 2);
+    replicas[0].add_to_all(1);
+    assert_eq!(replicas[1].add_to_all(1), 2 * KEYS);
 }
 
 #[test]

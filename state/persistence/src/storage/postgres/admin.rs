@@ -34,8 +34,9 @@ impl Postgres {
         Self::script(schema, role, &[ROW_TABLES, CLUSTER_TABLE])
     }
 
-    /// Like [`schema_sql`](Self::schema_sql), for a schema that lacks only the table through which
-    /// the replicas of an app coordinate. Earlier releases ignore that table.
+    /// Like [`schema_sql`](Self::schema_sql), for a schema that lacks only the tables through which
+    /// the replicas of an app coordinate, or has those of an earlier release. Running replicas of
+    /// any release keep working.
     ///
     /// # Errors
     ///
@@ -59,7 +60,7 @@ impl Postgres {
                      GRANT SELECT ON store TO {role};\n\
                      GRANT SELECT, INSERT, UPDATE, DELETE ON log, file, chunk TO {role};\n\
                      GRANT SELECT, INSERT, UPDATE, DELETE ON store_head, store_journal, store_entry TO {role};\n\
-                     GRANT SELECT, INSERT, UPDATE, DELETE ON cluster_entry TO {role};\n\
+                     GRANT SELECT, INSERT, UPDATE, DELETE ON cluster_entry, cluster_renewal TO {role};\n\
                      GRANT EXECUTE ON FUNCTION cluster_exchange TO {role};\n\
                      GRANT SELECT ON store_history TO {role};\n\
                      GRANT EXECUTE ON FUNCTION rows_write, rows_read, rows_delete TO {role};\n\

@@ -4,10 +4,13 @@
 //! Like those of the stores, they run only on the database that the service has verified.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use futures_util::future::join3;
 use tokio::time::timeout;
 use tokio_postgres::Client;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
@@ -24,18 +27,20 @@ use crate::storage::postgres::rows::tables::has_all;
 use crate::storage::postgres::schema::Schema;
 use crate::storage::postgres::server::Server;
 
-/// Adds the table to the first schema of the search path.
+/// Adds the tables to the first schema of the search path, or updates them while replicas run.
 pub(in super::super) const CLUSTER_TABLE: &str = include_str!("cluster.sql");
 
 const LIMITS: Limits = Limits {
     connections: 1,
     idle_timeout: Duration::from_secs(600),
 };
+const BEGIN: &str =
+    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '2s'";
 /// A connection that takes longer for one statement is replaced.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl PostgresService {
-    /// Verifies the schema, and creates the table unless it exists. `url` is that of the service.
+    /// Verifies the schema, and creates or updates the table. `url` is that of the service.
     pub async fn open_cluster_table(&self, url: &str) -> Result<(), StorageError> {
         let server = Server::dedicated(url, LIMITS).map_err(|failure| self.0.error(failure))?;
         self.0.cluster_server.get_or_init(|| server);
@@ -88,7 +93,28 @@ impl Service {
     ) -> Result<Vec<Vec<Entry>>, Failure> {
         let guard = self.state.locked().trusted_guard().ok_or_else(changed)?;
         let client = server.pool.get().await?;
-        let calling = call(&client, &self.link.schema, &guard, requests, highest);
+        let calling = async {
+            let schema = &self.link.schema;
+            let alone = || call(&client, schema, &guard, requests, highest);
+            if !self.needs_isolation.load(Relaxed) {
+                match alone().await {
+                    Err(failure) if failure.is(&SqlState::T_R_SERIALIZATION_FAILURE) => {}
+                    result => return result,
+                }
+                self.needs_isolation.store(true, Relaxed);
+            }
+            // The three statements are sent together, so no lock waits for this process.
+            let (begun, replies, committed) = join3(
+                client.batch_execute(BEGIN),
+                alone(),
+                client.batch_execute("COMMIT"),
+            )
+            .await;
+            begun?;
+            let replies = replies?;
+            committed?;
+            Ok(replies)
+        };
         let silent = |_| Failure::Unready("the server does not respond".into());
         let result = client
             .watch(async { timeout(STATEMENT_TIMEOUT, calling).await.map_err(silent)? })
@@ -164,6 +190,15 @@ async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     has_all(client, schema, &["cluster_entry"]).await
 }
 
+/// Returns whether the schema has more than the table and the function of release 0.1.4.
+async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
+    let select = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
+                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ 'cluster_renewal'";
+    let name = [(&schema.name() as _, Type::TEXT)];
+    Ok(client.execute_typed(select, &name).await? > 0
+        && has_all(client, schema, &["cluster_entry", "cluster_renewal"]).await?)
+}
+
 async fn create(link: &Link) -> Result<(), Failure> {
     let schema = &link.schema;
     let client = link.server.pool.get().await?;
@@ -172,7 +207,7 @@ async fn create(link: &Link) -> Result<(), Failure> {
             "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.cluster_entry', 0)), {DURABLY}"
         );
         client.batch_execute(&lock).await?;
-        if !exists(&client, schema).await? {
+        if !is_current(&client, schema).await? {
             let create = format!("SET LOCAL search_path = {schema}; {CLUSTER_TABLE}");
             client.batch_execute(&create).await?;
         }
@@ -180,12 +215,22 @@ async fn create(link: &Link) -> Result<(), Failure> {
     });
     match client.watch(creating).await {
         Err(failure) if failure.is_rejection() && !failure.may_pass() => {
-            Err(Failure::Refused(format!(
-                "failed to create the table for replicas: {}; apply the output of `treewarden store \
-             schema --replicas --schema {} --role ROLE` as an administrator",
+            let reason = format!(
+                "{}; apply the output of `treewarden store schema --replicas --schema {} --role \
+                 ROLE` as an administrator",
                 failure.text(),
                 schema.name()
-            )))
+            );
+            if !client.watch(exists(&client, schema)).await? {
+                let text = format!("failed to create the table for replicas: {reason}");
+                return Err(Failure::Refused(text));
+            }
+            // The function of release 0.1.4 has the same arguments and results.
+            tracing::warn!(
+                "failed to update the table for replicas, which therefore remains sensitive to \
+                 long transactions and to steps of the server's clock: {reason}"
+            );
+            Ok(())
         }
         created => created,
     }

@@ -4,28 +4,90 @@ CREATE TABLE IF NOT EXISTS cluster_entry (
     name text COLLATE "C" PRIMARY KEY,
     revision bigint NOT NULL,  -- The revision of a key, or the fencing token of a lease.
     value bytea NOT NULL,
-    ends timestamptz,          -- When a lease expires. It is null for a key.
-    timeline bigint NOT NULL   -- A lease from before a failover cannot be renewed.
+    ends timestamptz,          -- When a lease expires unless it is renewed. It is null for a key.
+    timeline bigint NOT NULL   -- A lease from before a failover cannot be renewed. 0 once it is over.
 ) WITH (fillfactor = 30);
+
+-- The latest renewal of each lease. A long snapshot keeps every version of these rows, but a renewal
+-- raises the key, so a backward scan of the index finds the current version first.
+CREATE TABLE IF NOT EXISTS cluster_renewal (
+    name text COLLATE "C",
+    ends timestamptz,
+    PRIMARY KEY (name, ends)
+);
+
+-- Running replicas need the second table from now on, whichever role they have.
+DO $$
+DECLARE
+    writer text;
+BEGIN
+    FOR writer IN
+        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+        FROM pg_class c, aclexplode(coalesce(c.relacl, acldefault('r', c.relowner))) a
+        WHERE c.oid = 'cluster_entry'::regclass AND a.privilege_type = 'UPDATE'
+    LOOP
+        EXECUTE 'GRANT SELECT, INSERT, UPDATE, DELETE ON cluster_renewal TO ' || writer;
+    END LOOP;
+END
+$$;
 
 -- Executes a batch of requests in the order of their names, so two batches cannot deadlock. Each
 -- result row starts with the number of its request. The row 0 confirms that the batch has run.
+--
+-- Leases expire by a clock that never steps back. The revision of the entry `$clock` is its lead on
+-- the server's clock in milliseconds, and the renewal of that entry is its latest tick. The statement
+-- that ticks also marks the expired leases, so the others need not read each lease's renewal.
 CREATE OR REPLACE FUNCTION cluster_exchange(
     schema_name text, is_verified boolean, own_timeline bigint, highest bigint,
     verbs text[], names text[], contents bytea[], revisions bigint[], millis bigint[]
 ) RETURNS TABLE (request bigint, entry_name text, entry_revision bigint, entry_value bytea)
 LANGUAGE plpgsql
 SET search_path = pg_catalog SET lock_timeout = 1000 SET jit = off
+SET enable_seqscan = off SET enable_bitmapscan = off SET plan_cache_mode = force_generic_plan
 AS $$
 DECLARE
     r record;
+    held record;
+    ahead bigint;
+    tick timestamptz;
+    moment timestamptz;
+    renewed timestamptz;
     expiry timestamptz;
     retention interval;
+    is_ticking boolean := false;
+    is_valid boolean;
 BEGIN
     IF is_verified IS NOT TRUE THEN
         RETURN;
     END IF;
     PERFORM set_config('search_path', format('pg_catalog, %I, pg_temp', schema_name), true);
+
+    -- The second pass has the lock. A statement waits for it only if the clock needs a correction.
+    LOOP
+        SELECT (SELECT revision FROM cluster_entry WHERE name = '$clock'),
+            (SELECT ends FROM cluster_renewal WHERE name = '$clock' ORDER BY ends DESC LIMIT 1)
+        INTO ahead, tick;
+        moment := clock_timestamp() + ahead * interval '1 ms';
+        EXIT WHEN is_ticking OR moment BETWEEN tick AND tick + interval '250 ms';
+        IF moment > tick THEN
+            PERFORM FROM cluster_entry WHERE name = '$clock' FOR UPDATE SKIP LOCKED;
+            EXIT WHEN NOT FOUND;
+        ELSE
+            INSERT INTO cluster_entry VALUES ('$clock', 0, '', 'infinity', 0) ON CONFLICT DO NOTHING;
+            PERFORM FROM cluster_entry WHERE name = '$clock' FOR UPDATE;
+        END IF;
+        is_ticking := true;
+    END LOOP;
+    IF moment < tick THEN
+        UPDATE cluster_entry SET revision = ahead + ceil(date_part('epoch', tick - moment) * 1000)
+        WHERE name = '$clock';
+        moment := tick;
+    ELSIF tick IS NULL THEN
+        INSERT INTO cluster_renewal VALUES ('$clock', moment);
+    ELSIF is_ticking THEN
+        UPDATE cluster_renewal SET ends = moment WHERE name = '$clock' AND ends = tick;
+    END IF;
+
     FOR r IN
         SELECT * FROM unnest(verbs, names, contents, revisions, millis)
         WITH ORDINALITY u (verb, name, value, revision, ttl, nth) ORDER BY u.name COLLATE "C", u.nth
@@ -34,51 +96,90 @@ BEGIN
         entry_name := r.name;
         entry_revision := NULL;
         entry_value := '';
-        expiry := CASE WHEN r.verb <> 'Write' THEN clock_timestamp() + r.ttl * interval '1 ms' END;
-        CASE r.verb
-        WHEN 'Read' THEN
-            SELECT revision, CASE WHEN revision = r.revision THEN '' ELSE value END
-            INTO entry_revision, entry_value FROM cluster_entry WHERE name = r.name;
-        WHEN 'List' THEN
+        expiry := CASE WHEN r.verb <> 'Write' THEN moment + r.ttl * interval '1 ms' END;
+        IF r.verb = 'List' THEN
             retention := r.ttl * interval '1 ms';
-            RETURN QUERY SELECT r.nth, name, revision, value FROM cluster_entry
-            WHERE starts_with(name, r.name) AND ends > clock_timestamp();
-        WHEN 'Release' THEN
-            UPDATE cluster_entry SET ends = clock_timestamp()
-            WHERE name = r.name AND revision = r.revision RETURNING revision INTO entry_revision;
-        WHEN 'Announce' THEN
-            UPDATE cluster_entry SET value = r.value, ends = expiry
+            CONTINUE;
+        ELSIF r.verb = 'Read' THEN
+            RETURN QUERY SELECT r.nth, name, revision, CASE WHEN revision = r.revision THEN '' ELSE value END
+            FROM cluster_entry WHERE name = r.name;
+            CONTINUE;
+        END IF;
+
+        -- A contender for a valid lease takes no lock, so it never delays the holder.
+        CONTINUE WHEN r.verb = 'Acquire' AND EXISTS (
+            SELECT FROM cluster_entry e WHERE name = r.name AND value <> r.value AND (ends > moment OR moment < (
+                SELECT n.ends FROM cluster_renewal n WHERE n.name = e.name AND n.ends > e.ends ORDER BY n.ends DESC LIMIT 1
+            ))
+        );
+        SELECT revision, value = r.value AND timeline = own_timeline AS is_own, ends
+        INTO held FROM cluster_entry WHERE name = r.name FOR UPDATE;
+        SELECT ends INTO renewed FROM cluster_renewal
+        WHERE name = r.name AND ends > held.ends ORDER BY ends DESC LIMIT 1;
+        is_valid := coalesce(coalesce(renewed, held.ends) > moment, false);
+
+        IF r.verb = 'Release' THEN
+            CONTINUE WHEN (held.revision = r.revision) IS NOT TRUE;
+            DELETE FROM cluster_renewal WHERE name = r.name AND ends = renewed;
+            UPDATE cluster_entry SET ends = least(moment, tick), timeline = 0
             WHERE name = r.name RETURNING revision INTO entry_revision;
-        WHEN 'Acquire' THEN
-            UPDATE cluster_entry SET ends = greatest(ends, expiry)
-            WHERE name = r.name AND value = r.value AND timeline = own_timeline AND ends > clock_timestamp()
-            RETURNING revision INTO entry_revision;
-            CONTINUE WHEN NOT FOUND AND (r.revision IS NOT NULL
-                OR EXISTS (SELECT FROM cluster_entry WHERE name = r.name AND ends > clock_timestamp()));
-        WHEN 'Write' THEN
-            NULL;
-        END CASE;
-        IF entry_revision IS NULL AND r.verb IN ('Write', 'Acquire', 'Announce') THEN
-            SELECT 1 + greatest(highest, max(revision), (date_part('epoch', clock_timestamp()) * 1000)::bigint)
-            INTO highest FROM cluster_entry;
-            UPDATE cluster_entry
-            SET revision = greatest(revision + 1, highest), value = r.value, ends = expiry, timeline = own_timeline
-            WHERE name = r.name AND (revision = r.revision OR ends <= clock_timestamp())
-            RETURNING revision INTO entry_revision;
-            IF NOT FOUND AND r.revision IS NULL THEN
+        ELSIF r.verb = 'Announce' AND held.revision IS NOT NULL OR r.verb = 'Acquire' AND is_valid THEN
+            IF NOT held.is_own THEN
+                CONTINUE WHEN r.verb = 'Acquire';
+                UPDATE cluster_entry SET value = r.value, timeline = own_timeline WHERE name = r.name;
+            END IF;
+            IF expiry > renewed THEN
+                UPDATE cluster_renewal SET ends = expiry WHERE name = r.name AND ends = renewed;
+            ELSIF renewed IS NULL AND expiry > held.ends THEN
+                INSERT INTO cluster_renewal VALUES (r.name, expiry);
+            END IF;
+            entry_revision := held.revision;
+        ELSE
+            CONTINUE WHEN CASE r.verb WHEN 'Write' THEN held.revision IS DISTINCT FROM r.revision
+                ELSE r.revision IS NOT NULL END;
+            SELECT 1 + greatest(highest, max(revision), (date_part('epoch', moment) * 1000)::bigint)
+            INTO highest FROM cluster_entry WHERE name > '$clock';
+            IF held.revision IS NULL THEN
                 INSERT INTO cluster_entry VALUES (r.name, highest, r.value, expiry, own_timeline)
                 ON CONFLICT DO NOTHING RETURNING revision INTO entry_revision;
+            ELSE
+                DELETE FROM cluster_renewal WHERE name = r.name AND ends = renewed;
+                UPDATE cluster_entry SET revision = highest, value = r.value, ends = expiry, timeline = own_timeline
+                WHERE name = r.name RETURNING revision INTO entry_revision;
             END IF;
         END IF;
         IF entry_revision IS NOT NULL THEN
             RETURN NEXT;
         END IF;
     END LOOP;
-    IF retention IS NOT NULL THEN
-        DELETE FROM cluster_entry WHERE name IN (
-            SELECT name FROM cluster_entry WHERE ends < clock_timestamp() - retention FOR UPDATE SKIP LOCKED
-        );
+
+    IF is_ticking THEN
+        FOR r IN
+            SELECT name, ends, timeline FROM cluster_entry e
+            WHERE name > '$clock' AND ends <= moment AND CASE timeline WHEN 0 THEN ends < moment - retention ELSE coalesce((
+                SELECT n.ends FROM cluster_renewal n WHERE n.name = e.name AND n.ends > e.ends ORDER BY n.ends DESC LIMIT 1
+            ), ends) <= moment END
+            FOR UPDATE SKIP LOCKED
+        LOOP
+            -- A renewal may have committed just before the lock was taken.
+            SELECT ends INTO renewed FROM cluster_renewal
+            WHERE name = r.name AND ends > r.ends ORDER BY ends DESC LIMIT 1;
+            CONTINUE WHEN renewed > moment;
+            DELETE FROM cluster_renewal WHERE name = r.name AND ends = renewed;
+            IF r.timeline = 0 THEN
+                DELETE FROM cluster_entry WHERE name = r.name;
+            ELSE
+                UPDATE cluster_entry SET ends = coalesce(renewed, ends), timeline = 0 WHERE name = r.name;
+            END IF;
+        END LOOP;
     END IF;
+    FOR r IN
+        SELECT * FROM unnest(verbs, names) WITH ORDINALITY u (verb, name, nth) WHERE u.verb = 'List'
+    LOOP
+        RETURN QUERY SELECT r.nth, name, revision, value FROM cluster_entry
+        WHERE name >= r.name AND name < left(r.name, -1) || chr(ascii(right(r.name, 1)) + 1)
+            AND timeline = own_timeline AND ends IS NOT NULL;
+    END LOOP;
     request := 0;
     RETURN NEXT;
 END

@@ -42,7 +42,11 @@ impl Member {
     pub(in super::super) async fn prepare(&self) -> Result<Arc<Guard>, Failure> {
         self.check_claim()?;
         let guard = self.service.0.verified().await;
-        self.check_claim().and(guard)
+        let guard = self.check_claim().and(guard)?;
+        match self.service.0.state.locked().hold {
+            Some(reason) => Err(Failure::Unverified(reason.into())),
+            None => Ok(guard),
+        }
     }
 
     /// Returns the condition under which a function may be called.

@@ -19,6 +19,7 @@ mod record;
 mod verify;
 
 use std::fmt;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use tokio::sync::SetOnce;
@@ -52,6 +53,8 @@ struct Service {
     link: Arc<Link>,
     /// The connection for the table of the replicas.
     cluster_server: OnceLock<Arc<Server>>,
+    /// Whether a statement on that table has failed because of the default isolation level.
+    needs_isolation: AtomicBool,
     name: String,
     identity: SetOnce<Owner>,
     /// Held during a verification. It is locked before `state`.
@@ -65,6 +68,8 @@ struct State {
     guard: Option<Arc<Guard>>,
     /// Whether a request has found that `guard` may be out of date.
     is_doubted: bool,
+    /// Why the stores must wait, although the schema is verified.
+    hold: Option<&'static str>,
     /// The timeline in which a store has found that its commits are missing.
     loss_in: Option<i64>,
     /// The last timeline that this process has used, and where.
@@ -111,6 +116,7 @@ impl PostgresService {
         Ok(Self(Arc::new(Service {
             link: link.clone(),
             cluster_server: OnceLock::new(),
+            needs_isolation: AtomicBool::new(false),
             name: owner.name.clone(),
             identity: SetOnce::new_with(cluster.is_none().then_some(owner)),
             verifier: Default::default(),
@@ -122,6 +128,11 @@ impl PostgresService {
     pub fn identify(&self, id: String, keys: Vec<String>) {
         let name = self.0.name.clone();
         let _ = self.0.identity.set(Owner { name, id, keys });
+    }
+
+    /// Keeps the stores from making requests, or lets them continue for `None`.
+    pub fn hold_stores(&self, reason: Option<&'static str>) {
+        self.0.state.locked().hold = reason;
     }
 
     /// Makes a storage in the service's schema one of its stores.
@@ -188,9 +199,14 @@ impl PostgresService {
     /// Returns the results of the checks so far.
     #[must_use]
     pub fn status(&self) -> ServiceStatus {
+        let connect_error = self.0.link.server.pool.refusal();
+        let state = self.0.state.locked();
+        let status = state.status.clone();
+        let hold = state.hold.filter(|_| status.timeline.is_some());
         ServiceStatus {
-            connect_error: self.0.link.server.pool.refusal(),
-            ..self.0.state.locked().status.clone()
+            connect_error,
+            refusal: status.refusal.or_else(|| hold.map(Into::into)),
+            ..status
         }
     }
 }

@@ -1,0 +1,147 @@
+//! The SQL function through which replicas coordinate, without any replica.
+
+use treewarden::persistence::storage::Postgres;
+use treewarden_test_support::postgres::Server;
+use treewarden_test_support::until_blocking;
+
+/// The table and the function of release 0.1.4.
+pub(super) const RELEASED: &str = include_str!("released.sql");
+const HOUR: u32 = 3_600_000;
+
+/// A schema of the shared server.
+struct Table(&'static Server, &'static str);
+
+impl Table {
+    fn create(schema: &'static str) -> Option<Self> {
+        let server = Server::shared()?;
+        server.sql(&Postgres::schema_sql(schema, None).unwrap());
+        Some(Self(server, schema))
+    }
+
+    fn sql(&self, statements: &str) -> String {
+        self.0
+            .sql(&format!("SET search_path = {}; {statements}", self.1))
+    }
+
+    /// Returns the call for one request, whose name and value are SQL expressions.
+    fn call(&self, timeline: u32, verb: &str, name: &str, value: &str, millis: u32) -> String {
+        format!(
+            "cluster_exchange('{}', true, {timeline}, 0, ARRAY['{verb}'], ARRAY[{name}], \
+             ARRAY[({value})::bytea], ARRAY[NULL::bigint], ARRAY[{millis}::bigint])",
+            self.1
+        )
+    }
+
+    fn revision(&self, call: &str) -> Option<u64> {
+        let select = format!("SELECT entry_revision FROM {call} WHERE request = 1");
+        self.sql(&select).lines().last()?.parse().ok()
+    }
+
+    fn acquire(&self, name: &str, holder: &str, millis: u32) -> Option<u64> {
+        let name = format!("'{name}'");
+        self.revision(&self.call(1, "Acquire", &name, &format!("'{holder}'"), millis))
+    }
+
+    /// Has the effect of setting the server's clock back, or of a standby whose clock is behind.
+    fn step_back(&self, by: &str) {
+        self.sql(&format!(
+            "UPDATE cluster_entry SET ends = ends + '{by}', \
+                 revision = revision + (name <> '$clock')::int * extract(epoch FROM interval '{by}') * 1000;
+             UPDATE cluster_renewal SET ends = ends + '{by}'"
+        ));
+    }
+}
+
+#[test]
+fn leases_keep_their_length_when_the_clock_steps_back() {
+    let Some(table) = Table::create("clock") else {
+        return;
+    };
+    table.acquire("long", "a", HOUR).unwrap();
+    table.acquire("short", "a", 300).unwrap();
+    table.acquire("short", "a", 300).unwrap();
+    table.step_back("30 days");
+    let token = table.sql("SELECT max(revision) FROM cluster_entry");
+    let token: u64 = token.lines().last().unwrap().parse().unwrap();
+    until_blocking("the lease expires", || {
+        table.acquire("short", "b", HOUR).is_some()
+    });
+    assert_eq!(table.acquire("long", "b", HOUR), None);
+    // Tokens rise even if the rows with the earlier ones are gone.
+    table.sql("DELETE FROM cluster_entry WHERE name <> '$clock'");
+    assert!(table.acquire("other", "b", HOUR) > Some(token));
+}
+
+#[test]
+fn rows_of_another_timeline_are_not_listed() {
+    let Some(table) = Table::create("timelines") else {
+        return;
+    };
+    let announce = |timeline| table.call(timeline, "Announce", "'replica/a'", "''", HOUR);
+    let listed = |timeline| table.revision(&table.call(timeline, "List", "'replica/'", "''", HOUR));
+    let revision = table.revision(&announce(1));
+    assert!(revision.is_some());
+    assert_eq!((listed(1), listed(2)), (revision, None));
+    table.revision(&announce(2));
+    assert_eq!(listed(2), revision);
+}
+
+#[test]
+fn retained_versions_and_more_replicas_add_little_cost() {
+    let Some(table) = Table::create("cost") else {
+        return;
+    };
+    let rounds = |replicas: u32, count: u32| {
+        let own = format!("i % {replicas}");
+        format!(
+            "DO $$ BEGIN FOR i IN 1 .. {count} LOOP PERFORM FROM {}; PERFORM FROM {}; PERFORM FROM {}; END LOOP; END $$;",
+            table.call(1, "Acquire", &format!("'session/' || {own}"), "''", HOUR),
+            table.call(1, "Announce", &format!("'replica/' || {own}"), "''", HOUR),
+            table.call(1, "List", "'replica/'", "''", HOUR),
+        )
+    };
+    let blocks = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid)) FROM pg_class \
+                  WHERE relnamespace = 'cost'::regnamespace;";
+    // A transaction keeps all versions that it writes, like a snapshot.
+    let measure = |replicas, retained| {
+        let before = rounds(replicas, retained);
+        let measured = rounds(replicas, 60);
+        let output = table.sql(&format!(
+            "BEGIN; {before} {blocks} {measured} {blocks} ROLLBACK"
+        ));
+        let counts: Vec<u64> = output.lines().flat_map(str::parse).collect();
+        counts[1] - counts[0]
+    };
+    let fresh = measure(3, 3);
+    for (replicas, retained) in [(3, 1500), (30, 30)] {
+        table.sql("TRUNCATE cluster_entry, cluster_renewal");
+        let cost = measure(replicas, retained);
+        assert!(cost < 2 * fresh, "{cost} blocks instead of {fresh}");
+    }
+}
+
+#[test]
+fn update_keeps_the_leases_and_the_privileges_of_a_release() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    server.sql(&Postgres::schema_sql("released", None).unwrap());
+    let table = Table(server, "released");
+    table.sql(&format!(
+        "DROP TABLE cluster_renewal; {RELEASED}; CREATE ROLE running;
+         GRANT USAGE ON SCHEMA released TO running; GRANT ALL ON cluster_entry TO running"
+    ));
+    let token = table.acquire("lease", "a", HOUR);
+    assert!(token.is_some());
+    server.sql(&Postgres::replicas_sql("released", None).unwrap());
+    assert_eq!(table.acquire("lease", "b", HOUR), None);
+    let renew = table.call(1, "Acquire", "'lease'", "'a'", 2 * HOUR);
+    let renewed = table.sql(&format!(
+        "SET ROLE running; SELECT entry_revision FROM {renew} WHERE request = 1"
+    ));
+    assert_eq!(renewed.lines().last().unwrap().parse().ok(), token);
+
+    // The script of that release can be applied again.
+    table.sql(RELEASED);
+    assert_eq!(table.acquire("lease", "a", HOUR), token);
+}
