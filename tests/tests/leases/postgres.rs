@@ -234,6 +234,36 @@ async fn missing_privileges_are_named_and_minimal_ones_suffice() {
 }
 
 #[tokio::test]
+async fn lease_expires_on_time_after_the_clock_steps_back() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let leases = |url: &str| Postgres::new(url).unwrap().schema("stepped").unwrap();
+    // This is the table of release 0.1.4. Only its owner can add the column.
+    server.sql(&postgres::setup("stepped").unwrap());
+    server.sql(
+        "ALTER TABLE stepped.lease DROP renewed; CREATE ROLE tenant LOGIN PASSWORD 't3nant';
+         GRANT USAGE ON SCHEMA stepped TO tenant; GRANT ALL ON stepped.lease TO tenant",
+    );
+    let tenant = leases(&url(server).replace("trusted@", "tenant:t3nant@"));
+    let owner = leases(&url(server));
+    let hour = Duration::from_secs(3600);
+    let acquire = async |leases: &Postgres, name, holder, ttl| {
+        let is_granted = async || leases.acquire(name, holder, ttl).await.is_ok();
+        until_async("the lease is granted", is_granted).await;
+    };
+    acquire(&tenant, "old", "a", hour).await;
+    acquire(&owner, "long", "a", hour).await;
+    acquire(&owner, "short", "a", Duration::from_secs(1)).await;
+
+    server.sql("UPDATE stepped.lease SET ends = ends + '9 days', renewed = renewed + '9 days'");
+    acquire(&owner, "short", "b", hour).await;
+    for name in ["old", "long", "long"] {
+        assert_eq!(owner.acquire(name, "b", hour).await, Err(LeaseError::Held));
+    }
+}
+
+#[tokio::test]
 async fn wrong_password_error_has_a_remedy_and_omits_the_password() {
     let Some(server) = Server::shared() else {
         return;

@@ -8,7 +8,10 @@
 //! # Limits
 //!
 //! - There is no minimum TTL, but each request takes a few milliseconds.
-//! - Setting the server's clock forward ends leases early, and setting it back extends them.
+//! - Setting the server's clock forward ends leases early. Setting it back extends them by at most
+//!   one TTL. For that, a table from release 0.1.4 needs one more column, which the provider adds if
+//!   its role owns the table. Otherwise an administrator runs [`setup`] again.
+//! - A snapshot that stays open for hours makes each request slower, until it ends.
 //! - After a failover, an asynchronous standby may lack the latest grants. Set
 //!   `synchronous_standby_names`, or rely on fencing tokens.
 //! - Any connection pooler works, because each statement is a separate transaction.

@@ -3,10 +3,15 @@
 //! A new owner changes the token, which is part of a unique index, but a renewal does not. The row
 //! lock of `require_token` therefore blocks takeovers but not renewals, so a long transaction does
 //! not cost its own writer the lease.
+//!
+//! A renewal in the future shows that the server's clock has stepped back. The next request then
+//! moves the lease back to the present, with its whole length.
 
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use tokio_postgres::types::Type;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error};
 use treewarden_base::lease::Token;
 
@@ -20,6 +25,10 @@ const DURABLY: &str = "set_config('synchronous_commit', \
     AND set_config('client_min_messages', 'warning', true) <> ''";
 
 const WALL_CLOCK_MS: &str = "(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
+
+/// The end of a lease, less the time by which the clock is behind its latest renewal.
+const CORRECTED: &str = "ends - greatest(renewed - clock_timestamp(), '0')";
+const RENEW: &str = ", renewed = clock_timestamp()";
 
 /// A schema name, quoted for use in a statement.
 #[derive(Clone, Debug)]
@@ -59,13 +68,20 @@ impl fmt::Display for Schema {
 #[derive(Debug)]
 pub(super) struct Statements {
     pub(super) setup: String,
-    keep: String,
-    take: String,
+    add_column: String,
+    /// Whether the table lacks the column `renewed`, and this client has failed to add it.
+    lacks_column: AtomicBool,
+    /// The statements with that column, and without it.
+    keep: [String; 2],
+    take: [String; 2],
     release: String,
 }
 
 impl Statements {
     pub(super) fn new(schema: &Schema) -> Self {
+        let add_column =
+            format!("ALTER TABLE {schema}.lease ADD COLUMN IF NOT EXISTS renewed timestamptz");
+        let table = format!("{schema}.lease").replace('\'', "''");
         // Rows are updated constantly. The low fill factor keeps these updates within their page.
         let setup = format!(
             "CREATE SCHEMA IF NOT EXISTS {schema};
@@ -74,8 +90,14 @@ CREATE TABLE IF NOT EXISTS {schema}.lease (
     token bigint NOT NULL,
     owner text,
     ends timestamptz NOT NULL,
+    renewed timestamptz,
     UNIQUE (name, token)
 ) WITH (fillfactor = 50);
+DO $$ BEGIN
+    IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = '{table}'::regclass AND attname = 'renewed') THEN
+        {add_column};
+    END IF;
+END $$;
 COMMENT ON COLUMN {schema}.lease.owner IS 'the lease is free if this is null or its end is in the past';
 CREATE OR REPLACE FUNCTION {schema}.require_token(lease text, token bigint) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -91,37 +113,72 @@ END
 $$;
 "
         );
-        let keep = format!(
-            "UPDATE {schema}.lease SET ends = greatest(ends, clock_timestamp() + $3 * interval '1 microsecond') \
+        let keep = |ends: &str, renew: &str| {
+            format!(
+                "UPDATE {schema}.lease SET ends = greatest({ends}, clock_timestamp() + $3 * interval '1 microsecond'){renew} \
              WHERE name = $1 AND owner = $2 AND ends > clock_timestamp() AND {DURABLY} RETURNING token"
+            )
+        };
+        let correct = format!(
+            "corrected AS (UPDATE {schema}.lease SET ends = {CORRECTED}{RENEW} \
+             WHERE name = $1 AND owner IS NOT NULL AND clock_timestamp() < least(renewed, ends)),"
         );
         // A locked row is being acquired, or is in use by a transaction that called
         // `require_token`.
-        let take = format!(
-            "WITH free AS MATERIALIZED ( \
+        let take = |correct: &str, renew: &str, column: &str, value: &str| {
+            format!(
+                "WITH {correct} free AS MATERIALIZED ( \
                  SELECT name FROM {schema}.lease \
                  WHERE name = $1 AND (owner IS NULL OR ends <= clock_timestamp()) AND {DURABLY} \
                  FOR UPDATE SKIP LOCKED \
              ), taken AS ( \
                  UPDATE {schema}.lease l SET token = greatest(l.token + 1, $4 + 1, {WALL_CLOCK_MS}), \
-                     owner = $2, ends = clock_timestamp() + $3 * interval '1 microsecond' \
+                     owner = $2, ends = clock_timestamp() + $3 * interval '1 microsecond'{renew} \
                  FROM free WHERE l.name = free.name RETURNING l.token \
              ), made AS ( \
-                 INSERT INTO {schema}.lease (name, token, owner, ends) \
-                 SELECT $1, greatest($4 + 1, {WALL_CLOCK_MS}), $2, clock_timestamp() + $3 * interval '1 microsecond' \
+                 INSERT INTO {schema}.lease (name, token, owner, ends{column}) \
+                 SELECT $1, greatest($4 + 1, {WALL_CLOCK_MS}), $2, clock_timestamp() + $3 * interval '1 microsecond'{value} \
                  WHERE NOT EXISTS (SELECT FROM {schema}.lease WHERE name = $1) AND {DURABLY} \
                  ON CONFLICT DO NOTHING RETURNING token \
              ) SELECT token FROM taken UNION ALL SELECT token FROM made"
-        );
+            )
+        };
         let release = format!(
             "UPDATE {schema}.lease SET owner = NULL WHERE name = $1 AND owner = $2 AND token = $3 AND {DURABLY}"
         );
         Self {
             setup,
-            keep,
-            take,
+            add_column: format!("SET LOCAL lock_timeout = '100ms'; {add_column}"),
+            lacks_column: AtomicBool::new(false),
+            keep: [keep(CORRECTED, RENEW), keep("ends", "")],
+            take: [
+                take(&correct, RENEW, ", renewed", ", clock_timestamp()"),
+                take("", "", "", ""),
+            ],
             release,
         }
+    }
+
+    /// Runs the variant of a statement that fits the table, and returns its token.
+    async fn grant(
+        &self,
+        client: &Client,
+        variants: &[String; 2],
+        parameters: &[(&(dyn ToSql + Sync), Type)],
+    ) -> Result<Option<Token>, Error> {
+        let run = || {
+            let variant = &variants[usize::from(self.lacks_column.load(Relaxed))];
+            client.query_typed(variant, parameters)
+        };
+        let rows = match run().await {
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_COLUMN) => {
+                let added = client.batch_execute(&self.add_column).await;
+                self.lacks_column.store(added.is_err(), Relaxed);
+                run().await?
+            }
+            rows => rows?,
+        };
+        rows.first().map(|row| token(row.try_get(0)?)).transpose()
     }
 
     /// Renews a lease. Returns `None` if this owner does not hold it.
@@ -135,8 +192,7 @@ $$;
             (&ask.owner as _, Type::TEXT),
             (&micros(ask.ttl) as _, Type::INT8),
         ];
-        let row = client.query_typed(&self.keep, &parameters).await?;
-        row.first().map(|row| token(row.try_get(0)?)).transpose()
+        self.grant(client, &self.keep, &parameters).await
     }
 
     /// Acquires a free lease. Returns `None` if it is held.
@@ -152,8 +208,7 @@ $$;
             (&micros(ask.ttl) as _, Type::INT8),
             (&highest as _, Type::INT8),
         ];
-        let row = client.query_typed(&self.take, &parameters).await?;
-        row.first().map(|row| token(row.try_get(0)?)).transpose()
+        self.grant(client, &self.take, &parameters).await
     }
 
     pub(super) async fn release(
