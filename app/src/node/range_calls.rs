@@ -100,8 +100,13 @@ impl Entity for RangeServer {
             call.reply.send(Err(error));
             return Ok(());
         };
+        let deadline = cx.message().and_then(|message| message.deadline());
         // The handler waits for the store, so that none is opened after its range has left.
         match (self.store_of)(ShardId::of(cx.key()), cx.token()).await {
+            Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
+                let error = AskError::Expired.into();
+                call.reply.send(Err(RangeError::failed(&error, false)));
+            }
             Ok(store) => {
                 let serving = service(Range::of(cx.key()), store.clone(), call.request);
                 tokio::spawn(async move {

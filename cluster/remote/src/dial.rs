@@ -5,7 +5,7 @@ use std::{convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
-    alarm::Alarm,
+    alarm::{Alarm, after},
     config::LinkConfig,
     counters::{LinkCount, LinkCounters, Refused},
     error::LinkError,
@@ -30,6 +30,8 @@ const PINGS_PER_CHECK: u32 = 10;
 pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
     let mut stop = peer.stop_receiver();
     let mut route = Route::to(&links, &peer.id);
+    let limit = links.config.connect_timeout.saturating_mul(3);
+    let stale_at = after(limit.saturating_add(pause));
     let dialed = loop {
         let via = route.via.clone();
         tokio::select! {
@@ -39,6 +41,10 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
         }
     };
     let opened = dialed.and_then(|greeted| {
+        // This process was paused, so the deadlines in the queued frames are too long.
+        if Instant::now() > stale_at {
+            return Err(LinkError::Silent);
+        }
         peer.opened(greeted.message_bytes_max)?;
         Ok(greeted)
     });

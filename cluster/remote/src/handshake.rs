@@ -24,7 +24,10 @@
 
 use std::time::Duration;
 
-use tokio::{io::AsyncWriteExt, time::timeout};
+use tokio::{
+    io::AsyncWriteExt,
+    time::{Instant, timeout},
+};
 
 use super::{
     auth::{LinkKeys, Side, random},
@@ -60,6 +63,8 @@ pub(crate) struct Greeted {
     pub(crate) decoder: Decoder,
     /// The largest message or reply that the peer accepts, in bytes.
     pub(crate) message_bytes_max: usize,
+    /// The peer has sent all its messages after this time.
+    pub(crate) opened_at: Instant,
 }
 
 /// The dialer of an incoming link.
@@ -166,12 +171,14 @@ async fn dial_untimed(
         Err(reason) => return Err(refuse(connection.writer, reason).await),
     };
     let proof = local.keys.prove(Side::Dialer, &transcript, random()?);
+    let opened_at = Instant::now();
     send(&mut connection.writer, &Frame::Confirm { proof: &proof }).await?;
     Ok(Greeted {
         reader: connection.reader,
         writer: connection.writer,
         decoder,
         message_bytes_max: welcome.message_bytes_max as usize,
+        opened_at,
     })
 }
 
@@ -204,6 +211,7 @@ async fn accept_untimed(
         body: &body,
         proof: &proof,
     };
+    let opened_at = Instant::now();
     send(&mut connection.writer, &frame).await?;
 
     let confirmed = match receive(&mut connection.reader, &mut decoder).await {
@@ -226,6 +234,7 @@ async fn accept_untimed(
         writer: connection.writer,
         decoder,
         message_bytes_max,
+        opened_at,
     };
     Ok((greeted, caller))
 }

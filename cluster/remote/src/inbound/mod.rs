@@ -76,7 +76,10 @@ pub(crate) async fn serve(
         tasks: JoinSet::new(),
     };
     let reading = async {
-        match link.read(&mut greeted.reader, greeted.decoder).await {
+        match link
+            .read(&mut greeted.reader, greeted.decoder, greeted.opened_at)
+            .await
+        {
             Err(why) => why,
         }
     };
@@ -119,13 +122,18 @@ impl InboundLink<'_> {
         &mut self,
         half: &mut Reader,
         mut decoder: Decoder,
+        opened_at: Instant,
     ) -> Result<std::convert::Infallible, LinkError> {
-        let mut patience = Patience::new(self.config, Instant::now());
+        let mut patience = Patience::new(self.config, opened_at);
         // Bytes that arrived with the handshake count as a read.
         let mut has_read = Some(0);
         let mut has_whole = false;
         let mut alarm = Alarm::default();
         loop {
+            // A frame has only the time that remained when it was sent. After a pause of this
+            // process, its deadline must not start again.
+            let now = Instant::now();
+            patience.check(now)?;
             // A batch of this size fits a typical mailbox, if the actor runs between batches.
             let is_more = wire::receive(self.answering.clone(), || {
                 let mut handled = 0;
@@ -156,9 +164,7 @@ impl InboundLink<'_> {
             }
             let has_whole = std::mem::take(&mut has_whole);
             if let Some(bytes) = has_read.take() {
-                let now = Instant::now();
                 patience.heard(now, has_whole, decoder.has_part());
-                patience.check(now)?;
                 // After a large read, let the receiving actors run before reading more.
                 if bytes >= TURN_BYTES {
                     yield_now().await;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
-use treewarden::app::CallError;
 use treewarden::app::prelude::*;
+use treewarden::app::{Admin, CallError};
 use treewarden::runtime::AskError;
 use treewarden::testkit::{NodeFault, TestCluster, TestClusterBuilder};
 
@@ -76,6 +76,33 @@ fn call_does_not_start_after_its_deadline() {
             cluster.repair(OWNER).await.unwrap();
             sleep(10 * SECOND).await;
             assert_eq!(list.ids().await, Ok(vec![]), "{fault:?} for {length:?}");
+        });
+    }
+}
+
+#[test]
+fn operation_that_a_paused_node_reads_late_does_not_run() {
+    for has_link in [true, false] {
+        simulate_small(async || {
+            let builder = TestClusterBuilder::new(3).cluster_on_postgres("postgres://db");
+            let starting = builder.start(|app| Ok((app.entities::<List>()?, app.admin())));
+            let mut cluster: TestCluster<(_, Admin)> = starting.await.unwrap();
+            let key = (0..).find(|&key: &u64| cluster.owner(key) == Some(OWNER));
+            let key = key.unwrap();
+            let (lists, admin) = cluster.node(0).clone();
+            if has_link {
+                assert_eq!(admin.cancel("lists", &key.to_string()).await, Ok(None));
+            }
+            cluster.inject(OWNER, NodeFault::Pause);
+            admin.cancel("lists", &key.to_string()).await.unwrap_err();
+            sleep(120 * SECOND).await;
+            lists.of(key).add(1).await.unwrap();
+            let repairing = async {
+                sleep(SECOND).await;
+                cluster.repair(OWNER).await.unwrap();
+            };
+            let later = lists.of(key).append(2, 4 * SECOND);
+            assert_eq!(tokio::join!(later, repairing).0, Ok(()));
         });
     }
 }
