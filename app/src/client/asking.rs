@@ -45,6 +45,7 @@ pub(crate) struct CallOptions {
     pub(crate) timeout: Option<Duration>,
     pub(crate) criticality: Option<Criticality>,
     pub(crate) idempotency_key: Option<String>,
+    pub(crate) is_key_unique: bool,
     pub(crate) repeatable: Repeatable,
 }
 
@@ -132,7 +133,11 @@ pub(crate) fn call<'a>(
         let result = match (&admitted, options.idempotency_key) {
             (Err(error), _) => Err((*error).into()),
             (Ok(_), Some(idempotency_key)) => {
-                let window = key_window(&idempotency_key, shared.idempotency_retention, now_ms());
+                let window = if options.is_key_unique {
+                    0
+                } else {
+                    key_window(&idempotency_key, shared.idempotency_retention, now_ms())
+                };
                 let attempt = |_| {
                     send(Some(Origin::Call {
                         key: idempotency_key.clone(),

@@ -181,6 +181,16 @@ impl<E: DurableEntity, R> Call<E, R> {
         self
     }
 
+    /// Declares that the [idempotency key](Self::idempotency_key) never names another request, not
+    /// even after it has expired. That is true of a UUID.
+    ///
+    /// Each run of the command then gives its deliveries and activities the same keys, however late
+    /// a client repeats the call. Otherwise those keys change once in each `idempotency_retention`.
+    pub fn never_reused(mut self) -> Self {
+        self.options.is_key_unique = true;
+        self
+    }
+
     /// Makes the call, and also returns a token with which a later query of any read model
     /// [waits](crate::ReadModel::wait_for) for its write. An axum handler can return the result.
     ///

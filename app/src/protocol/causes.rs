@@ -25,6 +25,9 @@ impl CauseId {
 ///
 /// A key that has expired starts a new command, which must not repeat the keys of the first one. A
 /// window is as long as the retention, so those two never share one. Each key has its own windows.
+///
+/// A retry after a lost commit can fall into the next window. Without a record, the owner cannot
+/// tell it from a new use, so only the caller can rule that out.
 pub(crate) fn key_window(key: &str, retention: Duration, now_ms: u64) -> u64 {
     let length = u64::try_from(retention.as_millis()).unwrap_or(u64::MAX);
     let shifted = now_ms + u64::from(hash("window", key));

@@ -178,3 +178,42 @@ fn each_tick_and_each_use_of_an_expired_key_has_new_keys() {
         assert_eq!(outside.counts("tick"), (6, 6));
     });
 }
+
+#[test]
+fn unique_key_repeats_its_keys_however_late_its_call_runs_again() {
+    simulate_small(async || {
+        let (cluster, outside) = start().await;
+        let (payers, admin) = cluster.node(0);
+        let run = async || {
+            let call = payers.of("first").spread("call".into());
+            call.idempotency_key("key").never_reused().await.unwrap();
+            sleep(10 * SECOND).await;
+            cluster.advance(2 * RETENTION).await;
+            sleep(60 * SECOND).await;
+        };
+        let mut database = cluster.database().unwrap();
+        database.stop_replication();
+        run().await;
+        database.fail_over();
+        sleep(10 * SECOND).await;
+        // The key expires while the activity of its first use is pending.
+        let paused = Deliveries::to_activity("charge");
+        admin.pause(&paused).await.unwrap();
+        run().await;
+        run().await;
+        admin.resume(&paused).await.unwrap();
+        sleep(10 * SECOND).await;
+        assert_eq!(outside.counts("call itself"), (6, 2));
+        assert_eq!(outside.counts("call activity").1, 1);
+        assert_eq!(outside.counts("call outcome"), (4, 2));
+        let families = cluster.system(0).metrics().read();
+        let mut pending = families
+            .iter()
+            .filter(|family| family.name == "app_queue_pending");
+        let samples = &pending.next().unwrap().samples;
+        assert!(
+            samples.iter().all(|sample| sample.value == 0.0),
+            "{samples:?}"
+        );
+    });
+}
