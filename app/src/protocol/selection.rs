@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{IndexRange, Selected};
 
 pub(crate) const MARK: &str = "bulk/mark";
-pub(crate) const BEFORE_MARK: &str = "bulk/before-mark";
+pub(crate) const AFTER_MARK: &str = "bulk/after-mark";
 /// The bounds in a command are cut to this size, because its return address can have only 64 KiB.
 const BOUND_BYTES_MAX: usize = 4 << 10;
 

@@ -9,7 +9,7 @@ use treewarden::app::tokio_postgres::Transaction;
 use treewarden::app::{
     App, Entities, PostgresReadModel, PostgresTarget, ReadModel, ReadModelOptions,
 };
-use treewarden::runtime::Failure;
+use treewarden::runtime::{ActionOrder, Failure};
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{soak, until, until_async};
@@ -121,6 +121,73 @@ async fn until_failing((_, balances): &Bank, cause: &str) {
         failing.values().any(|found| found.contains(cause))
     };
     until_async(cause, is_failing).await;
+}
+
+/// A release of the accounts whose keys are numbers.
+#[derive(Default)]
+struct Numbered;
+
+#[treewarden::entity(name = "accounts", key = u64, event = AccountEvent)]
+impl Numbered {
+    fn apply(&mut self, _: &AccountEvent) {}
+
+    pub fn touch(&self) {}
+}
+
+impl PostgresReadModel for Numbered {
+    type Entity = Self;
+
+    async fn reset(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        Balances.reset(transaction).await
+    }
+
+    async fn apply(
+        &self,
+        to: &Transaction<'_>,
+        key: &u64,
+        event: AccountEvent,
+    ) -> Result<(), Failure> {
+        Balances.apply(to, &key.to_string(), event).await
+    }
+
+    async fn delete_unparsed(&self, from: &Transaction<'_>, key: &str) -> Result<(), Failure> {
+        Balances.delete(from, &key.into()).await
+    }
+}
+
+#[tokio::test]
+async fn entity_whose_key_no_longer_parses_is_deleted_with_its_row() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let database = Database::new(&server, "rekeyed");
+    let first = database.bank(1);
+    let first = move |app: &mut App| first(app).map(|(accounts, model)| (Some(accounts), model));
+    let mut app = TestCluster::start(1, first).await.unwrap();
+    let keys = ["old", "older", "7"].map(String::from);
+    deposit(app.node(0).0.as_ref().unwrap(), &keys, 1).await;
+    retry(|| app.node(0).1.caught_up()).await;
+    // A rebuild cannot pass the events of such an entity until it is deleted.
+    for (version, key, summary) in [(1, "old", "2|1|1|1"), (2, "older", "1|1|1|2")] {
+        let url = database.url();
+        let second = move |app: &mut App| {
+            let accounts = app.entities::<Numbered>()?;
+            let options = ReadModelOptions::new("balances").version(version);
+            let target = PostgresTarget::new(&url)?;
+            Ok((
+                None,
+                app.postgres_read_model(&accounts, options, &target, Numbered)?,
+            ))
+        };
+        app.stop(0).await;
+        app.restart_with(0, second).await.unwrap();
+        let actions = app.system(0).actions().all();
+        let delete = actions.iter().find(|action| action.verb == "delete");
+        let order = ActionOrder::by("test").value(key);
+        delete.unwrap().act(order).await.unwrap();
+        retry(|| app.node(0).1.caught_up()).await;
+        assert_eq!(database.summary(), summary);
+    }
 }
 
 #[tokio::test]

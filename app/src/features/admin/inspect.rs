@@ -70,6 +70,25 @@ async fn keys_in(shared: &Shared, range: Range, ask: KeysRequest) -> Result<Vec<
     shared.query_range(range, KEYS, &ask).await
 }
 
+/// Returns whether an entity is stored. It reads none of the entity's data, which may be damaged.
+pub(super) async fn exists(
+    shared: &Shared,
+    entity_type: &str,
+    key: &String,
+) -> Result<bool, Failure> {
+    let ask = (entity_type.into(), just_below(key), 1);
+    Ok(keys_in(shared, Range::of(key), ask).await?.contains(key))
+}
+
+/// Returns a text that sorts shortly before `prefix`.
+pub(crate) fn just_below(prefix: &str) -> Option<String> {
+    let mut text = prefix.to_owned();
+    if let Some(lower) = ('\0'..text.pop()?).next_back() {
+        text.extend([lower, char::MAX]);
+    }
+    Some(text)
+}
+
 pub(crate) async fn events(
     shared: &Shared,
     entity_type: &str,

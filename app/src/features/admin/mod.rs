@@ -85,9 +85,10 @@ impl Admin {
             return Ok(input);
         }
         // An earlier key type may have stored this very text. It must not select another entity.
-        let stored = inspect::events(&self.shared, kind, input.clone(), 1, 1).await?;
+        let exists = inspect::exists(&self.shared, kind, &input).await;
+        let exists = exists.map_err(|cause| unavailable("find an entity", &cause))?;
         match parsed {
-            _ if !stored.events.is_empty() => Ok(input),
+            _ if exists => Ok(input),
             Some(key) => Ok(key),
             None => Err(AdminError::Unsupported(format!(
                 "{input:?} is not a valid key of {kind}"

@@ -50,7 +50,7 @@ impl Listing {
             let (keys, next) = match &bulk.selected {
                 Selected::Index(range) => keys_in_range(shared, range, self.after.take()).await?,
                 Selected::Prefix(prefix) => {
-                    let after = self.after.take().or_else(|| just_below(prefix));
+                    let after = self.after.take().or_else(|| inspect::just_below(prefix));
                     let mut page =
                         inspect::keys(shared, &bulk.entity_type, after.as_deref(), PAGE).await?;
                     page.keys.retain(|key| key.starts_with(prefix));
@@ -68,13 +68,4 @@ impl Listing {
         }
         Ok(())
     }
-}
-
-/// Returns a text that sorts shortly before `prefix`.
-fn just_below(prefix: &str) -> Option<String> {
-    let mut text = prefix.to_owned();
-    if let Some(lower) = ('\0'..text.pop()?).next_back() {
-        text.extend([lower, char::MAX]);
-    }
-    Some(text)
 }

@@ -4,19 +4,24 @@
 //! store. If a store may have new numbers, such as after a restore, all marks are taken again. That
 //! can only add entities to the operation.
 
+use std::collections::BTreeSet;
+
 use futures_util::future::try_join_all;
 use treewarden_persistence::{Journal, Store};
 use treewarden_runtime::Failure;
 
 use crate::base::Range;
 use crate::node::{RangeServices, Shared};
-use crate::protocol::{BEFORE_MARK, Horizon, MARK, Mark, RangeErrorKind};
+use crate::protocol::{AFTER_MARK, Horizon, MARK, Mark, RangeErrorKind};
 
 /// The mark of a store whose owner runs a release without marks.
 const NO_MARK: Mark = Mark {
     history: 0,
     end: u64::MAX,
 };
+
+/// The keys whose entities are newer than a mark, or `None` if the mark is no longer valid.
+type Newer = Result<Option<Vec<String>>, Failure>;
 
 #[derive(Default)]
 pub(super) struct Marks {
@@ -45,29 +50,20 @@ impl Marks {
         let homes: Vec<Range> = keys.iter().map(|key| layout.home(Range::of(key))).collect();
         let mut asks = Vec::new();
         for (home, &mark) in layout.homes().zip(&self.checked) {
-            let places: Vec<usize> = (0..keys.len()).filter(|&at| homes[at] == home).collect();
-            let names = places
-                .iter()
-                .map(|&at| [entity_type, "/", &keys[at]].concat());
-            let names: Vec<String> = names.collect();
-            if !names.is_empty() && mark.end != NO_MARK.end {
-                asks.push(async move {
-                    Ok::<_, Failure>((places, ask_owner(shared, home, mark, names).await?))
-                });
+            let own = keys.iter().zip(&homes).filter(|(_, of)| **of == home);
+            let own: Vec<&String> = own.map(|(key, _)| key).collect();
+            if !own.is_empty() && mark.end != NO_MARK.end {
+                asks.push(ask_owner(shared, home, (mark, entity_type, own)));
             }
         }
-        let mut are_kept = vec![true; keys.len()];
-        for (places, are_older) in try_join_all(asks).await? {
-            let Some(are_older) = are_older else {
-                self.checked.clear();
-                continue;
-            };
-            for (at, is_older) in places.into_iter().zip(are_older) {
-                are_kept[at] = is_older;
+        let mut newer = BTreeSet::new();
+        for found in try_join_all(asks).await? {
+            match found {
+                Some(keys) => newer.extend(keys),
+                None => self.checked.clear(),
             }
         }
-        let mut are_kept = are_kept.into_iter();
-        keys.retain(|_| are_kept.next() == Some(true));
+        keys.retain(|key| !newer.contains(key));
         Ok(keys)
     }
 
@@ -101,16 +97,10 @@ async fn current_mark(shared: &Shared, home: Range) -> Result<Mark, Failure> {
     }
 }
 
-/// Returns whether each journal is older than the mark, or `None` if the mark is no longer valid.
-async fn ask_owner(
-    shared: &Shared,
-    home: Range,
-    mark: Mark,
-    names: Vec<String>,
-) -> Result<Option<Vec<bool>>, Failure> {
-    match shared.query_range(home, BEFORE_MARK, &(mark, names)).await {
+async fn ask_owner(shared: &Shared, home: Range, ask: (Mark, &str, Vec<&String>)) -> Newer {
+    match shared.query_range(home, AFTER_MARK, &ask).await {
         Err(error) if RangeErrorKind::UnknownService.matches(&error) => Ok(None),
-        are_older => are_older,
+        newer => newer,
     }
 }
 
@@ -118,18 +108,17 @@ fn history_of(store: &Store) -> u64 {
     store.history() ^ store.id().0 as u64
 }
 
-async fn before_mark(
-    store: Store,
-    mark: Mark,
-    names: Vec<String>,
-) -> Result<Option<Vec<bool>>, Failure> {
+async fn after_mark(store: Store, (mark, kind, keys): (Mark, String, Vec<String>)) -> Newer {
     if history_of(&store) != mark.history {
         return Ok(None);
     }
-    let journals: Vec<Journal> = names.into_iter().map(|name| store.journal(name)).collect();
-    let numbers = store.journal_numbers(&journals).await?;
-    let is_older = |number: Option<u64>| number.is_none_or(|number| number < mark.end);
-    Ok(Some(numbers.into_iter().map(is_older).collect()))
+    let journal = |key| store.journal(format!("{kind}/{key}"));
+    let journals: Vec<Journal> = keys.iter().map(journal).collect();
+    let numbered = keys
+        .into_iter()
+        .zip(store.journal_numbers(&journals).await?);
+    let newer = numbered.filter(|(_, number)| *number >= Some(mark.end));
+    Ok(Some(newer.map(|(key, _)| key).collect()))
 }
 
 pub(crate) fn serve(services: &mut RangeServices) {
@@ -139,7 +128,5 @@ pub(crate) fn serve(services: &mut RangeServices) {
             end: store.next_journal_number(),
         }))
     });
-    services.add(BEFORE_MARK, |_, store, (mark, names)| {
-        before_mark(store, mark, names)
-    });
+    services.add(AFTER_MARK, |_, store, ask| after_mark(store, ask));
 }

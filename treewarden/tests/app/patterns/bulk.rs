@@ -317,6 +317,36 @@ fn entity_whose_key_no_longer_parses_is_deleted_with_its_row() {
     });
 }
 
+#[test]
+fn operator_deletes_an_earlier_key_whose_state_is_damaged() {
+    simulate_small(async || {
+        let first = |app: &mut App| Ok((Some(app.entities::<Item>()?), None));
+        let builder = TestClusterBuilder::new(1);
+        let builder = builder.configure(|config| config.database_url("postgres://db"));
+        let mut app = builder.start(first).await.unwrap();
+        let items = app.node(0).0.clone().unwrap();
+        create_numbered(&items, "", 7..8).await;
+        for key in ["old", "7"] {
+            items.of(key).set(1).await.unwrap();
+        }
+        app.stop(0).await;
+        let database = app.database().unwrap();
+        database.damage(|rows| rows.flip("items/old", 1..=1));
+        let second = |app: &mut App| Ok((None, Some(folders(app)?)));
+        app.restart_with(0, second).await.unwrap();
+        let actions = app.system(0).actions().all();
+        let mut deletions = actions.iter().filter(|action| action.verb == "delete");
+        let delete = deletions.find(|action| action.path.ends_with("items"));
+        for (key, exists) in [("old", true), ("0007", true), ("ol", false)] {
+            let deleted = delete.unwrap().act(ActionOrder::by("test").value(key));
+            let deleted = deleted.await;
+            assert_eq!(deleted.is_ok(), exists, "{key}: {deleted:?}");
+        }
+        let folders = app.node(0).1.as_ref().unwrap();
+        assert_eq!(folders.keys(None, 10).await.unwrap().keys, ["7"]);
+    });
+}
+
 /// Starts an app whose items have no view.
 async fn start_with(
     builder: TestClusterBuilder,

@@ -64,6 +64,24 @@ pub trait PostgresReadModel: Send + Sync + 'static {
         let error = "an entity was deleted; implement PostgresReadModel::delete to remove its rows";
         std::future::ready(Err(Failure::msg(error)))
     }
+
+    /// Like [`delete`](Self::delete), for an entity of an earlier release whose key no longer parses.
+    ///
+    /// The default logs a warning with the key's text, and leaves the rows until the next rebuild.
+    fn delete_unparsed(
+        &self,
+        transaction: &Transaction<'_>,
+        key: &str,
+    ) -> impl Future<Output = Result<(), Failure>> + Send {
+        let _ = transaction;
+        tracing::warn!(
+            target: "treewarden::app",
+            entity_type = Self::Entity::NAME, key,
+            "a read model may still have rows of a deleted entity whose key no longer parses; \
+             remove them, or rebuild the read model"
+        );
+        std::future::ready(Ok(()))
+    }
 }
 
 /// A bounded pool of connections to the database of read models. Clones share the pool.

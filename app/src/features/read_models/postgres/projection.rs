@@ -164,10 +164,13 @@ impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
             return Err(FollowError::CursorChanged.into());
         }
         for Followed { journal, event, .. } in events {
-            let key = parse_key::<M::Entity>(key_text::<M::Entity>(&journal))?;
-            match event {
-                Change::Event(event) => database.model.apply(&transaction, &key, event).await?,
-                Change::Deleted => database.model.delete(&transaction, &key).await?,
+            let model = &database.model;
+            let text = key_text::<M::Entity>(&journal);
+            let key = parse_key::<M::Entity>(text);
+            match (event, key) {
+                (Change::Event(event), key) => model.apply(&transaction, &key?, event).await?,
+                (Change::Deleted, Ok(key)) => model.delete(&transaction, &key).await?,
+                (Change::Deleted, Err(_)) => model.delete_unparsed(&transaction, text).await?,
             }
         }
         // This fails if the handler has ignored an SQL error. The commit would roll back silently.
