@@ -10,6 +10,8 @@ use treewarden_persistence::actor::{Stored, cbor};
 
 use super::DurableEntity;
 
+const SPARED_MAX: u32 = 6;
+
 /// Decodes a state of the version at this distance from the current one, and encodes it again.
 type Convert = fn(i32, &[u8]) -> Option<Vec<u8>>;
 
@@ -31,25 +33,30 @@ pub(super) fn converted(
     decodes: fn(&[u8]) -> bool,
 ) -> Option<Vec<u8>> {
     let mut candidates = [-1, 1].into_iter().filter_map(|distance| {
-        let mut value = cbor::decode(reply).ok()?;
-        convert_within(&mut value, convert, distance);
-        encoded(&value).filter(|bytes| decodes(bytes))
+        // A struct that contains the state can have the same fields, so outer levels are spared in turn.
+        (0..=SPARED_MAX).find_map(|spared| {
+            let mut value = cbor::decode(reply).ok()?;
+            convert_within(&mut value, &|bytes| convert(distance, bytes), spared);
+            encoded(&value).filter(|bytes| decodes(bytes))
+        })
     });
     candidates.next().filter(|_| candidates.next().is_none())
 }
 
-/// Converts each outermost value that is a state. The decoder has bounded the depth.
-fn convert_within(value: &mut Value, convert: Convert, distance: i32) {
-    let state = encoded(value).and_then(|bytes| convert(distance, &bytes));
-    if let Some(state) = state.and_then(|bytes| cbor::decode(&bytes).ok()) {
+/// Converts each outermost state below `spared` levels. The decoder has bounded the depth.
+fn convert_within(value: &mut Value, convert: &dyn Fn(&[u8]) -> Option<Vec<u8>>, spared: u32) {
+    let below = spared.saturating_sub(1);
+    if spared == 0
+        && let Some(state) = encoded(value).and_then(|bytes| cbor::decode(&convert(&bytes)?).ok())
+    {
         *value = state;
     } else if let Value::Array(items) = value {
         for item in items {
-            convert_within(item, convert, distance);
+            convert_within(item, convert, below);
         }
     } else if let Value::Map(entries) = value {
         for (_, item) in entries {
-            convert_within(item, convert, distance);
+            convert_within(item, convert, below);
         }
     }
 }
