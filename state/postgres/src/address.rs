@@ -212,7 +212,8 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
     // Stores and leases need the primary, whatever `target_session_attrs` is.
     config.target_session_attrs(TargetSessionAttrs::ReadWrite);
     if config.get_application_name().is_none() {
-        config.application_name("treewarden");
+        let fallback = parameters.get("fallback_application_name");
+        config.application_name(fallback.unwrap_or("treewarden"));
     }
     if config.get_tcp_user_timeout().is_none() {
         config.tcp_user_timeout(TCP_USER_TIMEOUT);
@@ -222,6 +223,12 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
             .keepalives_idle(KEEPALIVE_IDLE)
             .keepalives_interval(KEEPALIVE_INTERVAL)
             .keepalives_retries(KEEPALIVE_RETRIES);
+    }
+    // This is libpq's name for `keepalives_retries`. Its 0 selects a default.
+    match parameters.get("keepalives_count").map(str::parse) {
+        None | Some(Ok(0)) => {}
+        Some(Ok(count)) => _ = config.keepalives_retries(count),
+        Some(Err(_)) => return Err(AddressError::new("keepalives_count must be a number")),
     }
     Ok(config)
 }
@@ -259,6 +266,11 @@ fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
         };
         let host = hosts.get(at).filter(|host| !host.is_empty());
         let host = host.or(ips.get(at)).unwrap_or(&"localhost").to_string();
+        if host.starts_with('@') {
+            return Err(AddressError::new(
+                "a host that starts with @ is an abstract socket, which is not supported",
+            ));
+        }
         Ok(Server { host, ip, port })
     };
     (0..count).map(server).collect()

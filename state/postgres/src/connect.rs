@@ -4,6 +4,7 @@ use std::error::Error as _;
 use std::future::poll_fn;
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::time::Duration;
 
 use tokio::net::lookup_host;
 use tokio::time::timeout;
@@ -92,10 +93,7 @@ impl Address {
         tls: &MakeRustlsConnect,
         failures: &mut Vec<ConnectError>,
     ) -> Option<Client> {
-        let limit = *self
-            .config
-            .get_connect_timeout()
-            .unwrap_or(&CONNECT_TIMEOUT);
+        let limit = self.connect_timeout();
         let transient = |cause: &dyn std::fmt::Display| ConnectError {
             kind: ConnectErrorKind::Transient,
             text: format!("error connecting to server: {cause}"),
@@ -144,6 +142,11 @@ impl Address {
             }
         }
         None
+    }
+
+    pub(crate) fn connect_timeout(&self) -> Duration {
+        let configured = self.config.get_connect_timeout();
+        configured.copied().unwrap_or(CONNECT_TIMEOUT)
     }
 
     fn config_for(&self, server: &Server) -> Config {

@@ -17,10 +17,12 @@ const PARAMETERS: &[(&str, Option<&str>)] = &[
     ("channel_binding", Some("PGCHANNELBINDING")),
     ("connect_timeout", Some("PGCONNECT_TIMEOUT")),
     ("dbname", Some("PGDATABASE")),
+    ("fallback_application_name", None),
     ("gssencmode", None),
     ("host", Some("PGHOST")),
     ("hostaddr", Some("PGHOSTADDR")),
     ("keepalives", None),
+    ("keepalives_count", None),
     ("keepalives_idle", None),
     ("keepalives_interval", None),
     ("keepalives_retries", None),
@@ -41,14 +43,51 @@ const PARAMETERS: &[(&str, Option<&str>)] = &[
     ("user", Some("PGUSER")),
 ];
 
+/// The options of libpq that make no difference here, whatever their value is.
+const IGNORED: &[&str] = &[
+    "client_encoding",
+    "gssdelegation",
+    "gsslib",
+    "krbsrvname",
+    "max_protocol_version",
+    "sslcompression",
+];
+
+/// The remaining options of libpq, each with those values that ask for what happens anyway.
+const UNSUPPORTED: &[(&str, &[&str])] = &[
+    ("min_protocol_version", &["3.0"]),
+    ("oauth_client_id", &[]),
+    ("oauth_client_secret", &[]),
+    ("oauth_issuer", &[]),
+    ("oauth_scope", &[]),
+    ("replication", &["0", "false", "no", "off"]),
+    ("require_auth", &[]),
+    ("requirepeer", &[]),
+    ("scram_client_key", &[]),
+    ("scram_server_key", &[]),
+    ("service", &[]),
+    ("ssl_max_protocol_version", &["TLSv1.3"]),
+    ("ssl_min_protocol_version", &["TLSv1", "TLSv1.1", "TLSv1.2"]),
+    ("sslcertmode", &["allow"]),
+    ("sslcrl", &[]),
+    ("sslcrldir", &[]),
+    ("sslkeylogfile", &[]),
+    ("sslpassword", &[]),
+];
+
 /// Variables that select a server or restrict connections in libpq, but have no effect here.
 const UNSUPPORTED_VARIABLES: &[&str] = &[
+    "PGMINPROTOCOLVERSION",
     "PGREQUIREAUTH",
     "PGREQUIREPEER",
+    "PGREQUIRESSL",
     "PGSERVICE",
+    "PGSSLCERTMODE",
     "PGSSLCRL",
     "PGSSLCRLDIR",
+    "PGSSLMAXPROTOCOLVERSION",
     "PGSSLMINPROTOCOLVERSION",
+    "PGSSLNEGOTIATION",
 ];
 
 /// Returns the value of an environment variable.
@@ -104,9 +143,14 @@ impl Parameters {
                     "an option has no value; write options as name=value, and an & in a value as %26",
                 ));
             };
-            match known(&percent_decode_str(name).decode_utf8_lossy()) {
+            let decoded = percent_decode_str(name).decode_utf8_lossy();
+            let unsupported = UNSUPPORTED.iter().find(|option| option.0 == decoded);
+            let is_neutral =
+                |(_, neutral): &(_, &[_])| value.is_empty() || neutral.contains(&value);
+            match known(&decoded) {
                 Some(name) => self.set(name, value)?,
-                None if follows_password => {
+                None if IGNORED.contains(&&*decoded) || unsupported.is_some_and(is_neutral) => {}
+                None if follows_password && unsupported.is_none() => {
                     return Err(AddressError::new(
                         "an option after the password is not supported; write an & in a password as %26",
                     ));
@@ -127,6 +171,18 @@ impl Parameters {
         if name == "password" {
             self.password = (!encoded.is_empty()).then(|| decoded.collect());
             return Ok(());
+        }
+        // Messages quote these values. Other ones either fail to parse or are never shown.
+        let is_shown = matches!(
+            name,
+            "host" | "dbname" | "user" | "passfile" | "sslcert" | "sslkey" | "sslrootcert"
+        );
+        let lowercase = encoded.to_ascii_lowercase();
+        if is_shown && (lowercase.contains("password=") || lowercase.contains("pwd=")) {
+            return Err(AddressError::new(format!(
+                "its {name} seems to contain a password; write ? before the first option, and & \
+                 before each other one"
+            )));
         }
         let not_text = |_| AddressError::new(format!("the value of {name} is not UTF-8"));
         let value = decoded.decode_utf8().map_err(not_text)?;

@@ -40,6 +40,8 @@ pub(crate) struct Tls {
     certificate: Option<PathBuf>,
     key: Option<PathBuf>,
     sends_sni: bool,
+    /// Whether the handshake starts without a request for TLS.
+    is_direct: bool,
     /// libpq's directory of default files, usually `~/.postgresql`.
     directory: Option<PathBuf>,
     system_roots: Arc<SystemRoots>,
@@ -85,6 +87,7 @@ impl Tls {
             certificate: parameters.get("sslcert").map(PathBuf::from),
             key: parameters.get("sslkey").map(PathBuf::from),
             sends_sni: parameters.flag("sslsni")?.unwrap_or(true),
+            is_direct: parameters.get("sslnegotiation") == Some("direct"),
             directory,
             system_roots: Arc::default(),
         })
@@ -118,6 +121,9 @@ impl Tls {
             None => builder.with_no_client_auth(),
         };
         config.enable_sni = self.sends_sni;
+        if self.is_direct {
+            config.alpn_protocols = vec![b"postgresql".to_vec()];
+        }
         Ok(MakeRustlsConnect::new(config))
     }
 

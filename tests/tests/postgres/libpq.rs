@@ -169,6 +169,25 @@ const NAMED: &str = "app@localhost:$PORT";
 const UNNAMED: &str = "app@127.0.0.1:$PORT";
 
 #[tokio::test]
+async fn options_of_libpq_connect_as_they_do_with_psql() {
+    let Some(f) = Fixture::start("san", &["tls"]) else {
+        return;
+    };
+    let url = format!("{NAMED}/tls?sslmode=verify-full&sslrootcert=~/ca.crt");
+    for options in [
+        "keepalives=1&keepalives_idle=30&keepalives_interval=10&keepalives_count=3",
+        "keepalives=0&keepalives_count=0&tcp_user_timeout=0&connect_timeout=0",
+        "client_encoding=auto&fallback_application_name=shop&sslcompression=0",
+        "krbsrvname=postgres&gsslib=gssapi&ssl_min_protocol_version=TLSv1.2",
+    ] {
+        f.same(&format!("{url}&{options}"), Encrypted).await;
+    }
+    // Only PostgreSQL 17 and later accept it.
+    let direct = format!("{url}&sslnegotiation=direct");
+    assert_eq!(f.connect(&direct).await.0, f.psql(&direct));
+}
+
+#[tokio::test]
 async fn each_sslmode_follows_libpq_with_a_private_ca() {
     let Some(f) = Fixture::start("san", &["tls", "plain"]) else {
         return;

@@ -1,8 +1,13 @@
 //! PostgreSQL as providers run it: behind a proxy, with several hosts and a synchronous standby.
 
 use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
 
 use futures_util::future::join_all;
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
 use treewarden_persistence::storage::{Postgres, PostgresService};
 use treewarden_persistence::{AppendError, Expected, NewEvent, Store, StoreOptions};
 use treewarden_test_support::{soon, until};
@@ -13,7 +18,7 @@ use super::server::Server;
 
 /// Opens a store that writes nothing in the background.
 async fn open(storage: Postgres) -> Store {
-    let options = StoreOptions::new().seal_after(std::time::Duration::from_secs(600));
+    let options = StoreOptions::new().seal_after(Duration::from_secs(600));
     soon(options.open(storage)).await.unwrap()
 }
 
@@ -38,6 +43,64 @@ async fn silent_first_host_is_skipped() {
     silent.is_paused.store(true, Relaxed);
     let store = open(Postgres::at(url_of_both(&silent, &working)).schema("silent_host")).await;
     assert_eq!(write(&store, b"").await.unwrap(), 1);
+}
+
+#[tokio::test]
+async fn third_host_is_reached_after_two_silent_ones() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let silent = Proxy::to(server.port);
+    silent.is_paused.store(true, Relaxed);
+    let ports = [silent.port, silent.port, server.port];
+    let hosts = ports.map(|port| format!("127.0.0.1:{port}")).join(",");
+    let url = format!("postgres://trusted@{hosts}/postgres?sslmode=disable");
+    let opening = StoreOptions::new().open(Postgres::at(url).schema("third_host"));
+    assert_eq!(write(&opening.await.unwrap(), b"").await.unwrap(), 1);
+}
+
+/// Forwards connections until it is dropped. They then stay open and silent, like those whose next
+/// retransmission is far away.
+async fn forward(listener: &TcpListener, port: u16, kept: &mut Vec<std::net::TcpStream>) {
+    let mut copies = JoinSet::new();
+    loop {
+        let client = listener.accept().await.unwrap().0.into_std().unwrap();
+        kept.push(client.try_clone().unwrap());
+        let mut client = TcpStream::from_std(client).unwrap();
+        let mut server = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
+        copies.spawn(async move { copy_bidirectional(&mut client, &mut server).await });
+    }
+}
+
+#[tokio::test]
+async fn append_moves_to_a_new_connection_once_packets_pass_again() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let listener = socket.listen(1).unwrap();
+    let address = listener.local_addr().unwrap();
+    let storage = Postgres::at(server.trusted_url_at(address.port())).schema("dropped_packets");
+    let mut kept = Vec::new();
+    let store = tokio::select! {
+        store = open(storage) => store,
+        () = forward(&listener, server.port, &mut kept) => unreachable!(),
+    };
+    let network = async {
+        // A full backlog drops the packets of new connections.
+        let second = Duration::from_secs(1);
+        let mut backlog = Vec::new();
+        while let Ok(stream) = timeout(second, TcpStream::connect(address)).await {
+            backlog.push(stream);
+        }
+        sleep(8 * second).await;
+        forward(&listener, server.port, &mut kept).await;
+    };
+    tokio::select! {
+        written = soon(write(&store, b"")) => assert_eq!(written.unwrap(), 1),
+        () = network => unreachable!(),
+    }
 }
 
 #[tokio::test]

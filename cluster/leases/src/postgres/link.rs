@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::time::Duration;
 
 use tokio::sync::Mutex;
-use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
 use treewarden_base::task;
@@ -13,9 +11,6 @@ use treewarden_postgres::{Address, ConnectErrorKind, describe, ends_session, is_
 
 use super::statements::Statements;
 use crate::provider::Failure;
-
-/// The timeout for connecting, including the TLS handshake and authentication.
-const CONNECT_MAX: Duration = Duration::from_secs(20);
 
 /// One connection, on which concurrent requests are pipelined.
 #[derive(Debug)]
@@ -45,17 +40,17 @@ impl Link {
             return Ok(client.clone());
         }
         let address = self.address.clone();
-        let connecting = task::spawn(timeout(CONNECT_MAX, async move {
+        let connecting = task::spawn(async move {
             let connected = address.connect().await;
             connected.map(|client| current.insert(Arc::new(client)).clone())
-        }));
+        });
         let place = self.address.place();
         match connecting.await {
-            Ok(Ok(Ok(client))) => {
+            Ok(Ok(client)) => {
                 self.has_connected.store(true, Relaxed);
                 Ok(client)
             }
-            Ok(Ok(Err(error))) => {
+            Ok(Err(error)) => {
                 let why = format!("{place}: {error}");
                 let is_outage =
                     error.kind() == ConnectErrorKind::Transient || self.has_connected.load(Relaxed);
@@ -65,8 +60,8 @@ impl Link {
                     Failure::Lasting(why)
                 })
             }
-            Ok(Err(_)) | Err(_) => Err(Failure::passing(format!(
-                "{place}: failed to connect within {CONNECT_MAX:?}"
+            Err(_) => Err(Failure::passing(format!(
+                "{place}: the attempt to connect was interrupted"
             ))),
         }
     }

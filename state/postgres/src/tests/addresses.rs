@@ -120,6 +120,16 @@ fn invalid_url_is_explained_without_its_password() {
             "verify-full",
         ),
         ("postgres://app:s3cret@/shop", "?host="),
+        ("postgres://db/shop&password=s3cret", "first option"),
+        ("postgres://db;Password=s3cret", "first option"),
+        ("postgres://db/?dbname=shop;pwd=s3cret", "first option"),
+        (
+            "postgres://db/?sslrootcert=a?password=s3cret",
+            "first option",
+        ),
+        ("postgres://db/?password=s3cret&sslcrl=x", "sslcrl"),
+        ("postgres://db/?sslpassword=s3cret&s3cret=x", "sslpassword"),
+        ("postgres:///shop?host=@s3cret", "abstract"),
     ] {
         let error = parse(url, &[]).expect_err(url).to_string();
         assert!(
@@ -133,4 +143,33 @@ fn invalid_url_is_explained_without_its_password() {
 fn error_names_the_variables_that_may_have_caused_it() {
     let error = parse("postgres://db/shop", &[("PGSSLMODE", "on")]).expect_err("it is invalid");
     assert!(error.to_string().contains("sets PGSSLMODE"), "{error}");
+}
+
+#[test]
+fn each_option_of_libpq_is_accepted_or_refused_by_name() {
+    let accepted = "user=a passfile=a channel_binding=require connect_timeout=1 dbname=a host=a \
+        port=1 client_encoding=UTF8 options=a application_name=a fallback_application_name=a \
+        keepalives=1 keepalives_idle=1 keepalives_interval=1 keepalives_count=1 tcp_user_timeout=1 \
+        hostaddr=::1 sslmode=require sslnegotiation=direct sslcompression=0 sslcert=a sslkey=a \
+        sslcertmode=allow sslrootcert=a sslsni=0 min_protocol_version=3.0 max_protocol_version=latest \
+        ssl_min_protocol_version=TLSv1.2 ssl_max_protocol_version=TLSv1.3 gssencmode=disable \
+        krbsrvname=a gsslib=a gssdelegation=0 replication=false target_session_attrs=any \
+        load_balance_hosts=random";
+    for option in accepted.split(' ') {
+        parse(&format!("postgres://db/?password=a&{option}"), &[]).expect(option);
+    }
+    let refused = "service=a sslcertmode=require sslpassword=a sslcrl=a sslcrldir=a requirepeer=a \
+        require_auth=md5 min_protocol_version=3.2 ssl_min_protocol_version=TLSv1.3 \
+        ssl_max_protocol_version=TLSv1.2 gssencmode=require replication=database scram_client_key=a \
+        scram_server_key=a oauth_issuer=a oauth_client_id=a oauth_client_secret=a oauth_scope=a \
+        sslkeylogfile=a keepalives_count=a";
+    for option in refused.split(' ') {
+        let error = parse(&format!("postgres://db/?password=a&{option}"), &[]).expect_err(option);
+        let (name, _) = option.split_once('=').expect(option);
+        assert!(error.to_string().contains(name), "{error}");
+    }
+    let url = "postgres://db?keepalives_count=7&fallback_application_name=shop";
+    let config = parse(url, &[]).expect(url).config;
+    assert_eq!(config.get_keepalives_retries(), Some(7));
+    assert_eq!(config.get_application_name(), Some("shop"));
 }

@@ -19,13 +19,16 @@ use crate::storage::StorageErrorKind::Failed;
 
 /// Older versions are unmaintained and untested.
 const VERSION_MIN: i32 = 12;
-/// The timeout for getting a connection, including the TLS handshake and authentication.
+/// The timeout for getting a connection, including the TLS handshake and authentication. An
+/// address with several servers gets the time to try them all.
 const READY: Duration = Duration::from_secs(20);
 /// The interval of warnings about slow requests.
 pub(super) const SLOW: Duration = Duration::from_secs(10);
 /// A statement that takes this long starts the search for a new primary.
 const PROBE_AFTER: Duration = Duration::from_secs(3);
 const PROBE_EVERY: Duration = Duration::from_secs(1);
+/// After this many unanswered probes in a row, the network counts as interrupted.
+const UNANSWERED_MIN: u32 = 2;
 /// After a refused connection, requests wait this long for a working one before another is opened.
 const REFUSAL_PAUSE: Duration = Duration::from_secs(1);
 /// How long a refused connection is reported if none is opened afterwards.
@@ -52,6 +55,10 @@ struct Connector {
     generation: AtomicU64,
     /// The start time of the server that the newest connection has reached, which identifies it.
     instance: AtomicI64,
+    /// The number of interruptions of the network that have ended.
+    interruptions: AtomicU64,
+    /// Wakes [`Pool::watch_network`].
+    is_waiting: Notify,
     /// When and why the last attempt to connect failed.
     refusal: Mutex<Option<(Instant, String)>>,
 }
@@ -74,6 +81,8 @@ impl Pool {
             address,
             generation: AtomicU64::new(0),
             instance: AtomicI64::new(0),
+            interruptions: AtomicU64::new(0),
+            is_waiting: Notify::new(),
             refusal: Mutex::default(),
         };
         // The last connection is reused first, so that surplus ones become idle.
@@ -113,10 +122,16 @@ impl Pool {
 
     pub(super) async fn get(&self) -> Result<Connection<'_>, Failure> {
         // Connecting needs a large future, which every request would otherwise contain.
-        let pooled = timeout(READY, Box::pin(self.take_or_open())).await;
+        let mut taking = Box::pin(self.take_or_open());
+        let mut limit = READY;
+        let mut pooled = timeout(limit, &mut taking).await;
+        if pooled.is_err() {
+            limit = limit.max(Box::pin(self.connections.manager().address.search_time()).await);
+            pooled = timeout(limit - READY, taking).await;
+        }
         let pooled = pooled.map_err(|_| {
-            let silence = || format!("failed to connect within {} s", READY.as_secs());
-            Failure::Unready(self.refusal_within(READY).unwrap_or_else(silence))
+            let silence = || format!("failed to connect within {} s", limit.as_secs());
+            Failure::Unready(self.refusal_within(limit).unwrap_or_else(silence))
         })??;
         Ok(Connection { pool: self, pooled })
     }
@@ -144,7 +159,24 @@ impl Pool {
     pub(super) async fn search_for_new_primary(self: Arc<Self>) {
         loop {
             self.has_slow_statement.notified().await;
-            let _ = timeout(READY, self.connections.manager().open()).await;
+            let _ = self.connections.manager().open().await;
+            sleep(PROBE_EVERY).await;
+        }
+    }
+
+    /// Notices the end of an interruption of the network while requests wait. They then start again
+    /// on new connections, because TCP retransmits at ever longer intervals.
+    pub(super) async fn watch_network(self: Arc<Self>) {
+        let connector = self.connections.manager();
+        loop {
+            connector.is_waiting.notified().await;
+            let mut unanswered = 0_u32;
+            while connector.address.drops_packets(PROBE_EVERY).await {
+                unanswered = unanswered.saturating_add(1);
+            }
+            if unanswered >= UNANSWERED_MIN {
+                connector.interruptions.fetch_add(1, Relaxed);
+            }
             sleep(PROBE_EVERY).await;
         }
     }
@@ -191,6 +223,7 @@ impl Connection<'_> {
         let begun = Instant::now();
         let mut work = Box::pin(work);
         let connector = pool.connections.manager();
+        let interruptions = connector.interruptions.load(Relaxed);
         let mut next_warning = SLOW;
         let result = loop {
             if let Ok(result) = timeout(PROBE_EVERY, &mut work).await {
@@ -200,6 +233,10 @@ impl Connection<'_> {
                 break Err(Failure::Abandoned);
             }
             if begun.elapsed() >= PROBE_AFTER {
+                if interruptions != connector.interruptions.load(Relaxed) {
+                    break Err(Failure::Abandoned);
+                }
+                connector.is_waiting.notify_one();
                 pool.has_slow_statement.notify_one();
             }
             if begun.elapsed() >= next_warning {
@@ -231,9 +268,24 @@ impl Deref for Connection<'_> {
 
 impl Connector {
     async fn open(&self) -> Result<Pooled, Failure> {
+        let interruptions = self.interruptions.load(Relaxed);
+        let mut opening = Box::pin(self.open_once());
+        while interruptions == self.interruptions.load(Relaxed) {
+            if let Ok(opened) = timeout(PROBE_EVERY, &mut opening).await {
+                return opened;
+            }
+            self.is_waiting.notify_one();
+        }
+        opening.set(self.open_once());
+        opening.await
+    }
+
+    async fn open_once(&self) -> Result<Pooled, Failure> {
         let generation = self.generation.load(Relaxed);
         let client = self.address.connect().await.map_err(Failure::Connect)?;
-        let instance = check(&client, &self.address).await?;
+        let checked = timeout(READY, check(&client, &self.address)).await;
+        let instance =
+            checked.map_err(|_| Failure::Unready("the server does not respond".into()))??;
         self.instance.store(instance, Relaxed);
         Ok(Pooled {
             client,

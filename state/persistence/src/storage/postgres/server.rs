@@ -53,6 +53,7 @@ impl Server {
         let pool = Arc::new(Pool::new(address, limits));
         runtime.spawn(erased(pool.clone().close_idle_connections()));
         runtime.spawn(erased(pool.clone().search_for_new_primary()));
+        runtime.spawn(erased(pool.clone().watch_network()));
         Ok(Self {
             batches: Batches::start(&pool, &runtime),
             pool,
