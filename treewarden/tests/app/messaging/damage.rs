@@ -158,6 +158,34 @@ fn derived_records_are_rebuilt_on_disk() {
 }
 
 #[test]
+fn backup_omits_damaged_digests_and_ages_and_its_restore_has_all_keys() {
+    simulate_small(async || {
+        let dir = temp_dir();
+        let (mut app, script) = start(1, dir.path()).await;
+        for key in 1..=520 {
+            append(&app, "a", key).await.unwrap();
+        }
+        sleep(MINUTE).await;
+        flip(&app, "/key-digests", 1..=1);
+        flip(&app, "/key-ages", ALL);
+        crash(&mut app).await;
+        let started = bank::act(app.system(0), "start", "full").await.unwrap();
+        sleep(MINUTE / 6).await;
+        let run = started.rsplit(' ').next().unwrap();
+        let progress = bank::act(app.system(0), "progress", run).await.unwrap();
+        assert!(progress.starts_with("done"), "{progress}");
+        drop(app);
+
+        let builder = TestClusterBuilder::new(1).configure(bank::from(dir.path()));
+        let starting = builder.start(move |app| probes(app, &script));
+        let restored = starting.await.unwrap();
+        for key in [1, 257, 520, 521] {
+            assert_eq!(append(&restored, "a", key).await, Ok(key));
+        }
+    });
+}
+
+#[test]
 fn discarding_a_damaged_timer_keeps_the_other_timers() {
     simulate_small(async || {
         let dir = temp_dir();

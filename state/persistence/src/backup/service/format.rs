@@ -79,7 +79,7 @@ pub(super) struct Extent {
 }
 
 /// What a backup has of one journal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Summary {
     /// The journal has the events after `deleted`, up to `last`.
     pub(super) deleted: u64,

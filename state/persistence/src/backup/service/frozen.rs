@@ -249,7 +249,13 @@ pub(super) async fn read_piece(
                 text
             }
         };
-        let copied = copy(contents, want, &mut spent).await;
+        let copied = match copy(contents, want, &mut spent).await {
+            Err(error) if error.is_damage() && is_derived(&want.journal) => {
+                tracing::warn!(journal = want.journal, %error, "a backup omits unreadable derived data");
+                Ok((emptied(want), Body::default(), true))
+            }
+            copied => copied,
+        };
         let (change, body, is_complete) = copied.map_err(failed)?;
         if is_complete {
             served += 1;
@@ -270,6 +276,22 @@ pub(super) async fn read_piece(
         partial,
         block: (!changes.is_empty()).then(block),
     })
+}
+
+/// Returns whether an app computes this journal again if it is empty.
+fn is_derived(journal: &str) -> bool {
+    let of_range = journal.strip_prefix("$range/");
+    let name = of_range.and_then(|rest| rest.split_once('/'));
+    matches!(name, Some((_, "key-digests" | "key-ages")))
+}
+
+fn emptied(want: &Want) -> Change {
+    Change {
+        journal: want.journal.clone(),
+        summary: Some(Summary::default()),
+        is_reset: true,
+        has_snapshots: false,
+    }
 }
 
 /// Copies what the backup lacks of a journal, or the first events of that. Also returns
