@@ -259,7 +259,8 @@ pub(crate) async fn delete(
         .map(drop)
 }
 
-/// Makes one attempt of a request that takes effect only once. `entity` is `type/key`.
+/// Makes one attempt of a request that takes effect only once. `entity` is `type/key`. The attempt
+/// ends with a failover of the entity's range.
 pub(crate) async fn ask_once(
     shared: &Shared,
     entity: &str,
@@ -275,7 +276,13 @@ pub(crate) async fn ask_once(
     let _permit = admission.enter(&key, None, deadline).await?;
     let context = origin.trace().map(Trace::context).unwrap_or_default();
     let context = context.with_deadline(deadline);
-    Ok(ask(shared, to, &key, command, headers, context).await?)
+    // A link to a lost node can stay silent for much longer than its failover takes.
+    let failover = shared.agreement.failover(Range::of(&key));
+    tokio::select! {
+        biased;
+        asked = ask(shared, to, &key, command, headers, context) => Ok(asked?),
+        () = failover => Err(AskError::Disconnected.into()),
+    }
 }
 
 /// Like [`ask_once`], for a caller that treats all errors alike.
