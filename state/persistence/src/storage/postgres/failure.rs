@@ -18,7 +18,7 @@ pub(super) enum Failure {
     Connect(ConnectError),
     /// No connection became ready, for this reason.
     Unready(String),
-    /// The request was sent to a server that another one has replaced.
+    /// The request was sent to a server that was replaced since, or into an interrupted network.
     Abandoned,
     /// Another transaction has locked the store, and nothing was changed.
     Locked,
@@ -178,7 +178,7 @@ impl Failure {
             }
             Self::Unready(text) => text.clone(),
             Self::Abandoned => {
-                "the server does not respond, and another one has replaced it".into()
+                "the server does not respond, and was replaced or unreachable".into()
             }
             Self::Locked => "another transaction has locked the store; see pg_locks".into(),
             Self::Connect(error) => error.to_string(),
