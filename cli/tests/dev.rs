@@ -159,3 +159,33 @@ fn one_node_needs_a_database_and_gets_no_node_file() {
         "{text}"
     );
 }
+
+#[test]
+fn database_of_the_shell_is_never_used() {
+    let dir = temp_dir();
+    let run = |variables: &[(&str, &str)]| {
+        let mut dev = dev(&dir, "env | grep ^TREEWARDEN__");
+        said(&dev.envs(variables.iter().copied()).output().unwrap())
+    };
+    let (text, _) = run(&[
+        ("TREEWARDEN__DATABASE_URL", "postgres://production"),
+        ("TREEWARDEN__CLUSTER", "postgres"),
+        ("TREEWARDEN__BACKUP_DIR", "production"),
+        ("TREEWARDEN__LOG", "debug"),
+    ]);
+    assert!(
+        !text.contains("production") && !text.contains("CLUSTER="),
+        "{text}"
+    );
+    for expected in ["ignoring", "NODE_FILE=", "LOG=debug"] {
+        assert!(text.contains(expected), "{text}");
+    }
+
+    let file = path_in(&dir, "shop.toml");
+    std::fs::write(&file, "database_url = 'postgres://production'").unwrap();
+    let (text, code) = run(&[("TREEWARDEN_CONFIG", &file)]);
+    assert!(
+        text.contains("sets database_url") && code == Some(2),
+        "{text}"
+    );
+}

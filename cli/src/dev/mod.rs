@@ -3,6 +3,7 @@
 //! The nodes listen on loopback only. Each runs in its own process group, so a signal also reaches
 //! the processes that it has started, and Ctrl-C in the terminal reaches only this command.
 
+mod inherited;
 mod keys;
 mod layout;
 mod log;
@@ -10,7 +11,6 @@ mod machine;
 mod process;
 
 use std::collections::BTreeMap;
-use std::env::var_os;
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -76,6 +76,8 @@ pub(crate) enum DevError {
     Spawn { program: OsString, error: io::Error },
     #[error("a cluster with voters needs at least 3 nodes; raise --nodes, or pass --database-url")]
     TooFewNodes,
+    #[error("{} sets database_url; pass --database-url, or unset TREEWARDEN_CONFIG", .0.display())]
+    DatabaseInFile(PathBuf),
     #[error("all nodes have exited; their last lines are above")]
     AllExited,
     #[error(transparent)]
@@ -84,7 +86,10 @@ pub(crate) enum DevError {
 
 impl DevError {
     pub(crate) fn is_of_input(&self) -> bool {
-        matches!(self, Self::Spawn { .. } | Self::TooFewNodes)
+        matches!(
+            self,
+            Self::Spawn { .. } | Self::TooFewNodes | Self::DatabaseInFile(_)
+        )
     }
 }
 
@@ -112,10 +117,17 @@ async fn run(args: &Args) -> Result<(), DevError> {
             while signals.recv().await.is_some() && events.send(Event::Quit).await.is_ok() {}
         });
     }
-    let inherited = || var_os("TREEWARDEN__CLUSTER").and(var_os("TREEWARDEN__DATABASE_URL"));
-    let replicas_url = args.database_url.clone().or_else(inherited);
+    let replicas_url = args.database_url.clone();
     if replicas_url.is_none() && args.nodes < 3 {
         return Err(DevError::TooFewNodes);
+    }
+    let withheld = inherited::withheld(replicas_url.as_deref())?;
+    if !withheld.is_empty() {
+        let names = withheld.join(", ");
+        writeln!(
+            io::stdout(),
+            "dev | ignoring {names}; only --database-url selects a database"
+        )?;
     }
     let mut layout = Layout::open(&args.dir, args.port, replicas_url)?;
     let nodes = usize::from(args.nodes).max(layout.earlier_nodes());
@@ -129,7 +141,7 @@ async fn run(args: &Args) -> Result<(), DevError> {
             let text = match command {
                 Command::Start(node) => {
                     layout.grow_to(node)?;
-                    let process = Process::start(&args.program, &layout, node, &events)?;
+                    let process = Process::start(&args.program, &layout, &withheld, node, &events)?;
                     processes.insert(node, process);
                     continue;
                 }

@@ -45,10 +45,15 @@ impl Process {
     pub(super) fn start(
         program: &[OsString],
         layout: &Layout,
+        withheld: &[String],
         node: usize,
         events: &Sender<Event>,
     ) -> Result<Self, DevError> {
-        let mut child = Command::new(&program[0])
+        let mut command = Command::new(&program[0]);
+        for name in withheld {
+            command.env_remove(name);
+        }
+        let mut child = command
             .args(&program[1..])
             .envs(layout.variables(node))
             .process_group(0)
