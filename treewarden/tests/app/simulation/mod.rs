@@ -5,6 +5,7 @@ mod faults;
 mod late_calls;
 mod ledger;
 mod majority;
+mod readiness;
 mod recovery;
 mod repeated_keys;
 mod replay;
