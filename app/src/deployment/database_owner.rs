@@ -1,4 +1,4 @@
-//! Identifies a cluster to its database, and lets the nodes agree on a promoted standby.
+//! Identifies a cluster to its database, and lets the nodes agree on which copy of it they use.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,8 +6,8 @@ use std::time::Duration;
 use ring::hmac;
 use tokio::time::sleep;
 use treewarden_base::random::fresh_seed;
-use treewarden_cluster::NodeConfig;
 use treewarden_cluster::node::Key;
+use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusError};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
@@ -15,6 +15,18 @@ use treewarden_supervisor::Child;
 use super::database_monitor::{CHECK_EVERY, CHILD, DatabaseMonitor};
 
 const RAFT_RETRY: Duration = Duration::from_millis(100);
+const UNCOMPARED: &str = "this node has not yet compared its database with that of the voters";
+const ON_A_COPY: &str = "running voters use another copy of this database; give all nodes the same \
+                         database_url";
+
+/// The timelines of the voters, compared with that of this node.
+#[derive(Default)]
+struct Votes {
+    same: usize,
+    /// The number of other running voters with the same timeline, and with another one.
+    running_with: usize,
+    running_against: usize,
+}
 
 /// What the monitor needs of a node's configuration.
 #[derive(Clone)]
@@ -51,14 +63,20 @@ impl DatabaseMonitor {
         self: Arc<Self>,
         membership: Membership,
         consensus: Consensus,
+        node: Arc<Node>,
     ) -> Child {
         Child::future(CHILD, move || {
             self.clone()
-                .run_on_node(membership.clone(), consensus.clone())
+                .run_on_node(membership.clone(), consensus.clone(), node.clone())
         })
     }
 
-    async fn run_on_node(self: Arc<Self>, membership: Membership, consensus: Consensus) {
+    async fn run_on_node(
+        self: Arc<Self>,
+        membership: Membership,
+        consensus: Consensus,
+        node: Arc<Node>,
+    ) {
         let membership = &membership;
         let consensus = &consensus;
         // The Raft store reports its own problems.
@@ -68,11 +86,12 @@ impl DatabaseMonitor {
                 Err(_) => sleep(RAFT_RETRY).await,
             }
         };
+        self.service.hold_stores(Some(UNCOMPARED));
         self.service
             .identify(id, membership.key_fingerprints.clone());
         tokio::join!(
             self.keep_checking(CHECK_EVERY),
-            self.accept_promotions(membership, consensus)
+            self.compare_timelines(membership, consensus, &node)
         );
     }
 
@@ -87,22 +106,31 @@ impl DatabaseMonitor {
         Ok(id)
     }
 
-    /// Accepts a promoted standby once a majority of the voters uses it. A single node that was
-    /// given the address of a clone therefore keeps refusing its outdated stores.
-    async fn accept_promotions(&self, membership: &Membership, consensus: &Consensus) {
+    /// Keeps a node that has started on a copy of the database from using it, because a fresh copy
+    /// has valid fencing tokens. Accepts a promoted standby once a majority of the voters uses it.
+    async fn compare_timelines(&self, membership: &Membership, consensus: &Consensus, node: &Node) {
         let mut accepted = None;
+        let mut is_held = true;
         loop {
             if let Some(timeline) = self.service.status().timeline
                 && accepted != Some(timeline)
             {
-                match self.vote(timeline, membership, consensus).await {
-                    Ok(has_majority) => accepted = has_majority.then_some(timeline),
-                    Err(error) => {
-                        tracing::debug!(target: "treewarden::app", %error, "failed to compare the database with that of other nodes")
+                let comparing = async {
+                    let votes = self.vote(timeline, membership, consensus, node).await?;
+                    let has_majority = 2 * votes.same > membership.voters.len();
+                    if has_majority {
+                        self.service.accept_promotion().await?;
+                        accepted = Some(timeline);
                     }
+                    is_held &= !has_majority && votes.running_against > votes.running_with;
+                    self.service.hold_stores(is_held.then_some(ON_A_COPY));
+                    Ok::<_, Failure>(())
+                };
+                if let Err(error) = comparing.await {
+                    tracing::debug!(target: "treewarden::app", %error, "failed to compare the database with that of other nodes");
                 }
             }
-            sleep(CHECK_EVERY).await;
+            sleep(if is_held { RAFT_RETRY } else { CHECK_EVERY }).await;
         }
     }
 
@@ -111,26 +139,26 @@ impl DatabaseMonitor {
         timeline: u64,
         membership: &Membership,
         consensus: &Consensus,
-    ) -> Result<bool, Failure> {
+        node: &Node,
+    ) -> Result<Votes, ConsensusError> {
         let value = timeline.to_string().into_bytes();
-        let mut votes = 0;
+        let mut votes = Votes::default();
         for voter in &membership.voters {
             let key = format!("app-database/{}/timeline/{voter}", self.app);
-            if consensus
-                .get(&key)
-                .await?
-                .is_some_and(|entry| entry.value == value)
-            {
-                votes += 1;
-            } else if *voter == membership.node {
+            let is_same = consensus.get(&key).await?.map(|entry| entry.value == value);
+            let is_own = *voter == membership.node;
+            if is_own && is_same != Some(true) {
                 consensus.put(&key, value.clone()).await?;
-                votes += 1;
+            }
+            votes.same += usize::from(is_own || is_same == Some(true));
+            if node
+                .member(voter)
+                .is_some_and(|member| member.state.is_reachable())
+            {
+                votes.running_with += usize::from(is_same == Some(true));
+                votes.running_against += usize::from(is_same == Some(false));
             }
         }
-        let has_majority = 2 * votes > membership.voters.len();
-        if has_majority {
-            self.service.accept_promotion().await?;
-        }
-        Ok(has_majority)
+        Ok(votes)
     }
 }

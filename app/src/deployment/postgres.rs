@@ -68,6 +68,11 @@ impl Schema for PostgresSchema {
         self.service.identify(id, keys);
     }
 
+    #[cfg(feature = "cluster")]
+    fn hold_stores(&self, reason: Option<&'static str>) {
+        self.service.hold_stores(reason);
+    }
+
     fn conflict(&self) -> StorageFuture<'_, Option<String>> {
         Box::pin(self.service.conflict())
     }

@@ -16,6 +16,9 @@ pub(crate) trait Schema: Send + Sync {
 
     fn identify(&self, id: String, keys: Vec<String>);
 
+    #[cfg(feature = "cluster")]
+    fn hold_stores(&self, _reason: Option<&'static str>) {}
+
     fn conflict(&self) -> StorageFuture<'_, Option<String>>;
 
     fn check(&self) -> StorageFuture<'_, ()>;

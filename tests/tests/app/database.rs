@@ -402,6 +402,52 @@ async fn cluster_continues_after_a_failover_has_lost_transfers_and_moves() {
 }
 
 #[tokio::test]
+async fn node_that_starts_on_a_fresh_copy_opens_no_store() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = Arc::new(std::sync::Mutex::new(server.url()));
+    let current = url.clone();
+    let builder = TestClusterBuilder::new(3)
+        .configure(move |config| config.database_url(&*current.lock().unwrap()));
+    let mut bank = builder.start(build).await.unwrap();
+    let dir = temp_dir();
+    let dump = dir.path().join("dump");
+    server.sql("CREATE DATABASE copy");
+    let copy = server.url().replace("/postgres?", "/copy?");
+    for (program, args) in [("pg_dump", ["-Fc", "-f"]), ("pg_restore", ["-d", &copy])] {
+        let output = server.program(program).args(args).arg(&dump).output();
+        assert!(output.as_ref().unwrap().status.success(), "{output:?}");
+    }
+    let on_copy = |select: &str| {
+        let output = server
+            .program("psql")
+            .args(["-XqAt", "-d", &copy, "-c", select])
+            .output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    let claims = "SELECT sum(epoch) FROM test.log WHERE name LIKE 'ranges/%'";
+    let before = on_copy(claims);
+    assert!(!before.is_empty());
+
+    *url.lock().unwrap() = copy.clone();
+    bank.add().await.unwrap();
+    assert!(!is_ready_with(bank.system(3), "another copy").await);
+    // The coordinator may offer ranges to the node, which must not open them.
+    let is_offered = until("an offer", || {
+        (0..256).any(|key| bank.owner(key) == Some(3))
+    });
+    let _ = tokio::time::timeout(Duration::from_secs(5), is_offered).await;
+    bank.kill(3);
+    assert_eq!(on_copy(claims), before);
+
+    *url.lock().unwrap() = server.url();
+    bank.restart(3).await.unwrap();
+    pay(&bank, 1, 1, "after").await;
+    until_paid(&bank, 1, 1).await;
+}
+
+#[tokio::test]
 async fn fenced_node_is_unready_until_its_cluster_takes_the_schema_back() {
     let Some(server) = Server::start() else {
         return;

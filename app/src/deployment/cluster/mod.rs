@@ -142,7 +142,8 @@ impl Foundation {
             .as_ref()
             .map(|database| DatabaseMonitor::register(system, name, database, true));
         if let Some(monitor) = &monitor {
-            children.push(monitor.clone().node_child(membership, consensus.clone()));
+            let monitor = monitor.clone();
+            children.push(monitor.node_child(membership, consensus.clone(), node.clone()));
         }
         let (volumes, stores) = match database {
             Some(database) => (None, Stores::new(move |range| database.of_range(range))),
