@@ -111,11 +111,20 @@ impl Partition {
     pub(super) fn update(&mut self, now: Instant, rows: &Rows) {
         let before = std::mem::take(&mut self.lost);
         let own = rank(rows, &self.name);
+        // If all others report this replica, they are alive, and no later report changes the ranks.
+        let is_missed_by_all = rows
+            .iter()
+            .all(|(peer, row)| *peer == self.name || row.unreached.contains(&self.name));
+        let delay = if is_missed_by_all {
+            self.confirm_after / 3
+        } else {
+            self.confirm_after
+        };
         let mut takes_part = true;
         for (peer, _) in without_contact(rows, &self.name) {
             let since = before.get(peer).copied().unwrap_or(now);
             self.lost.insert(peer.clone(), since);
-            let may_yield = self.group.is_none() || now - since >= self.confirm_after;
+            let may_yield = self.group.is_none() || now - since >= delay;
             takes_part &= !(may_yield && rank(rows, peer) < own);
         }
         let reached = rows

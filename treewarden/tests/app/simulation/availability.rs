@@ -162,15 +162,10 @@ async fn slowest_call(on: On, keys: u64, fault: Fault) -> Duration {
 fn no_call_fails(name: &str, deployments: &[On], fault: Fault) {
     let (ranges, keys) = soak((8, 12), (256, 60));
     for &on in deployments {
-        // Replicas that are partitioned keep their sessions, and must first agree on a side.
-        let limit = match (on, fault) {
-            (On::Replicas, Fault::Follower(NodeFault::Isolated | NodeFault::NoTcp)) => 10 * SECOND,
-            _ => 6 * SECOND,
-        };
         let times = Mutex::new(Vec::new());
         Simulation::new().ranges(&[ranges]).run(async || {
             let slowest = slowest_call(on, keys, fault).await;
-            assert!(slowest <= limit, "a call took {slowest:?} on {on:?}");
+            assert!(slowest <= 6 * SECOND, "a call took {slowest:?} on {on:?}");
             times.lock().unwrap().push(slowest);
         });
         let slowest = times.into_inner().unwrap().into_iter().max().unwrap();
