@@ -11,6 +11,9 @@ use treewarden::app::{
 };
 use treewarden::runtime::{Failure, System};
 
+use super::super::reply_versions::Release;
+use super::cards::{Cards, cards};
+
 pub(super) const ACCOUNTS: usize = 8;
 /// The tally that a schedule increments.
 pub(super) const AUDITS: u32 = 1000;
@@ -281,13 +284,18 @@ pub(super) struct Bank {
     pub(super) tallies: Entities<Tally>,
     pub(super) balances: View<Account, Tally>,
     pub(super) by_balance: Index<Account, Tally, i64>,
+    pub(super) cards: Cards,
+    pub(super) prices: Release,
     pub(super) admin: Admin,
     pub(super) system: System,
     /// It stops rising when the process would not respond to a health probe.
     pub(super) heartbeats: Arc<AtomicU64>,
 }
 
-pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, Failure> {
+pub(super) fn bank(
+    deliveries: Deliveries,
+    prices: fn(&mut App) -> Result<Release, Failure>,
+) -> impl Fn(&mut App) -> Result<Bank, Failure> {
     move |app| {
         let options = EntityOptions::new().idle_after(Duration::from_secs(3));
         let accounts = app.entities_with::<Account>(options)?;
@@ -338,6 +346,8 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
             tallies,
             by_balance: app.index(&balances, "balance", |row| row.0)?,
             balances,
+            cards: cards(app)?,
+            prices: prices(app)?,
             admin: app.admin(),
             system: app.system().clone(),
             heartbeats,

@@ -4,6 +4,7 @@
 //!   restored backup have exact totals. Subscribers get each event once and in order.
 //!   Requests and bulk operations take effect once, and a deleted entity does not return.
 //!   A reply precedes the later messages of its sender, and no call starts after its deadline.
+//! - Each run also checks one of the [duties]: bulk operations, fairness, broadcasts and rollouts.
 //! - Half of the runs upgrade their formats during the faults, and an operator pauses work in half.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
@@ -11,7 +12,9 @@
 //!   afterwards.
 
 mod bank;
+mod cards;
 mod clients;
+mod duties;
 mod episodes;
 mod subscribers;
 
@@ -33,7 +36,11 @@ use self::bank::{
     needs_confirmation, starts_billing,
 };
 use self::clients::{Clients, History, problems};
+use self::duties::Duty;
 use self::subscribers::{Subscriber, follow_broadcasts};
+use super::reply_versions::Release;
+
+const SECOND: Duration = Duration::from_secs(1);
 
 /// The bound for a failover, for pending effects, and for a health report to clear.
 const RECOVERY: Duration = Duration::from_secs(90);
@@ -86,6 +93,26 @@ fn replicas_keep_their_guarantees() {
     seeds(soak(1, 4)).run(async || run(3, Storage::Replicas).await);
 }
 
+#[test]
+fn single_process_fulfills_every_duty() {
+    seeds(soak(1, 8)).run(async || run_duties(1, Storage::Disks, &Duty::ALL).await);
+}
+
+#[test]
+fn replicas_fulfill_the_duties_that_need_several_nodes() {
+    let duties = soak(&[Duty::DenyOnlyNoEffect, Duty::RollOut][..], &Duty::ALL);
+    seeds(soak(1, 4)).run(async || run_duties(3, Storage::Replicas, duties).await);
+}
+
+async fn run_duties(nodes: usize, storage: Storage, duties: &[Duty]) {
+    let deliveries = Deliveries::default();
+    let backups = temp_dir();
+    let mut cluster = start(nodes, storage, 128 << 10, &deliveries, backups.path()).await;
+    for duty in duties {
+        duty.check(&mut cluster, &deliveries).await;
+    }
+}
+
 async fn start(
     nodes: usize,
     storage: Storage,
@@ -111,7 +138,10 @@ async fn start(
         Storage::Replicas => cluster.cluster_on_postgres("postgres://simulated"),
         _ => cluster,
     };
-    cluster.start(bank(deliveries.clone())).await.unwrap()
+    cluster
+        .start(bank(deliveries.clone(), Release::first))
+        .await
+        .unwrap()
 }
 
 /// Runs the clients beside a few random faults, without the long episodes and checks of [`run`].
@@ -200,6 +230,8 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         let problems = async || same(problems(cluster.system(node)), vec![]);
         eventually(&format!("node {node} is healthy"), problems).await;
     }
+    let duty = Duty::ALL[Simulation::random(0..Duty::ALL.len() as u64) as usize];
+    duty.check(&mut cluster, &deliveries).await;
     check_schedule(&mut cluster).await;
     check_distant_timers(&mut cluster).await;
     drop(cluster);
@@ -209,7 +241,10 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     Simulation::note("restoring the newest backup");
     let restored = TestClusterBuilder::new(1)
         .configure(move |config| config.restore_from(backups.path()).index_cache_kib(cache));
-    let mut restored = restored.start(bank(Deliveries::default())).await.unwrap();
+    let mut restored = restored
+        .start(bank(Deliveries::default(), Release::first))
+        .await
+        .unwrap();
     for (mut earlier, later) in settled(restored.node(0)).await.into_iter().zip(&accounts) {
         earlier.sent.retain(|transfer| !lost.contains(transfer));
         assert!(
