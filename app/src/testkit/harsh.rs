@@ -20,8 +20,9 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 impl<T: Send + 'static> TestCluster<T> {
     /// Like [`random_faults`](Self::random_faults), with faults that overlap, last for minutes in
-    /// a long run, and are repaired one node at a time. It also breaks links, splits the network, and
-    /// stops all nodes that do not vote. For identical replicas, it sets the database's clock back,
+    /// a long run, and are repaired one node at a time. It also breaks links, drops only TCP,
+    /// splits the network, slows the database, cuts a node or only its stores off from the database,
+    /// and stops all nodes that do not vote. For identical replicas, it sets the database's clock back,
     /// and gives the address of a dead replica to a [copy](Self::start_copy) of the service, which
     /// runs none of the app's code. At the end it repairs all nodes.
     ///
@@ -29,7 +30,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// and reach each other, at least through a third node, then each healthy node on their side
     /// must be ready and pass `serves` within 15 seconds. Without a database, this is checked only
     /// while at most one node is missing, because any two may hold most replicas of a volume. While
-    /// a disk or a network is slow, the limit is two minutes. Identical replicas need only a
+    /// a disk, a network or a database is slow, the limit is two minutes. Identical replicas need only a
     /// majority of those that run. If that majority includes newcomers, the replicas that they
     /// cannot reach may serve instead.
     ///
@@ -83,7 +84,7 @@ impl<T: Send + 'static> TestCluster<T> {
         if self.replicas_url.is_some() && below(5) == 0 {
             return self.mislead_replicas(node).await;
         }
-        match below(12) {
+        match below(15) {
             0 if self.nodes[node].faults.is_empty() => self.stop(node).await,
             1 if !peers.is_empty() => {
                 let peer = pick(&peers);
@@ -99,6 +100,23 @@ impl<T: Send + 'static> TestCluster<T> {
                 for node in self.running().into_iter().filter(|&node| node >= VOTERS) {
                     self.inject(node, fault);
                 }
+            }
+            4 if !peers.is_empty() => {
+                let fault = pick(&[NodeFault::NoTcp, NodeFault::NoTcpTo(pick(&peers))]);
+                self.inject(node, fault);
+            }
+            5 if self.database().is_some() => {
+                let slow = NodeFault::DatabaseSlow(Duration::from_millis(random(10..3000)));
+                let fault = pick(&[slow, NodeFault::NoDatabase, NodeFault::NoDatabasePool]);
+                self.inject(node, fault);
+            }
+            6 if self.database().is_some() => {
+                let latency = Duration::from_millis(random(10..1500));
+                self.database()
+                    .inspect(|database| database.set_latency(latency));
+                sleep(random_span()).await;
+                self.database()
+                    .inspect(|database| database.set_latency(Duration::ZERO));
             }
             _ => self.inject(node, random_fault(&peers)),
         }
