@@ -116,8 +116,8 @@ pub const FAULTS: &[Fault] = faults! {
     "db-crash", Database, "PostgreSQL crashes and restarts", database::crash;
     "db-rollback", Database, "PostgreSQL fails over to a standby that lags", database::lossy_failover;
     "db-intruder", ClusterOnPostgres, "another cluster starts on the same schema", database::second_cluster;
-    "upgrade", Voters, "one node restarts with the current version (needs --previous)", upgrade;
-    "roll-back", Voters, "one node restarts with the earlier version (needs --previous)", roll_back;
+    "upgrade", Cluster, "one node restarts with the current version (needs --previous)", upgrade;
+    "roll-back", Cluster, "one node restarts with the earlier version (needs --previous)", roll_back;
 };
 
 impl Driver {
