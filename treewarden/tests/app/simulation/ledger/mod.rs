@@ -231,7 +231,10 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         eventually(&format!("node {node} is healthy"), problems).await;
     }
     let duty = Duty::ALL[Simulation::random(0..Duty::ALL.len() as u64) as usize];
-    duty.check(&mut cluster, &deliveries).await;
+    // Its thousand cards would multiply the cost of the run.
+    if soak(!matches!(duty, Duty::EndBackfill), true) {
+        duty.check(&mut cluster, &deliveries).await;
+    }
     check_schedule(&mut cluster).await;
     check_distant_timers(&mut cluster).await;
     drop(cluster);
