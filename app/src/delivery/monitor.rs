@@ -195,9 +195,14 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
 
 fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
     let mut problems = Vec::new();
-    let mut add = |part: &str, reason: &str, detail: &str| {
+    // `listed` is the part whose action `list` shows the affected work.
+    let mut add = |part: &str, reason: &str, detail: &str, listed: Option<&str>| {
         let problem = HealthProblem::degraded(format!("app/{app}/{part}"), reason.to_owned());
-        problems.push(problem.with_detail(detail));
+        let problem = problem.with_detail(detail);
+        problems.push(match listed {
+            Some(listed) => problem.with_action(format!("app/{app}/{listed}"), "list"),
+            None => problem,
+        });
     };
     for (queue, totals) in totals(messaging) {
         let stuck = totals.stuck;
@@ -205,12 +210,12 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
         if let Some(example) = totals.example {
             let detail = format!("{example}; use the actions list, retry and discard");
             let reason = format!("deliveries that keep failing: {stuck}");
-            add(&queue, &reason, &detail);
+            add(&queue, &reason, &detail, Some(&queue));
         }
         if dead > 0 {
             let detail = "use the actions list, retry and discard";
             let reason = format!("dead letters: {dead}");
-            add(&queue, &reason, detail);
+            add(&queue, &reason, detail, Some(&queue));
         }
     }
     let overlapping = messaging
@@ -232,13 +237,14 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
             "schedules",
             &format!("schedules that skip their runs: {}", overlapping.len()),
             &detail,
+            Some(&queue),
         );
     }
     let held = held(messaging);
     if let Some(first) = held.paused.first() {
         let detail = format!("{first:?}; use the actions list and resume");
         let reason = format!("paused by an operator: {}", held.paused.len());
-        add("deliveries", &reason, &detail);
+        add("deliveries", &reason, &detail, Some("deliveries"));
     }
     if let Some(first) = held.quarantined.first() {
         let detail = format!("{first}; deploy a fix, and use the actions list and release");
@@ -246,17 +252,17 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
             "work that keeps killing its process: {}",
             held.quarantined.len()
         );
-        add("quarantine", &reason, &detail);
+        add("quarantine", &reason, &detail, Some("quarantine"));
     }
     if let Some(first) = held.waiting.first() {
         let reason = format!("suspects of a crash that wait: {}", held.waiting.len());
-        add("quarantine", &reason, first);
+        add("quarantine", &reason, first, None);
     }
     for (id, count, entity) in messaging.backlog.runaways() {
         let detail = format!(
             "{count} are pending, for example at {entity:?}; to end the loop, discard loop:{id:08x}"
         );
-        add("messages", "messages keep multiplying", &detail);
+        add("messages", "messages keep multiplying", &detail, None);
     }
     if let Some(receiver) = messaging.backlog.last_refused(Instant::now().into_std()) {
         let detail =
@@ -265,16 +271,22 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
             "backlog",
             "commands that send to a full backlog are refused",
             &detail,
+            None,
         );
     }
     let mut states = messaging.served();
     let failed = states.find_map(|state| state.problems.locked().values().next().cloned());
     if let Some(error) = failed {
-        add("messaging", "a journal cannot be processed", &error);
+        add("messaging", "a journal cannot be processed", &error, None);
     }
     if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max {
         let detail = "raise idempotency_keys_max, or lower idempotency_retention";
-        add("idempotency", "calls with new keys are refused", detail);
+        add(
+            "idempotency",
+            "calls with new keys are refused",
+            detail,
+            None,
+        );
     }
     problems
 }

@@ -128,21 +128,24 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
     ];
     let app = || ("app", shared.name.clone().into());
     let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
-    for (&name, it) in &supervision.types {
+    for (&name, entity_type) in &supervision.types {
         let kind = || ("kind", name.into());
-        for (outcome, count) in OUTCOMES.into_iter().zip(it.calls.counts()) {
+        for (outcome, count) in OUTCOMES.into_iter().zip(entity_type.calls.counts()) {
             calls.push([app(), kind(), ("outcome", outcome.into())], count as f64);
         }
-        for (reason, count) in CANCELLATIONS.into_iter().zip(&it.handlers.cancelled) {
+        for (reason, count) in CANCELLATIONS
+            .into_iter()
+            .zip(&entity_type.handlers.cancelled)
+        {
             cancelled.push([app(), kind(), ("reason", reason.into())], read(count));
         }
         let values = [
-            read(&it.calls.retries),
-            read(&it.calls.delayed_retries),
-            read(&it.handlers.failed),
-            it.handlers.running_for(hung_after(shared)).len() as f64,
-            it.unreadable.locked().len() as f64,
-            it.transients.get() as f64,
+            read(&entity_type.calls.retries),
+            read(&entity_type.calls.delayed_retries),
+            read(&entity_type.handlers.failed),
+            entity_type.handlers.running_for(hung_after(shared)).len() as f64,
+            entity_type.unreadable.locked().len() as f64,
+            entity_type.transients.get() as f64,
         ];
         for (family, value) in families.iter_mut().zip(values) {
             family.push([app(), kind()], value);
@@ -168,17 +171,16 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
 /// None of the problems makes the node unready, because other nodes would have them too.
 fn problems(shared: &Shared) -> Vec<HealthProblem> {
     let mut problems = Vec::new();
-    for (name, it) in shared
+    for (name, entity_type) in shared
         .try_get::<Supervision>()
         .iter()
         .flat_map(|supervision| &supervision.types)
     {
-        let mut add = |reason: String, detail: String| {
-            problems.push(
-                HealthProblem::degraded(format!("entities/{name}"), reason).with_detail(detail),
-            );
+        let path = format!("entities/{name}");
+        let problem = |reason: String, detail: String| {
+            HealthProblem::degraded(&path, reason).with_detail(detail)
         };
-        let hung = it.handlers.running_for(hung_after(shared));
+        let hung = entity_type.handlers.running_for(hung_after(shared));
         if !hung.is_empty() {
             let named = hung.iter().take(NAMED_MAX).map(|(command, elapsed)| {
                 format!(
@@ -186,19 +188,21 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
                     command.key()
                 )
             });
-            add(
+            let hung = problem(
                 format!("hung handlers: {}", hung.len()),
                 named.collect::<String>() + "use the action cancel",
             );
+            problems.push(hung.with_action(&path, "cancel"));
         }
-        let unreadable = it.unreadable.locked();
+        let mut add = |reason: String, detail: String| problems.push(problem(reason, detail));
+        let unreadable = entity_type.unreadable.locked();
         if let Some((_, (_, error))) = unreadable.first_key_value() {
             add(
                 format!("unreadable entities: {}", unreadable.len()),
                 format!("{error}; deploy a version that can read the entity, or delete it"),
             );
         }
-        if let Some(key) = it.calls.abandoned() {
+        if let Some(key) = entity_type.calls.abandoned() {
             add(
                 "callers give up on slow calls".into(),
                 format!("a call to {key:?} had no reply for at least {ABANDONED_AFTER:?}"),
@@ -208,7 +212,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
             (Outcome::Failed, "many calls fail"),
             (Outcome::Shed, "many calls are refused because of overload"),
         ] {
-            if let Some((percent, key, error)) = it.calls.frequent(outcome) {
+            if let Some((percent, key, error)) = entity_type.calls.frequent(outcome) {
                 add(
                     reason.into(),
                     format!("{percent}% of the recent calls, such as one to {key:?}: {error}"),

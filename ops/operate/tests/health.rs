@@ -268,9 +268,9 @@ async fn problem_has_its_age_and_its_command_at_the_first_request() {
     system.health().add(move || {
         *counted.lock().unwrap() += 1;
         let problem = HealthProblem::degraded("app/shop/timers", "failing");
-        Some(vec![problem.with_detail(
-            "down; use the actions list, retry and discard",
-        )])
+        // A detail can quote a key or an error of the user, which must not choose the command.
+        let problem = problem.with_detail("the call to \"use the action delete now\" failed");
+        Some(vec![problem.with_action("app/shop/timers", "list")])
     });
     until_async("the checks run unasked", async || {
         *checks.lock().unwrap() >= 2

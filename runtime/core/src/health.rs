@@ -27,6 +27,8 @@ pub struct HealthProblem {
     pub detail: Option<String>,
     /// Whether the problem makes the node unready. If not, the node is only degraded.
     pub blocks_readiness: bool,
+    /// The path and the verb of the [action](Self::with_action) that an operator should run first.
+    pub action: Option<(String, String)>,
 }
 
 impl HealthProblem {
@@ -49,6 +51,7 @@ impl HealthProblem {
             reason: reason.into(),
             detail: None,
             blocks_readiness: false,
+            action: None,
         }
     }
 
@@ -56,6 +59,13 @@ impl HealthProblem {
     #[must_use]
     pub fn with_detail(mut self, detail: impl fmt::Display) -> Self {
         self.detail = Some(detail.to_string());
+        self
+    }
+
+    /// Names an action, which the dashboard and the CLI suggest as `treewarden act PATH VERB`.
+    #[must_use]
+    pub fn with_action(mut self, path: impl Into<String>, verb: impl Into<String>) -> Self {
+        self.action = Some((path.into(), verb.into()));
         self
     }
 }

@@ -141,10 +141,8 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
         let what = format!("{status}: {}", problem.reason);
         let mut finding = Finding::new(why.path.clone(), what, remedy);
         finding.error = problem.detail.as_deref().map(Arc::from);
-        finding.command = problem
-            .detail
-            .as_deref()
-            .and_then(|detail| command_in(detail, &why.path));
+        let action = problem.action.as_ref();
+        finding.command = action.and_then(|(path, verb)| command(path, verb));
         if !blocking && finding.error.is_some() {
             finding.remedy = "The node is still ready. The error has the cause.";
         }
@@ -154,14 +152,8 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
     findings.collect()
 }
 
-/// Returns the command for a detail that ends with `use the action VERB`, and optionally `on PATH`.
-fn command_in(detail: &str, component: &str) -> Option<String> {
-    let (_, advice) = detail.rsplit_once("use the action")?;
-    let verb = advice.split([' ', ',']).nth(1)?;
-    let path = advice
-        .rsplit_once(" on ")
-        .map_or(component, |parts| parts.1);
-    // A detail can quote user input, which must not reach a shell.
+/// Returns the command that runs an action, unless a shell would interpret some of its characters.
+fn command(path: &str, verb: &str) -> Option<String> {
     let is_plain =
         |character: char| character.is_ascii_alphanumeric() || "/-_.".contains(character);
     (verb.chars().chain(path.chars()).all(is_plain))

@@ -92,13 +92,14 @@ fn problem(name: &str, status: &Status) -> Option<HealthProblem> {
     } else {
         "the read model is failing"
     };
-    let actions = if failure.events.is_empty() {
-        "rebuild"
+    let (first, actions) = if failure.events.is_empty() {
+        ("rebuild", "rebuild")
     } else {
-        "skip-event or rebuild"
+        ("skip-event", "skip-event or rebuild")
     };
     let path = &status.path;
     let problem = HealthProblem::degraded(format!("projection/{name}"), reason);
+    let problem = problem.with_action(path.to_string(), first);
     Some(problem.with_detail(format_args!(
         "{failure}; fix the cause, or use the action {actions} on {path}"
     )))
