@@ -20,7 +20,9 @@ kind: Deployment
 metadata:
   name: __dnsname__
 spec:
-  # Any number works, and an autoscaler may change it. Each replica opens up to four connections.
+  # Any number works. Each replica opens up to four connections. If an autoscaler sets the number,
+  # delete this line, or each `kubectl apply` resets it. If this file has already been applied, first
+  # delete the line with `kubectl apply edit-last-applied deployment/__dnsname__`.
   replicas: 3
   # A new pod is ready before an old one hands over its entities.
   strategy:
@@ -71,7 +73,8 @@ spec:
             - name: TREEWARDEN__CLUSTER_ADVERTISE
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
-            # A network policy must allow TCP and UDP to this port. With IPv6, write "[::]:7946".
+            # With IPv6 or both families, write [::] instead of 0.0.0.0 in the next three addresses.
+            # A network policy must allow TCP and UDP to this port.
             - {name: TREEWARDEN__CLUSTER_LISTEN, value: "0.0.0.0:7946"}
             - {name: TREEWARDEN__LISTEN, value: "0.0.0.0:8080"}
             # The dashboard is reachable with `kubectl port-forward deployment/__dnsname__ 9465`.

@@ -115,7 +115,8 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
-            # The node file. With IPv6, write "[::]:7946" and "[$(POD_IP)]:7946".
+            # The node file. With IPv6, write "[$(POD_IP)]:7946" in it, and [::] instead of 0.0.0.0
+            # in all three addresses below.
             - name: NODE_CONFIG
               value: |
                 cluster = "__dnsname__"

@@ -5,10 +5,11 @@ use std::collections::HashMap;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::Result;
-use axum::routing::get;
+use axum::routing::{get, get_service};
 use axum::{Json, Router};
 use serde::Deserialize;
-use treewarden::app::{IdempotencyKey, Page};
+use treewarden::app::{App, IdempotencyKey, Page};
+use treewarden::operate::Operate;
 
 use crate::Shop;
 use crate::order::Order;
@@ -19,6 +20,13 @@ pub fn routes(shop: Shop) -> Router {
         .route("/orders", get(list))
         .route("/orders/{id}", get(order).put(place))
         .with_state(shop)
+}
+
+/// Returns `/readyz` for platforms that check health only on the service's own port. The metrics
+/// stay on the port of `TREEWARDEN__OPERATE`.
+pub fn readiness(app: &App) -> Router {
+    let probes = Operate::attach(app.system()).probes_router();
+    Router::new().route("/readyz", get_service(probes))
 }
 
 async fn count(State(shop): State<Shop>, Path(item): Path<String>) -> Result<Json<u64>> {

@@ -11,7 +11,7 @@ async fn main() -> ExitCode {
     // The name is stored with the data, so keep it if you rename the package.
     App::run("my-service", async |app| {
         let shop = Shop::new(app)?;
-        Ok(http::routes(shop))
+        Ok(http::routes(shop).merge(http::readiness(app)))
     })
     .await
 }
