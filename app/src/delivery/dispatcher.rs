@@ -10,6 +10,7 @@ use futures_util::{FutureExt, StreamExt};
 use tokio::task::JoinSet;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::task;
 use treewarden_persistence::AppendError;
 use treewarden_persistence::outbox::Outbox;
 use treewarden_persistence::outbox::plumbing::{self, Begin, DONE, TRIED, Unwritten, numbers};
@@ -269,7 +270,7 @@ impl Dispatcher<'_> {
         };
         // After an error the calls are cancelled, because the next owner does not wait for them.
         tokio::try_join!(holds.save(), outcomes)?;
-        tokio::spawn(handover::finish(
+        task::spawn(handover::finish(
             self.shared.clone(),
             self.state.range,
             name.into(),

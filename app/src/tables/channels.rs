@@ -11,6 +11,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::{Instant, sleep};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_persistence::Store;
 
 use crate::node::AnyEntity;
@@ -200,7 +201,7 @@ impl Channels {
         drop(buffers);
         let buffers = self.buffers.clone();
         let entity = entity.to_owned();
-        tokio::spawn(async move {
+        task::spawn(async move {
             loop {
                 sleep(RETENTION).await;
                 let mut buffers = buffers.locked();

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use tokio::{task::spawn_blocking, time::sleep};
+use tokio::time::sleep;
 use treewarden_base::task;
 use treewarden_base::{clock::wall_clock, sync::MutexExt, text};
 use treewarden_runtime::{Failure, HealthProblem, Severity, SystemEvent};
@@ -97,7 +97,7 @@ async fn reload_certificates(
     credentials: &Credentials,
 ) -> Result<bool, Failure> {
     let shared = credentials.clone();
-    let has_changed = spawn_blocking(move || shared.reload()).await??;
+    let has_changed = task::spawn_blocking(move || shared.reload()).await??;
     if has_changed && let Some(node) = node.upgrade() {
         publish_expiry(&node).await;
     }
@@ -130,7 +130,7 @@ async fn publish_expiry(node: &Inner) {
 
 async fn reload_keys(node: &Weak<Inner>, path: &Path, old: &mut Keyring) -> Result<bool, Failure> {
     let path = path.to_owned();
-    let new = Keyring::from_lines(&spawn_blocking(move || text::read(&path)).await??)?;
+    let new = Keyring::from_lines(&task::spawn_blocking(move || text::read(&path)).await??)?;
     let has_changed = !new.sealing_first().eq(old.sealing_first());
     let Some(node) = node.upgrade().filter(|_| has_changed) else {
         return Ok(false);
