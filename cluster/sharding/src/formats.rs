@@ -1,7 +1,8 @@
-//! Records that an app has upgraded its stored formats.
+//! Records the level of an app's stored formats.
 //!
-//! The record is a prefix of the stores' layout in the Raft store. Release 0.1.2 starts no session
-//! without a layout that it can decode, so the same write keeps its nodes from taking ranges.
+//! Each level above 1 adds a prefix to the stores' layout in the Raft store. A release starts no
+//! session without a layout that it can decode, so the same write keeps its nodes from taking ranges
+//! if they do not know the level.
 
 use tokio::sync::watch;
 use treewarden_runtime::Failure;
@@ -9,8 +10,11 @@ use treewarden_runtime::Failure;
 use crate::Sharding;
 use crate::authority::{AuthorityError, StoredKey};
 
-/// No layout starts like this, because the number is too long.
-const UPGRADED: &[u8] = b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02";
+/// The prefixes of the levels 2 and 3. No layout starts like one, because the number is too long.
+/// Release 0.1.4 would add its own prefix again if level 3 lacked it.
+const PREFIXES: &[u8] =
+    b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x03";
+const PREFIX_BYTES: usize = 11;
 /// The revision 0, and no entity types.
 const EMPTY_LAYOUT: &[u8] = &[0, 0];
 
@@ -21,11 +25,20 @@ pub(crate) fn layout_key(assignment: &StoredKey, sharding: &str) -> StoredKey {
     }
 }
 
+fn prefix_of(level: u32) -> &'static [u8] {
+    &PREFIXES[..(level as usize - 1) * PREFIX_BYTES]
+}
+
+fn level_of(value: &[u8]) -> u32 {
+    let pairs = PREFIXES
+        .chunks(PREFIX_BYTES)
+        .zip(value.chunks(PREFIX_BYTES));
+    1 + pairs.take_while(|(known, found)| known == found).count() as u32
+}
+
 /// Splits the value of that key into the prefix, which can be empty, and the layout.
 pub(crate) fn split(value: &[u8]) -> (&[u8], &[u8]) {
-    value
-        .strip_prefix(UPGRADED)
-        .map_or((&[], value), |layout| (UPGRADED, layout))
+    value.split_at(prefix_of(level_of(value)).len())
 }
 
 /// Not part of the public API.
@@ -36,27 +49,21 @@ impl Sharding {
         self.shared.format_level.get_or_init(|| level);
     }
 
-    /// Returns whether the formats are upgraded, or `None` if no node has run this sharding.
-    pub async fn has_upgraded_formats(&self) -> Result<Option<bool>, Failure> {
+    /// Returns the format level, or `None` if no node has run this sharding.
+    pub async fn format_level(&self) -> Result<Option<u32>, Failure> {
         let (assignment, layout) = self.stored_keys()?;
-        let read = async || {
-            Ok::<_, Failure>(
-                layout
-                    .read()
-                    .await?
-                    .map(|entry| entry.value.starts_with(UPGRADED)),
-            )
-        };
+        let read =
+            async || Ok::<_, Failure>(layout.read().await?.map(|entry| level_of(&entry.value)));
         match read().await? {
             // Release 0.1.1 writes no layout. The others write it before the assignment.
-            None if assignment.read().await?.is_some() => Ok(read().await?.or(Some(false))),
+            None if assignment.read().await?.is_some() => Ok(read().await?.or(Some(1))),
             found => Ok(found),
         }
     }
 
     /// Selects the formats of a new sharding, unless another node has been faster.
-    pub async fn propose_formats(&self, is_upgraded: bool) -> Result<(), Failure> {
-        let value = [if is_upgraded { UPGRADED } else { &[] }, EMPTY_LAYOUT].concat();
+    pub async fn propose_formats(&self, level: u32) -> Result<(), Failure> {
+        let value = [prefix_of(level), EMPTY_LAYOUT].concat();
         match self.stored_keys()?.1.write(value, None).await {
             Ok(_) | Err(AuthorityError::Conflict) => Ok(()),
             Err(error) => Err(error.into()),
@@ -64,18 +71,21 @@ impl Sharding {
     }
 
     /// Records the upgrade, which is permanent.
-    pub async fn upgrade_formats(&self) -> Result<(), Failure> {
+    pub async fn upgrade_formats(&self, level: u32) -> Result<(), Failure> {
         let (_, key) = self.stored_keys()?;
         loop {
             let stored = key
                 .read()
                 .await?
                 .ok_or_else(|| Failure::msg("the cluster is still starting"))?;
-            if stored.value.starts_with(UPGRADED) {
+            if level_of(&stored.value) >= level {
                 return Ok(());
             }
             match key
-                .write([UPGRADED, &stored.value].concat(), Some(stored.revision))
+                .write(
+                    [prefix_of(level), split(&stored.value).1].concat(),
+                    Some(stored.revision),
+                )
                 .await
             {
                 Err(AuthorityError::Conflict) => {}

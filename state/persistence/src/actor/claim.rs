@@ -30,6 +30,12 @@ struct Users {
 pub(super) struct Claim {
     journal: Journal,
     is_reserved: bool,
+    /// Whether another actor had the journal at the reservation.
+    pub(super) overlaps: bool,
+    /// Whether a transaction of the actor may be in the queue of the store.
+    pub(super) is_writing: bool,
+    /// The outcome of a snapshot is not tracked.
+    pub(super) has_saved_snapshot: bool,
 }
 
 impl Claim {
@@ -37,6 +43,9 @@ impl Claim {
         Self {
             journal,
             is_reserved: false,
+            overlaps: false,
+            is_writing: false,
+            has_saved_snapshot: false,
         }
     }
 
@@ -67,7 +76,9 @@ impl Claim {
             });
             types.len() - 1
         });
-        *types[own].journals.entry(name.clone()).or_default() += 1;
+        let users = types[own].journals.entry(name.clone()).or_default();
+        *users += 1;
+        self.overlaps = *users > 1;
         self.is_reserved = true;
         Ok(())
     }
@@ -89,6 +100,12 @@ impl Drop for Claim {
     fn drop(&mut self) {
         if !self.is_reserved {
             return;
+        }
+        // This precedes the release, so that a successor notices one of the two.
+        if let Some(table) = &self.journal.store().inner.shared.rows
+            && (self.is_writing || self.has_saved_snapshot)
+        {
+            table.note_abandoned();
         }
         let store = self.store_address();
         let name = self.journal.name();

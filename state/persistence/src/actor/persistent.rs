@@ -165,12 +165,14 @@ impl<A: EventSourced> Persistent<A> {
             let now = (&self.state, self.last, &*self.journal);
             let snapshots = &self.options.snapshots;
             let snapshot = self.since_snapshot.note(snapshots, count, bytes, now);
+            self.journal.has_saved_snapshot |= snapshot.is_some();
             effects.extend(snapshot.map(Effect::then));
         }
         let is_clear = |pipeline: &Pipeline| matches!(pipeline.held.is_clear(), Ok(true));
         if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {
             return happen(effects).await;
         }
+        self.journal.is_writing = true;
         let was_full = self.journal.store().was_full();
         let Pipeline { series, held } = self.pipeline();
         let mut appending = prepared.map(|prepared| prepared.transaction.commit_in(series));
@@ -337,6 +339,7 @@ impl<A: EventSourced> Persistent<A> {
     pub async fn settled(&mut self) {
         if let Some(pipeline) = &self.pipeline {
             pipeline.held.settled().await;
+            self.journal.is_writing &= pipeline.held.is_clear().is_err();
         }
     }
 
@@ -349,6 +352,7 @@ impl<A: EventSourced> Persistent<A> {
             && pipeline.held.is_clear()?
         {
             self.pipeline = None;
+            self.journal.is_writing = false;
         }
         Ok(())
     }

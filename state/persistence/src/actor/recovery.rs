@@ -13,12 +13,13 @@ use std::task::Poll;
 use treewarden_runtime::{Failure, Panic};
 
 use super::child::PersistentOptions;
+use super::claim::Claim;
 use super::event_sourced::EventSourced;
 use super::host::Host;
 use super::model::Model;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
-use crate::{Event, Journal, ReadError};
+use crate::{AppendError, Event, Journal, ReadError};
 
 /// The reason why the state of an actor was not recovered. Its journal is unchanged.
 #[derive(Debug, thiserror::Error)]
@@ -98,17 +99,18 @@ pub(super) struct Recovered<S> {
 
 /// Reads a journal, from the newest snapshot on.
 pub(super) async fn recover<A: EventSourced>(
-    journal: &Journal,
+    journal: &Claim,
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
     let store = journal.store();
-    let before = unless_stopped(cx, journal.load()).await?;
-    let before = before.map_err(|error| failed(journal, error))?;
-    // An earlier incarnation may have appends in flight, so wait for their outcome first.
-    unless_stopped(cx, store.transaction().commit()).await??;
+    let fetched = unless_stopped(cx, journal.load_for_recovery()).await?;
+    let _fetched = fetched.map_err(|error| failed(journal, error))?;
+    let before = journal.last_sequence();
+    let may_migrate = options.migration.is_some();
+    unless_stopped(cx, earlier_writes(journal, may_migrate)).await??;
 
-    // The waits above hold no payloads, and a limit would keep their batches small.
+    // The waits above hold few payloads, and a limit would keep their batches small.
     let recoveries = &store.inner.recoveries;
     let _permit = unless_stopped(cx, recoveries.acquire()).await?;
     check_model(journal, options, cx).await?;
@@ -124,6 +126,25 @@ pub(super) async fn recover<A: EventSourced>(
         unless_stopped(cx, copying).await??;
     }
     Ok(recovered)
+}
+
+/// Waits for the outcome of the appends that an earlier incarnation may have in flight, and fails
+/// if the store has ended.
+///
+/// In a store with rows, the wait takes a round trip, and only the actor writes its journal. The
+/// wait is therefore skipped if all earlier actors are known to have finished their writes.
+async fn earlier_writes(claim: &Claim, may_migrate: bool) -> Result<(), AppendError> {
+    let store = claim.store();
+    let Some(table) = &store.inner.shared.rows else {
+        return store.transaction().commit().await.map(drop);
+    };
+    let abandoned = table.abandoned();
+    let has_ended = store.has_failed() || store.is_closed();
+    if abandoned.is_some() || claim.overlaps || may_migrate || has_ended {
+        store.transaction().commit().await?;
+        table.note_settled(abandoned.unwrap_or(0));
+    }
+    Ok(())
 }
 
 /// Fails if the journal holds data of another model, unless the migration converts it.

@@ -17,7 +17,8 @@ pub trait RowBackend: Send + Sync {
     /// Returns whether the database has the tables. It needs no claim.
     fn has_tables(&self) -> StorageFuture<'_, bool>;
 
-    /// Creates the tables unless they exist, or returns what an operator must do first.
+    /// Creates the tables unless they exist, or returns what an operator must do first. It also
+    /// replaces outdated functions if it may.
     fn create_tables(&self) -> StorageFuture<'_, Result<(), String>>;
 
     /// Runs a query.
@@ -165,6 +166,9 @@ pub(crate) enum Request {
     /// Finds journals, and the keys of their highest entries below a position: two snapshots with
     /// different sequence numbers, and one entry of each other kind except `Erased`.
     Heads(Select, u64),
+    /// Finds the head of the journal with this name. The entries may include its newest state or
+    /// snapshot and the events after it, with their payloads and up to this size.
+    Journal(Arc<str>, usize),
     /// Finds the journals that are not erased and have a sequence number above 0, in order.
     Names(Scan),
     /// Finds the entries of the spans in order, until they have this size.

@@ -22,7 +22,7 @@ pub(crate) async fn check(backend: &dyn RowBackend) -> Result<Checked, StorageEr
         merged
     });
     let integrity = Integrity::new(&header);
-    let bytes = integrity.pass(backend, Purpose::Check).await?;
+    let bytes = integrity.pass(backend, Purpose::Check, &|_| {}).await?;
     let findings = integrity.findings.borrow();
     Ok(Checked {
         bytes,

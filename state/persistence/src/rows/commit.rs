@@ -10,8 +10,10 @@ use std::time::{Duration, Instant};
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
+use super::gathered::Taken;
 use super::head::Head;
 use super::header::{Header, Segment};
+use super::latest::Latest;
 use super::old_log::OldLog;
 use super::totals::Change;
 use super::{Commit, Entry, EntryKind, JournalRow, Table};
@@ -28,10 +30,6 @@ const SEGMENT_AGE_MAX: Duration = Duration::from_secs(600);
 /// Beyond this many segments, each has at least that fraction of the retained bytes. This keeps the
 /// header small.
 const SEGMENTS: usize = 16;
-
-/// How many states of the last commit stay in memory, and the largest one in bytes.
-const LAST_STATES_MAX: usize = 64;
-const LAST_STATE_BYTES_MAX: usize = 1024;
 
 pub(crate) struct RowWriter {
     pub(crate) shared: Arc<Shared>,
@@ -117,6 +115,8 @@ struct Draft<'w, 't> {
     new: NewEntries,
     changes: Vec<Change>,
     kept: Vec<Kept<'t>>,
+    /// The events that leave the header, with their sequence numbers.
+    joined: Vec<(&'t Binding, Write, u64)>,
 }
 
 impl RowWriter {
@@ -200,6 +200,7 @@ impl RowWriter {
             },
             changes: Vec::new(),
             kept: Vec::new(),
+            joined: Vec::new(),
         };
         let mut outcomes: Vec<_> = all
             .iter()
@@ -215,7 +216,8 @@ impl RowWriter {
             journals,
             new,
             changes,
-            kept,
+            mut kept,
+            joined,
             ..
         } = draft;
         self.table.integrity.describe(&mut header, &changes);
@@ -224,16 +226,8 @@ impl RowWriter {
         }
         let ends_segment = self.extend_segment(&mut header, &new.entries, is_requested);
         header.swept = self.table.swept.load(Relaxed);
-        let is_kept = |entry: &&Entry| {
-            entry.kind == EntryKind::State && entry.payload.len() <= LAST_STATE_BYTES_MAX
-        };
-        let states = new
-            .entries
-            .iter()
-            .filter(is_kept)
-            .take(LAST_STATES_MAX)
-            .cloned()
-            .collect();
+        let segment_bytes = self.table.backend.options().segment_bytes;
+        let latest = Latest::select(&new.entries, segment_bytes);
         let commit = Commit {
             journals: journals.into_values().collect(),
             entries: new.entries,
@@ -256,7 +250,15 @@ impl RowWriter {
         }
         self.table.integrity.committed(&header, &changes);
         self.header = header;
-        *self.table.last_states.locked() = states;
+        self.table.latest.locked().add(latest, segment_bytes);
+        for (binding, write, last) in &joined {
+            kept.extend(
+                binding
+                    .recent
+                    .as_deref()
+                    .map(|recent| (recent, write, *last)),
+            );
+        }
         self.publish(heads, kept);
         outcomes
     }
@@ -310,6 +312,7 @@ impl RowWriter {
         let mut heads = self.table.heads.locked();
         let header = &self.header;
         let mut index = self.shared.index();
+        heads.gathered.clone_from(&header.gathered);
         changed
             .into_iter()
             .for_each(|(name, head)| heads.set(name, head));
@@ -406,12 +409,19 @@ impl<'t> Draft<'_, 't> {
         let mut sequence = 0;
         (self.new.position, self.header.position) = (position, position + 1);
         for (binding, write) in named(transaction) {
+            let joined = match self.header.gathered.take(&self.writer.shared, write) {
+                Taken::Unchanged => None,
+                Taken::Kept => continue,
+                Taken::Joined(joined) => Some(joined),
+            };
             let before = *self.head(&binding.name);
-            sequence = self.write(binding, write);
+            sequence = self.write(binding, joined.as_ref().unwrap_or(write));
             let range = (self.writer.table.backend.options().placement)(&binding.name);
             let after = *self.head(&binding.name);
             self.changes.extend(Change::new(range, before, after));
-            if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
+            if let Some(joined) = joined {
+                self.joined.push((binding, joined, sequence));
+            } else if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
                 self.kept.push((recent, write, sequence));
             }
         }

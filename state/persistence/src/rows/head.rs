@@ -29,6 +29,12 @@ impl Span {
             position: None,
         }
     }
+
+    pub(super) fn includes(&self, entry: &Entry) -> bool {
+        (entry.journal, entry.kind) == (self.journal, self.kind)
+            && (self.first..=self.last).contains(&entry.sequence)
+            && self.position.is_none_or(|at| at == entry.position)
+    }
 }
 
 impl Head {

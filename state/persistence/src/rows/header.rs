@@ -3,6 +3,7 @@
 //! It is encoded as a checksum and a sequence of varints, the first of which is the format. The
 //! totals come last, so release 0.1.3 ignores them, and drops them with its first commit.
 
+use super::gathered::Gathered;
 use super::totals::Totals;
 use super::{Commit, Query, Request, RowBackend};
 use crate::log::format::varint;
@@ -10,6 +11,8 @@ use crate::log::{History, OpenError, StoreId, random};
 use crate::storage::{StorageError, StorageErrorKind};
 
 const FORMAT: u64 = 1;
+/// The gathered events precede the totals. Release 0.1.4 refuses this format.
+const WITH_GATHERED: u64 = 2;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Header {
@@ -27,6 +30,7 @@ pub(super) struct Header {
     pub(super) histories: Vec<History>,
     /// The oldest first. The list is empty until a conversion has finished.
     pub(super) segments: Vec<Segment>,
+    pub(super) gathered: Gathered,
     pub(super) totals: Option<Totals>,
 }
 
@@ -91,8 +95,9 @@ impl Header {
                 .iter()
                 .for_each(|number| varint::put(&mut bytes, *number))
         };
+        let has_gathered = !self.gathered.payloads.is_empty();
         put(&[
-            FORMAT,
+            if has_gathered { WITH_GATHERED } else { FORMAT },
             (self.store >> 64) as u64,
             self.store as u64,
             self.key,
@@ -112,6 +117,10 @@ impl Header {
                 segment.garbage,
             ])
         });
+        if has_gathered {
+            varint::put_bytes(&mut bytes, self.gathered.journal.as_bytes());
+            varint::put_bytes(&mut bytes, &self.gathered.payloads);
+        }
         if let Some(totals) = &self.totals {
             totals.encode(&mut bytes);
         }
@@ -124,7 +133,8 @@ impl Header {
         let (checksum, mut bytes) = bytes.split_first_chunk()?;
         let is_intact = *checksum == crc32c::crc32c(bytes).to_le_bytes();
         let mut take = || varint::take(&mut bytes);
-        if !is_intact || take()? != FORMAT {
+        let format = take()?;
+        if !is_intact || !matches!(format, FORMAT | WITH_GATHERED) {
             return None;
         }
         let mut header = Self {
@@ -152,6 +162,12 @@ impl Header {
                 bytes,
                 garbage: take()?,
             });
+        }
+        if format == WITH_GATHERED {
+            header.gathered = Gathered {
+                journal: str::from_utf8(varint::take_bytes(&mut bytes)?).ok()?.into(),
+                payloads: varint::take_bytes(&mut bytes)?.into(),
+            };
         }
         if !bytes.is_empty() {
             header.totals = Some(Totals::decode(bytes)?);

@@ -158,11 +158,12 @@ impl Integrity {
         text
     }
 
-    /// Reads all rows that the store needs, and returns their size.
+    /// Reads all rows that the store needs, and returns their size. `visit` gets each journal.
     pub(crate) async fn pass(
         &self,
         backend: &dyn RowBackend,
         mut purpose: Purpose<'_>,
+        visit: &(dyn Fn(&str) + Sync),
     ) -> Result<u64, StorageError> {
         self.waiting.send_modify(|count| *count += 1);
         let waiting = Waiting(&self.waiting);
@@ -181,6 +182,7 @@ impl Integrity {
         }
         let mut bytes = 0;
         while let Some(page) = self.next_page(backend).await? {
+            page.iter().for_each(|(row, _)| visit(&row.name));
             self.pace(&mut purpose, COST.0 * page.len() as u64).await;
             bytes += self.read_entries(backend, &page, &mut purpose).await?;
         }

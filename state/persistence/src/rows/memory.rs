@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use super::EntryKind::{self, Erased, Event, Snapshot, State};
 use super::header::Header;
@@ -32,6 +33,8 @@ pub struct MemoryRows {
     names: BTreeMap<Arc<str>, u64>,
     entries: BTreeMap<Key, Entry>,
     positions: BTreeSet<(u64, Key)>,
+    reads: Arc<AtomicU64>,
+    inserted: (u64, u64),
 }
 
 impl MemoryRows {
@@ -39,6 +42,25 @@ impl MemoryRows {
     #[must_use]
     pub fn count(&self) -> usize {
         self.journals.len() + self.entries.len()
+    }
+
+    /// Returns the number of commits.
+    #[must_use]
+    pub fn commits(&self) -> u64 {
+        self.version
+    }
+
+    /// Returns the number of queries, apart from those of the sweep.
+    #[must_use]
+    pub fn reads(&self) -> u64 {
+        self.reads.load(Relaxed)
+    }
+
+    /// Returns the number of rows that commits have written, and the size of their types and
+    /// payloads.
+    #[must_use]
+    pub fn inserted(&self) -> (u64, u64) {
+        self.inserted
     }
 
     /// Removes an entry of a journal, or with `None` its own row, as a lost page does.
@@ -102,6 +124,7 @@ impl MemoryRows {
             "rows would be left behind"
         );
         (self.key, self.version, self.header) = (commit.key, commit.version, Some(commit.header));
+        self.inserted.0 += (commit.journals.len() + commit.entries.len()) as u64;
         for new in commit.journals {
             let with_part = || (new.clone(), (options.placement)(&new.name));
             let (row, _) = self.journals.entry(new.number).or_insert_with(with_part);
@@ -116,6 +139,7 @@ impl MemoryRows {
             }
         }
         for entry in commit.entries {
+            self.inserted.1 += (entry.name.len() + entry.payload.len()) as u64;
             self.positions.insert((entry.position, entry.key()));
             assert_eq!(self.entries.insert(entry.key(), entry), None);
         }
@@ -127,6 +151,8 @@ impl MemoryRows {
     pub fn read(&self, mut query: Query) -> Found {
         let mut found = Found::default();
         let mut size = 0;
+        let is_sweep = matches!(query.0, Request::Heads(Select::Changed(_), _));
+        self.reads.fetch_add((!is_sweep).into(), Relaxed);
         if let Request::Changes { positions, .. } | Request::Heads(Select::Changed(positions), _) =
             &mut query.0
         {
@@ -142,6 +168,27 @@ impl MemoryRows {
                 for number in self.select(select) {
                     found.journals.extend(self.journal(number).cloned());
                     found.entries.extend(self.head(number, before));
+                }
+            }
+            Request::Journal(name, bytes) => {
+                if let Some(&number) = self.names.get(&name) {
+                    found.journals.extend(self.journal(number).cloned());
+                    found.entries = self.head(number, END);
+                    for key in &mut found.entries {
+                        key.name = Arc::default();
+                    }
+                    let newest = |kind| {
+                        let all = Span::events(number, 0, END);
+                        self.within(Span { kind, ..all }).next_back()
+                    };
+                    let value = newest(State).or_else(|| newest(Snapshot));
+                    let first = value.map_or(1, |value| value.sequence + 1);
+                    let events = self.within(Span::events(number, first, END));
+                    let fitting = value.into_iter().chain(events).take_while(|entry| {
+                        size += entry.size();
+                        size <= bytes
+                    });
+                    found.entries.extend(fitting.cloned());
                 }
             }
             Request::Size(_, positions) => {

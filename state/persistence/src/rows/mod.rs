@@ -19,6 +19,9 @@
 //! | `header` | what a new owner needs to continue (pure) |
 //! | `head` | the latest entries of a journal, and its garbage (pure) |
 //! | `table` | the heads that are in memory |
+//! | `names` | a filter that shows which journals are new (pure) |
+//! | `latest` | the entries of the last commits, for subscribers (pure) |
+//! | `gathered` | small events that wait in the header (pure) |
 //! | `read` | events, snapshots and pages of journals |
 //! | `opening` | chooses the engine, and opens a store |
 //! | `commit` | group commit |
@@ -37,10 +40,13 @@ mod check;
 mod commit;
 pub(crate) mod convert;
 pub(crate) mod findings;
+mod gathered;
 pub(crate) mod head;
 mod header;
 pub(crate) mod integrity;
+mod latest;
 mod memory;
+mod names;
 mod old_log;
 mod opening;
 pub(crate) mod read;
@@ -56,8 +62,11 @@ pub(crate) use self::check::check;
 pub(crate) use self::commit::RowWriter;
 pub use self::convert::ConvertError;
 pub use self::findings::remedy;
+pub use self::gathered::{GATHERED, GATHERED_BYTES_MAX};
 pub use self::memory::MemoryRows;
 pub(crate) use self::opening::refuse_as_log;
+#[cfg(feature = "actors")]
+pub(crate) use self::table::Fetched;
 pub(crate) use self::table::Table;
 
 /// The name of an empty file. If a store has it, its data is in rows and its log is obsolete.

@@ -129,7 +129,7 @@ impl RowWriter {
             heads: heads.into(),
             integrity: Integrity::new(&header),
             swept: header.swept.into(),
-            last_states: Default::default(),
+            latest: Default::default(),
             fenced: Default::default(),
         });
         shared.rows = Some(table.clone());
@@ -144,7 +144,7 @@ impl RowWriter {
 }
 
 async fn resident(backend: &dyn RowBackend, header: &Header) -> Result<Heads, OpenError> {
-    let mut loaded = Heads::default();
+    let mut loaded = Heads::new(backend.options(), header.journals == 0);
     if header.journals > 0 {
         let found = heads(backend, Select::Resident, END).await?;
         found

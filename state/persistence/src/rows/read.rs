@@ -224,17 +224,36 @@ impl Table {
             .journals)
     }
 
-    /// Returns the current state of a loaded journal, if the last commit has left it in memory.
+    /// Returns the current state of a loaded journal, if a recent commit has left it in memory.
     pub(crate) fn recent_state(&self, name: &str) -> Option<Snapshot> {
         let current = self.head(name)?.state()?;
-        let states = self.last_states.locked();
-        Some(
-            states
-                .iter()
-                .find(|state| state.starts(&current))?
-                .clone()
-                .into_snapshot(),
-        )
+        let state = self.latest.locked().get(current).pop();
+        state.map(Entry::into_snapshot)
+    }
+
+    /// Returns all events after a sequence number in the same way, or none.
+    pub(crate) fn recent_events(&self, name: &str, after: u64) -> Vec<Snapshot> {
+        let Some(head) = self.head(name).filter(|head| after >= head.deleted()) else {
+            return Vec::new();
+        };
+        let span = Span::events(head.number, after + 1, head.last);
+        let events = self.latest.locked().get(span);
+        events.into_iter().map(Entry::into_snapshot).collect()
+    }
+
+    async fn read(
+        &self,
+        shared: &Shared,
+        ahead: &mut ReadAhead,
+        span: Span,
+    ) -> Result<Vec<Entry>, ReadError> {
+        let fetched = self.fetched(span);
+        if !fetched.is_empty() {
+            ahead.fetched = fetched.into();
+        }
+        ahead
+            .read(shared, &*self.backend, span, RESPONSE_BYTES)
+            .await
     }
 
     /// Returns the first events of a span of a loaded journal, or none at its end.
@@ -255,9 +274,7 @@ impl Table {
             return Ok(Vec::new());
         }
         span.last = span.last.min(current()?.last);
-        let events = ReadAhead::default()
-            .read(shared, &*self.backend, span, RESPONSE_BYTES)
-            .await?;
+        let events = self.read(shared, &mut ReadAhead::default(), span).await?;
         if events.is_empty() && current()?.state().is_none() {
             self.integrity.confirm(&*self.backend, span).await?;
             Err(missing(name, span.first))
@@ -288,9 +305,7 @@ impl Table {
                     sequence: span.first,
                     error,
                 };
-                let read = ahead
-                    .read(shared, &*self.backend, span, RESPONSE_BYTES)
-                    .await;
+                let read = self.read(shared, &mut ahead, span).await;
                 if let Some(entry) = read.map_err(failed)?.pop() {
                     break Some(entry.into_snapshot());
                 }

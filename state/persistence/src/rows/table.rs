@@ -13,16 +13,22 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use treewarden_base::sync::MutexExt;
 
+use super::gathered::Gathered;
 use super::head::Head;
-use super::integrity::Integrity;
-use super::read::heads;
-use super::{END, Entry, RowBackend, Select};
+use super::integrity::{Integrity, Purpose};
+use super::latest::Latest;
+use super::names::Names;
+use super::read::heads_in;
+use super::{END, Entry, Found, Query, Request, RowBackend, RowOptions, Select, Span};
 use crate::log::index::is_resident;
 use crate::log::{Binding, Shared};
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// The number of journals that one query loads.
 const LOADED_MAX: usize = 1024;
+/// The size of the entries that an activation gets together with its head.
+#[cfg(feature = "actors")]
+const FETCHED_BYTES_MAX: usize = 16 << 10;
 
 pub(crate) struct Table {
     pub(crate) backend: Arc<dyn RowBackend>,
@@ -31,8 +37,7 @@ pub(crate) struct Table {
     pub(crate) integrity: Integrity,
     /// It reaches the header with the next commit.
     pub(super) swept: AtomicU64,
-    /// The small states of the last commit, which subscribers are about to read.
-    pub(super) last_states: Mutex<Vec<Entry>>,
+    pub(super) latest: Mutex<Latest>,
     /// Set when a load has found that another writer has the store.
     pub(crate) fenced: OnceLock<StorageError>,
 }
@@ -41,6 +46,14 @@ pub(crate) struct Table {
 pub(super) struct Heads {
     resident: BTreeMap<Arc<str>, Head>,
     held: HashMap<Arc<str>, Held>,
+    names: Names,
+    /// It changes together with the head of its journal.
+    pub(super) gathered: Gathered,
+    /// The entries that were read with the heads of the journals that are being recovered.
+    fetched: HashMap<u64, Vec<Entry>>,
+    /// How many actors have ended with writes in progress, and of how many those have ended too.
+    #[cfg(feature = "actors")]
+    abandoned: (u64, u64),
 }
 
 #[derive(Default)]
@@ -51,6 +64,13 @@ struct Held {
 }
 
 impl Heads {
+    pub(super) fn new(options: RowOptions, is_empty: bool) -> Self {
+        Self {
+            names: Names::new(options.segment_bytes as usize, is_empty),
+            ..Self::default()
+        }
+    }
+
     pub(super) fn get(&self, name: &str) -> Option<Head> {
         if is_resident(name) {
             self.resident.get(name).copied()
@@ -65,8 +85,11 @@ impl Heads {
                 Some(head) => self.resident.insert(name.clone(), head),
                 None => self.resident.remove(name),
             };
-        } else if let Some(held) = self.held.get_mut(name) {
-            held.head = head.map(Box::new);
+            return;
+        }
+        let replace = |held: &mut Held| std::mem::replace(&mut held.head, head.map(Box::new));
+        if self.held.get_mut(name).and_then(replace).is_none() {
+            self.names.add(name);
         }
     }
 }
@@ -135,23 +158,119 @@ impl Table {
                 .iter()
                 .map(|binding| binding.name.clone())
                 .collect();
-            let found = heads(&*self.backend, Select::Named(names), END).await;
-            let found = found.inspect_err(|error| {
-                if error.kind == StorageErrorKind::Fenced {
-                    self.fenced.get_or_init(|| error.clone());
-                }
-            })?;
-            let found: HashMap<_, _> = found
-                .into_iter()
-                .map(|(row, head)| (row.name, head))
-                .collect();
-            let mut heads = self.heads.locked();
-            for Binding { name, .. } in bindings {
-                if let Some(held) = heads.held.get_mut(name).filter(|held| !held.is_loaded) {
-                    (held.is_loaded, held.head) = (true, found.get(name).copied().map(Box::new));
-                }
-            }
+            let found = self
+                .query(Request::Heads(Select::Named(names), END))
+                .await?;
+            self.set_loaded(bindings, found);
         }
         Ok(())
+    }
+
+    async fn query(&self, request: Request) -> Result<Found, StorageError> {
+        let found = self.backend.read(Query(request)).await;
+        found.inspect_err(|error| {
+            if error.kind == StorageErrorKind::Fenced {
+                self.fenced.get_or_init(|| error.clone());
+            }
+        })
+    }
+
+    fn set_loaded(&self, bindings: &[&Binding], found: Found) {
+        let found: HashMap<_, _> = heads_in(found, END)
+            .into_iter()
+            .map(|(row, head)| (row.name, head))
+            .collect();
+        let mut heads = self.heads.locked();
+        for Binding { name, .. } in bindings {
+            if let Some(held) = heads.held.get_mut(name).filter(|held| !held.is_loaded) {
+                (held.is_loaded, held.head) = (true, found.get(name).copied().map(Box::new));
+            }
+        }
+    }
+
+    /// Returns the entries of a span that were read with the head of their journal.
+    pub(super) fn fetched(&self, span: Span) -> Vec<Entry> {
+        let heads = self.heads.locked();
+        let fetched = heads.fetched.get(&span.journal).into_iter().flatten();
+        let included = fetched.filter(|entry| span.includes(entry));
+        included.cloned().collect()
+    }
+
+    /// Calls `visit` with the payloads of a journal that wait in the header.
+    pub(crate) fn gathered<R>(&self, name: &str, visit: impl FnOnce(&[u8]) -> R) -> R {
+        let Gathered { journal, payloads } = &self.heads.locked().gathered;
+        visit(if **journal == *name { payloads } else { &[] })
+    }
+
+    /// Verifies all rows, and learns the names of the journals.
+    pub(crate) async fn pass(&self, purpose: Purpose<'_>) -> Result<(), StorageError> {
+        let may_be_skipped = matches!(purpose, Purpose::Totals);
+        let add = |name: &str| self.heads.locked().names.add(name);
+        self.integrity.pass(&*self.backend, purpose, &add).await?;
+        // An operator can put lost rows back.
+        let has_all = !may_be_skipped && !self.integrity.findings.borrow().has_loss();
+        self.heads.locked().names.is_complete |= has_all;
+        Ok(())
+    }
+}
+
+/// Keeps the entries in memory that were read with the head of a journal.
+#[cfg(feature = "actors")]
+pub(crate) struct Fetched(Arc<Table>, u64);
+
+#[cfg(feature = "actors")]
+impl Drop for Fetched {
+    fn drop(&mut self) {
+        let all = &mut self.0.heads.locked().fetched;
+        all.remove(&self.1);
+        if all.is_empty() {
+            all.shrink_to(8);
+        }
+    }
+}
+
+#[cfg(feature = "actors")]
+impl Table {
+    /// Loads the journal of an actor together with its data. A new journal normally needs no query.
+    pub(crate) async fn load_for_recovery(
+        self: &Arc<Self>,
+        shared: &Arc<Shared>,
+        binding: &Binding,
+    ) -> Result<Option<Fetched>, StorageError> {
+        if self.hold(shared, binding) {
+            return Ok(None);
+        }
+        let is_new = self.heads.locked().names.lacks(&binding.name);
+        let found = if is_new {
+            Found::default()
+        } else {
+            let request = Request::Journal(binding.name.clone(), FETCHED_BYTES_MAX);
+            self.query(request).await?
+        };
+        // The keys of a head have no name. The next query reports a damaged entry.
+        let is_whole = |entry: &&Entry| !entry.name.is_empty() && entry.is_intact();
+        let entries: Vec<_> = found.entries.iter().filter(is_whole).cloned().collect();
+        self.set_loaded(&[binding], found);
+        let journal = entries.first().map(|entry| entry.journal);
+        Ok(journal.map(|journal| {
+            self.heads.locked().fetched.insert(journal, entries);
+            Fetched(self.clone(), journal)
+        }))
+    }
+
+    /// Notes that an actor has ended whose writes may still be in the queue.
+    pub(crate) fn note_abandoned(&self) {
+        self.heads.locked().abandoned.0 += 1;
+    }
+
+    /// Returns the number of such actors, unless all their writes are known to have ended.
+    pub(crate) fn abandoned(&self) -> Option<u64> {
+        let (count, settled) = self.heads.locked().abandoned;
+        (count > settled).then_some(count)
+    }
+
+    pub(crate) fn note_settled(&self, count: u64) {
+        let settled = &mut self.heads.locked().abandoned.1;
+        *settled = count.max(*settled);
     }
 }

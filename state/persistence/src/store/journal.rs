@@ -118,6 +118,23 @@ impl Journal {
         Ok(self.last_sequence())
     }
 
+    /// Loads the journal for an actor. Its data may stay in memory until the result is dropped.
+    #[cfg(feature = "actors")]
+    pub(crate) async fn load_for_recovery(
+        &self,
+    ) -> Result<Option<crate::rows::Fetched>, ReadError> {
+        let Some(table) = self.store.inner.shared.rows.clone() else {
+            self.ensure_loaded().await?;
+            return Ok(None);
+        };
+        let journal = self.clone();
+        let load = async move {
+            let shared = &journal.store.inner.shared;
+            table.load_for_recovery(shared, &journal.binding).await
+        };
+        Ok(self.store.run_read(load).await?)
+    }
+
     pub(super) async fn ensure_loaded(&self) -> Result<(), StorageError> {
         if self.try_load() {
             Ok(())
@@ -339,6 +356,14 @@ impl Journal {
         self.store.rows()?.recent_state(self.name())
     }
 
+    /// Returns all events after a sequence number in the same way, or none. Not part of the public
+    /// API.
+    #[doc(hidden)]
+    pub fn recent_events(&self, after: u64) -> Vec<Snapshot> {
+        let table = self.store.rows();
+        table.map_or_else(Vec::new, |table| table.recent_events(self.name(), after))
+    }
+
     /// Returns the sequence number of the older snapshot, if the journal has two.
     #[must_use]
     pub fn older_snapshot(&self) -> Option<u64> {
@@ -485,6 +510,12 @@ impl Journal {
     pub fn keeping_recent(self) -> Self {
         let binding = Binding::keeping_recent(self.name().clone());
         Self { binding, ..self }
+    }
+
+    /// Calls `visit` with the durable payloads of [`GATHERED`](crate::rows::GATHERED) events that
+    /// are not yet in the journal. Returns `None` if the store writes each event at once.
+    pub fn gathered<R>(&self, visit: impl FnOnce(&[u8]) -> R) -> Option<R> {
+        Some(self.store.rows()?.gathered(self.name(), visit))
     }
 
     /// Removes the kept events from memory, and visits them in order until the first error.

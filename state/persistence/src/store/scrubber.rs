@@ -86,7 +86,7 @@ async fn pass(
     if had_totals && is_for_totals {
         return Ok(());
     }
-    table.integrity.pass(&*table.backend, purpose).await?;
+    table.pass(purpose).await?;
     if is_accepted || !had_totals {
         let saved = Queued(queue.clone())
             .submit(Transaction::Several(Vec::new()))

@@ -1,5 +1,6 @@
 //! The row engine on a database in memory. `postgres::rows` runs it on PostgreSQL.
 
+mod activation;
 mod damage;
 mod fixture;
 mod rollback;
@@ -120,7 +121,7 @@ async fn recent_state_is_the_current_one_or_absent() {
     let recent = || journal.recent_state().map(|state| state.payload);
     tokio::try_join!(put(b"first"), put(b"second")).unwrap();
     assert_eq!(recent().unwrap(), b"second");
-    put(&[7; 1025]).await.unwrap();
+    put(&[7; 4096]).await.unwrap();
     assert_eq!(recent(), None);
     tokio::try_join!(put(b"last"), journal.delete(Expected::Any)).unwrap();
     assert_eq!(recent(), None);

@@ -16,10 +16,9 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::upgraded::UPGRADED;
+use super::upgraded::{NEWEST, OLDEST};
 
 const MAGIC: &[u8; 8] = b"TWBACKUP";
-const FORMAT: u32 = 1;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -30,9 +29,9 @@ pub(super) struct Manifest {
     pub(super) packs: Vec<u64>,
     /// Sorted by ID. All backups of a chain have the same parts.
     pub(super) parts: Vec<Part>,
-    /// Whether it has journals that release 0.1.2 would ignore. Only the format number differs.
+    /// The format level that its journals need. It is stored as the format of the file.
     #[serde(skip)]
-    pub(super) is_upgraded: bool,
+    pub(super) level: u32,
 }
 
 /// One range of one set of stores.
@@ -126,8 +125,7 @@ pub(super) enum Unreadable {
 
 impl Manifest {
     pub(super) fn encode(&self) -> Bytes {
-        let format = if self.is_upgraded { UPGRADED } else { FORMAT };
-        let rest = [&format.to_le_bytes()[..], &encode(self)].concat();
+        let rest = [&self.level.to_le_bytes()[..], &encode(self)].concat();
         let checksum = crc32c::crc32c(&rest).to_le_bytes();
         [&MAGIC[..], &checksum, &rest].concat().into()
     }
@@ -140,8 +138,8 @@ impl Manifest {
         };
         let (format, body) = checked().ok_or(Unreadable::Damaged)?;
         match u32::from_le_bytes(*format) {
-            format @ (FORMAT | UPGRADED) => Ok(Self {
-                is_upgraded: format == UPGRADED,
+            level @ OLDEST..=NEWEST => Ok(Self {
+                level,
                 ..decode(body).ok_or(Unreadable::Damaged)?
             }),
             other => Err(Unreadable::Newer(other)),

@@ -54,5 +54,5 @@ pub use self::runner::{BackupConfig, Backups};
 pub mod internal {
     pub use super::cut::{Cut, LocalCut, OneStore, Placement, Source, pause};
     pub use super::format::{Mark, PartId};
-    pub use super::upgraded::{is_upgraded, mark_upgraded};
+    pub use super::upgraded::{level_of, mark_level};
 }

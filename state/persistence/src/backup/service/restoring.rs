@@ -19,7 +19,7 @@ use super::error::{Result, ServiceBackupError};
 use super::format::{Body, Value};
 use super::location::directory::{entries, write_atomically};
 use super::names::Id;
-use super::upgraded::UPGRADED;
+use super::upgraded::{NEWEST, OLDEST};
 use crate::{AppendError, Expected, Journal, NewEvent, Scan, Store};
 
 /// The journal whose state is the [`RestoreSource`]. Its revision is 1 during the restore.
@@ -203,8 +203,8 @@ impl RestoreState {
         let Some(marker) = marker.map_err(ServiceBackupError::unavailable)? else {
             return Ok(None);
         };
-        let is_known = *marker.name == *MARKER_FORMAT.0 && marker.version <= UPGRADED;
-        if is_known && marker.version == UPGRADED && marker.payload.is_empty() {
+        let is_known = *marker.name == *MARKER_FORMAT.0 && marker.version <= NEWEST;
+        if is_known && marker.version > OLDEST && marker.payload.is_empty() {
             return Ok(None);
         }
         let text = str::from_utf8(&marker.payload).ok().filter(|_| is_known);
@@ -285,9 +285,9 @@ impl ServiceBackup {
 
     async fn mark(&self, store: &Store, revision: u64) -> Result<()> {
         let text = self.source().encode()?;
-        // Release 0.1.2 must not serve newer journals, even if the process ends after this write.
-        let version = if revision > 0 && self.newest().1.is_upgraded {
-            UPGRADED
+        // An earlier release must not serve newer journals, even if the process ends after this write.
+        let version = if revision > 0 {
+            self.newest().1.level
         } else {
             MARKER_FORMAT.1
         };

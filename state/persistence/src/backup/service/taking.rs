@@ -4,7 +4,7 @@
 //! a new cut. The parts that it has finished then need only their latest changes.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,7 +19,7 @@ use super::error::{Result, ServiceBackupError};
 use super::format::{self, Block, Body, Change, Extent, Manifest, Mark, Part, PartId, Summary};
 use super::frozen::{Listed, PAGE, Piece, Request, Want};
 use super::names::{Id, Kind, Name};
-use super::upgraded::is_upgraded_journal;
+use super::upgraded::{OLDEST, level_of_journal};
 use crate::log::history;
 
 /// The number of parts that are copied at a time.
@@ -169,7 +169,7 @@ impl Taking<'_> {
             service: self.service.to_owned(),
             packs: Vec::new(),
             parts: marks.into_keys().enumerate().map(part).collect(),
-            is_upgraded: parent.is_some_and(|parent| parent.is_upgraded),
+            level: parent.map_or(OLDEST, |parent| parent.level),
         }
     }
 
@@ -202,7 +202,7 @@ impl Taking<'_> {
             cut,
             progress: self.progress,
             has_failed: AtomicBool::new(false),
-            is_upgraded: AtomicBool::new(draft.is_upgraded),
+            level: AtomicU32::new(draft.level),
             packer: Mutex::new(Packer {
                 name: *name,
                 written: draft.packs.clone(),
@@ -212,12 +212,13 @@ impl Taking<'_> {
         let parts = stream::iter(marks.into_values().enumerate());
         let parts = parts.map(|(index, mark)| copying.part(index, mark));
         let results: Vec<_> = parts.buffer_unordered(CONCURRENCY).collect().await;
-        let is_upgraded = copying.is_upgraded.into_inner();
+        let level = copying.level.into_inner();
         let mut packer = copying.packer.into_inner();
         packer.flush(self.archive).await?;
 
         let (_, draft) = backup.links.last_mut().expect("the draft is the last link");
-        (draft.packs, draft.is_upgraded) = (packer.written, is_upgraded);
+        draft.packs = packer.written;
+        draft.level = level;
         let mut outcome = Ok(());
         for result in results {
             match result {
@@ -272,7 +273,7 @@ struct Copying<'a> {
     cut: &'a dyn Cut,
     progress: &'a Progress,
     has_failed: AtomicBool,
-    is_upgraded: AtomicBool,
+    level: AtomicU32,
     packer: Mutex<Packer>,
 }
 
@@ -306,9 +307,8 @@ impl Copying<'_> {
             let is_last = page.len() < PAGE;
             let mut wants = VecDeque::new();
             for listed in page {
-                if is_upgraded_journal(&listed.journal) {
-                    self.is_upgraded.store(true, Relaxed);
-                }
+                self.level
+                    .fetch_max(level_of_journal(&listed.journal), Relaxed);
                 part.journals += 1;
                 part.events += listed.last - listed.deleted;
                 let known = known.remove(&listed.journal).map(|folded| folded.summary);

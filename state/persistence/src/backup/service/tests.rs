@@ -643,7 +643,11 @@ fn chains_expire_as_a_whole_but_never_the_newest() {
 #[tokio::test]
 async fn restore_of_newer_journals_ends_with_an_upgraded_store() {
     let service = Service::start(64 << 10).await;
-    for (journal, is_newer) in [("$range/1/timers", false), ("$range/1/timers@2", true)] {
+    for (journal, level) in [
+        ("$range/1/timers", 1),
+        ("$range/1/timers@2", 2),
+        ("$range/1/level@3", 3),
+    ] {
         service.append(journal, &[b"x"]).await;
         service.backups().take().await.unwrap();
         let backup = service.archive().open(None).await;
@@ -653,7 +657,7 @@ async fn restore_of_newer_journals_ends_with_an_upgraded_store() {
             .restore_into(&store, |_, _| true)
             .await
             .unwrap();
-        assert_eq!(internal::is_upgraded(&store).await.unwrap(), is_newer);
+        assert_eq!(internal::level_of(&store).await.unwrap(), level);
         assert!(RestoreState::of(&store).await.unwrap().unwrap().is_finished);
     }
 }

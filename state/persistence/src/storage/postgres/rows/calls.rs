@@ -129,6 +129,10 @@ pub(super) fn read(
             names.extend(named.into_iter().map(Arc::from));
             ("named", vec![before], names.len())
         }
+        Request::Journal(name, bytes) => {
+            names.push(name.into());
+            ("named", vec![END, bytes as u64], 2)
+        }
         Request::Heads(
             Select::Page {
                 first,

@@ -176,6 +176,7 @@ DECLARE
     stop bigint;
     chosen bigint[];
     size bigint;
+    covered bigint;
     r record;
 BEGIN
     FOR i IN 1 .. cardinality(requests) LOOP
@@ -218,7 +219,7 @@ BEGIN
         END IF;
 
         CASE actions[i]
-        WHEN 'named' THEN
+        WHEN 'named' THEN -- n: the position of the heads, and optionally the size of the payloads
             chosen := ARRAY(
                 SELECT j.number FROM unnest(names) wanted, LATERAL (
                     SELECT j.number FROM store_journal j
@@ -226,6 +227,28 @@ BEGIN
                     ORDER BY j.name LIMIT 1
                 ) j
             );
+            -- An activation also gets the newest state or snapshot, and the events after it.
+            IF n[2] > 0 AND cardinality(chosen) = 1 THEN
+                covered := 0;
+                <<activation>>
+                FOR k IN REVERSE 3 .. 1 LOOP
+                    FOR kind, journal, sequence, at, type, payload, written_ms, ordinal, version, checksum IN
+                        (SELECT e.kind, e.journal, e.sequence, e.position, e.type, e.payload, e.written_ms, e.ordinal, e.version, e.checksum
+                        FROM store_entry e WHERE k > 1 AND e.store = own AND e.journal = chosen[1] AND e.kind = k
+                        ORDER BY e.sequence DESC, e.position DESC LIMIT 1)
+                        UNION ALL
+                        (SELECT e.kind, e.journal, e.sequence, e.position, e.type, e.payload, e.written_ms, e.ordinal, e.version, e.checksum
+                        FROM store_entry e WHERE k = 1 AND e.store = own AND e.journal = chosen[1] AND e.kind = 1 AND e.sequence > covered
+                        ORDER BY e.sequence)
+                    LOOP
+                        size := size + 64 + length(payload);
+                        EXIT activation WHEN size > n[2];
+                        RETURN NEXT;
+                        EXIT activation WHEN k = 2;
+                        covered := sequence;
+                    END LOOP;
+                END LOOP;
+            END IF;
         WHEN 'entries' THEN -- n: the size, and then the journal, kind, first, last and position of each span
             <<spans>>
             FOR s IN 2 .. cardinality(n) BY 5 LOOP

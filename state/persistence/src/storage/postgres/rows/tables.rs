@@ -89,6 +89,30 @@ pub(super) async fn size(
     })
 }
 
+/// Replaces the function `rows_read` of release 0.1.4, with which an activation needs two queries.
+/// That release works with the new function too.
+async fn update_functions(client: &Client, schema: &Schema) -> Result<(), Failure> {
+    let outdated = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
+                    WHERE n.nspname = $1 AND p.proname = 'rows_read' AND strpos(p.prosrc, '<<activation>>') = 0 \
+                    AND pg_has_role(p.proowner, 'USAGE')";
+    let name = schema.name();
+    if client
+        .execute_typed(outdated, &[(&name, Type::TEXT)])
+        .await?
+        == 0
+    {
+        return Ok(());
+    }
+    let function = ROW_TABLES.split_once("CREATE FUNCTION rows_read");
+    let function = function.and_then(|(_, rest)| rest.split_inclusive("END $$;").next());
+    let function = function.expect("rows.sql has the function");
+    let replace = format!(
+        "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.store_head', 0)); \
+         CREATE OR REPLACE FUNCTION {schema}.rows_read{function}"
+    );
+    Ok(client.batch_execute(&replace).await?)
+}
+
 pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failure> {
     let schema = &link.schema;
     let name = link.schema.name();
@@ -99,6 +123,13 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
     }
     let client = link.server.pool.get().await?;
     if client.watch(exist(&client, schema)).await? {
+        match client.watch(update_functions(&client, schema)).await {
+            Err(failure) if failure.is_rejection() && !failure.may_pass() => {
+                let error = failure.text();
+                crate::log_limited!(info, %error, "failed to replace the function rows_read; activations need two queries");
+            }
+            updated => updated?,
+        }
         return Ok(Ok(()));
     }
     let creating = transaction(&client, async {
