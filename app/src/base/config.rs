@@ -368,8 +368,8 @@ impl AppConfig {
         self
     }
 
-    /// Sets the format level with which a new or restored service starts. The default is 2. With 1
-    /// on all nodes, release 0.1.2 can run the service too.
+    /// Sets the format level with which a new or restored service starts. The default is 3. With 2
+    /// on all nodes, release 0.1.4 can run the service too, and with 1, release 0.1.2 can.
     ///
     /// An existing service keeps its level until it is [upgraded](crate::Admin::upgrade_formats).
     pub fn format_level(mut self, level: u32) -> Self {
@@ -608,7 +608,7 @@ impl AppConfig {
                 "idempotency_keys_max is 0; it must be positive"
             }
             _ if !(formats::OLDEST..=formats::NEWEST).contains(&settings.format_level) => {
-                "format_level must be 1 or 2"
+                "format_level must be 1, 2 or 3"
             }
             _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
             _ if settings.subscriptions_max == 0 => "subscriptions_max is 0; it must be positive",

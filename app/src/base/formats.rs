@@ -1,10 +1,11 @@
 //! The *format level* of a service, which selects the stored formats that it writes.
 //!
-//! Level 1 is what release 0.1.2 reads. A new service starts at level 2, and an existing one gets
-//! there only by an operator's action. The level never goes back, and every level is always read.
+//! Level 1 is what release 0.1.2 reads, and level 2 what release 0.1.4 reads. A new service starts at
+//! level 3, and an existing one gets there only by an operator's action. The level never goes back,
+//! and every level is always read.
 //!
 //! A single process records the level in its store, and a cluster in its Raft store. It is then
-//! copied to each store and data directory. Release 0.1.2 refuses all three records.
+//! copied to each store and data directory. A release refuses all three records of a later level.
 //!
 //! Each migration waits for the level, and finds its remaining work in the data. It therefore
 //! continues after a crash or on another node, without a record of its progress.
@@ -15,11 +16,14 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::watch;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
-use treewarden_persistence::backup::service::internal::{is_upgraded, mark_upgraded};
+use treewarden_persistence::backup::service::internal::{level_of, mark_level};
 use treewarden_runtime::Failure;
 
 pub(crate) const OLDEST: u32 = 1;
-pub(crate) const NEWEST: u32 = 2;
+/// The level with rows in PostgreSQL, and timers on disk.
+pub(crate) const UPGRADED: u32 = 2;
+/// The level with compact records of activities, and gathered call IDs.
+pub(crate) const NEWEST: u32 = 3;
 
 /// Returns how much of a migration is left in a store.
 type Remaining = Arc<dyn Fn(&Store) -> u64 + Send + Sync>;
@@ -45,9 +49,13 @@ impl Formats {
         }))
     }
 
-    /// Returns whether the settings give a new service the newest formats.
+    /// Returns the level that the settings give a new service.
+    pub(crate) fn initial(&self) -> u32 {
+        self.0.initial
+    }
+
     pub(crate) fn starts_upgraded(&self) -> bool {
-        self.0.initial == NEWEST
+        self.0.initial >= UPGRADED
     }
 
     pub(crate) fn level(&self) -> Option<u32> {
@@ -58,14 +66,25 @@ impl Formats {
         self.0.level.subscribe()
     }
 
-    /// Returns whether the newest formats may be written. Another node may learn that earlier.
+    /// Returns whether the formats of level 2 may be written. Another node may learn that earlier.
     pub(crate) fn is_upgraded(&self) -> bool {
-        self.level() == Some(NEWEST)
+        self.level() >= Some(UPGRADED)
+    }
+
+    /// The same for level 3.
+    pub(crate) fn is_compact(&self) -> bool {
+        self.level() >= Some(NEWEST)
     }
 
     pub(crate) async fn upgraded(&self) {
+        self.above(OLDEST).await;
+    }
+
+    /// Waits for a higher level than this one, and returns it.
+    pub(crate) async fn above(&self, known: u32) -> u32 {
         let mut level = self.0.level.subscribe();
-        let _ = level.wait_for(|level| *level == Some(NEWEST)).await;
+        let _ = level.wait_for(|level| *level > Some(known)).await;
+        self.level().unwrap_or(known)
     }
 
     /// Adds a migration to the progress report. `what` names the things that `remaining` counts.
@@ -79,46 +98,51 @@ impl Formats {
 
     /// Returns how much of each migration is left in a store.
     pub(crate) async fn remaining(self, store: Store) -> Result<BTreeMap<String, u64>, Failure> {
-        let unmarked = u64::from(!is_upgraded(&store).await?);
+        let unmarked = u64::from(Some(level_of(&store).await?) < self.level());
         let steps = self.0.steps.locked().clone();
         let counts = steps.iter().map(|(what, count)| (*what, count(&store)));
         let counts = counts.chain([("stores that have not started", unmarked)]);
         Ok(counts.map(|(what, count)| (what.into(), count)).collect())
     }
 
-    pub(crate) fn learn(&self, is_upgraded: bool) {
-        let found = Some(if is_upgraded { NEWEST } else { OLDEST });
+    pub(crate) fn learn(&self, found: u32) {
         let mut before = None;
         let has_changed = self.0.level.send_if_modified(|level| {
-            before = std::mem::replace(level, found.max(*level));
-            before < found
+            before = std::mem::replace(level, Some(found).max(*level));
+            before < Some(found)
         });
-        if has_changed && !is_upgraded {
+        if has_changed && before.is_some() {
+            tracing::info!(target: "treewarden::app", level = found, "the formats are upgraded");
+        } else if has_changed && found < NEWEST {
+            let release = if found == OLDEST { "0.1.2" } else { "0.1.4" };
             tracing::info!(
                 target: "treewarden::app",
-                "the service writes the formats of release 0.1.2; once you no longer need to roll \
-                 back, run `treewarden formats upgrade`"
+                "the service writes the formats of release {release}; once you no longer need to \
+                 roll back, run `treewarden formats upgrade`"
             );
-        } else if has_changed && before.is_some() {
-            tracing::info!(target: "treewarden::app", level = NEWEST, "the formats are upgraded");
         }
     }
 
     /// Reads the level from a store that has been opened, and restored if that was due.
     pub(crate) async fn read(&self, store: &Store, is_new: bool) -> Result<(), Failure> {
+        let initial = if is_new { self.0.initial } else { OLDEST };
         // The first start may have ended after it created the rows.
-        if is_new && self.starts_upgraded() || store.has_rows() {
-            return self.upgrade(store).await;
-        }
-        self.learn(is_upgraded(store).await?);
-        Ok(())
+        let needed = if store.has_rows() { UPGRADED } else { OLDEST };
+        let level = level_of(store).await?.max(initial).max(needed);
+        self.raise(store, level).await
     }
 
-    /// Records the newest level in a store, unless it is there. This precedes the first use of a
-    /// journal that release 0.1.2 would ignore.
-    pub(crate) async fn upgrade(&self, store: &Store) -> Result<(), Failure> {
-        mark_upgraded(store).await?;
-        self.learn(true);
+    /// Records the level in a store, unless it is there. This precedes the first use of a journal
+    /// that release 0.1.2 would ignore.
+    pub(crate) async fn record(&self, store: &Store) -> Result<(), Failure> {
+        self.raise(store, OLDEST).await
+    }
+
+    /// Like [`record`](Self::record), with at least this level.
+    pub(crate) async fn raise(&self, store: &Store, level: u32) -> Result<(), Failure> {
+        let level = self.level().unwrap_or(OLDEST).max(level);
+        mark_level(store, level).await?;
+        self.learn(level);
         Ok(())
     }
 }

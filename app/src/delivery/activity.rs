@@ -36,6 +36,8 @@ use crate::tables::{Messaging, Phase, Queue, payload, stored_timer};
 /// The result of a function that returns within this time is handled without being stored first.
 /// That saves a commit, and a crash during the handler repeats little work.
 const QUICK: Duration = Duration::from_millis(100);
+/// A record of this size would hardly shrink without its input.
+const SMALL_RECORD_BYTES: usize = 512;
 const RENEW_EVERY: Duration = Duration::from_secs(1);
 const RENEW_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an attempt retries a refused outcome before it frees its slot for other activities.
@@ -64,6 +66,9 @@ fn decode(queued: &[u8]) -> Result<(u128, Started, u64), Failure> {
 
 /// Returns what an attempt keeps of its record while it waits for a slot.
 pub(super) fn without_input(queued: Arc<[u8]>) -> Arc<[u8]> {
+    if queued.len() <= SMALL_RECORD_BYTES {
+        return queued;
+    }
     match decode(&queued) {
         Ok((key, started, started_ms)) => Started {
             input: Bytes::new(),

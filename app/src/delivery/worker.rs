@@ -161,6 +161,9 @@ pub(super) async fn serve(
                 outbox.wake();
             }
         }
+        if state.calls.has_gathered() {
+            state.calls.wake();
+        }
         if state.disk_timers.is_used() {
             state.timers.wake();
         }

@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 use treewarden_runtime::Failure;
 
 use super::{StartOrder, Wiring};
-use crate::base::{Layout, Range};
+use crate::base::{Layout, NEWEST, Range};
 use crate::node::{Agreement, Disk, Profile, Shared};
 use crate::protocol::UPGRADE;
 
@@ -43,7 +43,7 @@ pub(super) fn install(wiring: &mut Wiring) {
     let formats = wiring.shared.formats.clone();
     wiring.services.add(UPGRADE, move |_, store, (): ()| {
         let formats = formats.clone();
-        async move { formats.upgrade(&store).await }
+        async move { formats.raise(&store, NEWEST).await }
     });
     // On PostgreSQL, the process does not use its disk.
     if wiring.config.settings.database_url.is_none() {

@@ -354,11 +354,7 @@ impl SingleStore {
             let opening = async {
                 let store = self.open().await?;
                 // The failed write may have been that of the level, or a database may have lost it.
-                if self.formats.is_upgraded() {
-                    self.formats.upgrade(&store).await?;
-                } else {
-                    self.formats.read(&store, false).await?;
-                }
+                self.formats.read(&store, false).await?;
                 Ok::<_, Failure>(store)
             };
             match opening.await {

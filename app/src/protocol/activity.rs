@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use treewarden_persistence::actor::cbor;
+use treewarden_persistence::actor::{CodecError, cbor};
 
-use super::{Answer, Batch, QueueKind, Record, Timer, internal, is_internal, text_of};
+use super::{
+    Answer, Batch, COMPACT, Envelope, QueueKind, Record, Timer, internal, is_internal, text_of,
+};
 
 const TIMER_PREFIX: &str = "$activity/";
 /// The start of the last header of an activity's call to its own entity. Its key follows. No text
@@ -44,9 +46,18 @@ pub(crate) struct Started {
 
 impl Record for Started {
     const NAME: &str = "activity";
+
+    fn of_envelope(record: &Envelope<'_>) -> Result<Self, CodecError> {
+        match (record.name, record.version) {
+            (Self::NAME, COMPACT) => Self::of_compact(record),
+            (name, version) => Self::decode(name, version, record.payload),
+        }
+    }
 }
 
 /// Ends the record whose key has this lower half. An entity does not know the IDs of its records.
+///
+/// Level 3 does not write it. At every level, a record also ends when its timer is gone.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Ended {
     pub(crate) tag: u64,
@@ -161,7 +172,7 @@ impl fmt::Display for ActivityTimer<'_> {
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Awaited {
     /// The start and the end of the outcome within the timer's command.
-    outcome: (usize, usize),
+    pub(super) outcome: (usize, usize),
     pub(crate) progress: Option<Saved>,
     /// The range of each call's receiver, if this is a request with a timeout.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

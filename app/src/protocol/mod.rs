@@ -15,7 +15,7 @@
 //! | A [`Note`] is a `tried` event of the ID 0 | Earlier releases refuse unknown events. |
 //! | A dead letter has its [`Sender`] in its reason | The event has no spare field. |
 //! | A schedule stores an undecodable command | Release 0.1.2 would run the real one only once. |
-//! | Internal timers have [overlong names](timer_names) | Handlers may use every shorter name. |
+//! | Internal timers have [overlong names](timer_names) | Handlers may use every shorter name. Level 3 stores [the parts](compact). |
 
 mod activity;
 mod answers;
@@ -23,6 +23,7 @@ pub(crate) mod broadcasts;
 mod call_id;
 mod cause_id;
 mod causes;
+mod compact;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
 mod encoding;
@@ -62,7 +63,7 @@ pub use self::{
     activity::*, answers::*, idempotency_key::*, position::*, selection::*, view::*, write_token::*,
 };
 pub(crate) use self::{
-    call_id::*, cause_id::*, causes::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*,
-    origin::*, outline::*, progress::*, queues::*, records::*, refusal::*, remote::*, request::*,
-    senders::*, service::*, suspect::*, timer::*, timer_names::*, trace::*,
+    call_id::*, cause_id::*, causes::*, compact::*, encoding::*, holds::*, keys::*, lanes::*,
+    lineage::*, origin::*, outline::*, progress::*, queues::*, records::*, refusal::*, remote::*,
+    request::*, senders::*, service::*, suspect::*, timer::*, timer_names::*, trace::*,
 };

@@ -5,8 +5,9 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use treewarden_persistence::actor::CodecError;
 
-use super::{Awaited, CauseId, Progress, Record, Recurring, Trace};
+use super::{Awaited, COMPACT, CauseId, Envelope, Progress, Record, Recurring, Trace};
 
 pub(crate) const RECEIPTS: &str = "received";
 pub(crate) const IDEMPOTENCY: &str = "idempotency";
@@ -71,6 +72,13 @@ impl TimerSet {
 
 impl Record for TimerSet {
     const NAME: &str = "timer";
+
+    fn of_envelope(record: &Envelope<'_>) -> Result<Self, CodecError> {
+        match (record.name, record.version) {
+            (Self::NAME, COMPACT) => Self::of_compact(record),
+            (name, version) => Self::decode(name, version, record.payload),
+        }
+    }
 }
 
 /// A timer has fired or was cancelled.

@@ -10,10 +10,11 @@ use treewarden_persistence::actor::cbor;
 use treewarden_runtime::{Failure, Reply};
 
 use super::{
-    CallAttempt, CallId, CauseId, Causes, Cron, DELETE, DISTANCE_MAX, Headers, Held, Message, Note,
-    Origin, QueueKind, RangeError, RangeErrorKind, Received, Record, Refusal, Replied, Request,
-    Sender, Sent, Timer, TimerEnded, TimerSet, dead_letters, declared_name, declared_timer,
-    encode_headers, envelope, fingerprint, key_window, name_of, names_in,
+    ActivityStage, ActivityTimer, Awaited, CallAttempt, CallId, CauseId, Causes, Cron, DELETE,
+    DISTANCE_MAX, Headers, Held, Message, Note, Origin, QueueKind, RangeError, RangeErrorKind,
+    Received, Record, Refusal, Replied, Request, Sender, Sent, Started, Timer, TimerEnded,
+    TimerSet, dead_letters, declared_name, declared_timer, encode_headers, envelope, fingerprint,
+    key_window, name_of, names_in,
 };
 use crate::base::Range;
 
@@ -154,7 +155,7 @@ fn release_0_1_2_keeps_a_schedule_and_reports_why_it_cannot_run() {
         ..Timer::default()
     };
     cbor::decode::<Command>(&timer.command).unwrap();
-    let queued = timer.queued("t/1".into(), "n".into(), false, 0);
+    let queued = timer.queued("t/1".into(), "n".into(), false, 0, true);
     let Released { command } = cbor::decode(envelope(&queued).unwrap().payload).unwrap();
     let error = cbor::decode::<Command>(&command).unwrap_err().to_string();
     assert!(error.contains("a schedule needs release 0.1.3"), "{error}");
@@ -182,6 +183,39 @@ fn reason_keeps_any_sender_apart_from_any_error() {
         assert_eq!(Sender::of_reason(&reason), (None, error));
     }
     assert_ne!(name_of(&"a".repeat(200)), name_of(&"a".repeat(201)));
+}
+
+#[test]
+fn compact_records_keep_their_format_and_equal_the_long_ones() {
+    let name = ActivityTimer {
+        stage: ActivityStage::Running,
+        function: "f",
+        key: 7,
+        name: "a/b",
+    };
+    let queued = Started::compact("t/1", name, b"in", 9);
+    assert_eq!(
+        queued[16..],
+        *b"\0\x09\0\0\x08activity\x02\x03t/1\x01f\x03a/bin"
+    );
+    let started = Started::of_envelope(&envelope(&queued).unwrap()).unwrap();
+    assert_eq!(started.timer, name.to_string());
+    assert_eq!(started.input, "in");
+
+    let timer = Timer {
+        activity: Awaited::find(b"cmd", b"m"),
+        ..Timer::after(Duration::from_millis(4), "cmd".into())
+    };
+    let [long, compact] = [false, true].map(|is_compact| {
+        timer
+            .clone()
+            .queued("t/1".into(), started.timer.clone(), true, 4, is_compact)
+    });
+    let expected = b"\0\x09\0\0\x05timer\x02\x03t/1\x01f\x03a/b\x89\x04\x05\x43cmd\x82\x01\x02\xf6\x80\xf6\xf6\xf5";
+    assert_eq!(compact[16..], *expected);
+    let decode = |queued| TimerSet::of_envelope(&envelope(queued)?).map(|set| set.encode());
+    assert_eq!(decode(&compact).unwrap(), decode(&long).unwrap());
+    assert!((0..compact.len()).all(|cut| decode(&compact[..cut]).is_err()));
 }
 
 #[test]

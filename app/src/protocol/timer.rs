@@ -42,13 +42,14 @@ impl Timer {
         }
     }
 
-    /// Returns the payload of its `queued` event.
+    /// Returns the payload of its `queued` event. `is_compact` needs format level 3.
     pub(crate) fn queued(
         mut self,
         entity: String,
         name: String,
         replaces: bool,
         now_ms: u64,
+        is_compact: bool,
     ) -> Vec<u8> {
         // The clock is rounded down, and a timer must not fire early.
         let is_due = self.delay.is_zero() && self.period.is_none();
@@ -72,7 +73,9 @@ impl Timer {
             // A round time and a sequence number can be the same in two apps.
             cause: self.cause.or_else(|| self.at_ms.map(|_| CauseId::random())),
         };
-        set.queued("", self.at_ms.unwrap_or(now_ms + delay_ms))
+        let due_ms = self.at_ms.unwrap_or(now_ms + delay_ms);
+        let compact = is_compact.then(|| set.compact(due_ms)).flatten();
+        compact.unwrap_or_else(|| set.queued("", due_ms))
     }
 }
 

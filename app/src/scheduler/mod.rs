@@ -67,11 +67,31 @@ impl Scheduler {
         self.policy()
     }
 
+    fn timers_mut(&mut self) -> &mut Timers {
+        let policy: &mut dyn Any = &mut *self.policy;
+        policy.downcast_mut().expect("the caller knows the kind")
+    }
+
     /// Returns what the queue of the timers knows about those on disk.
     pub(crate) fn tracker(&mut self) -> &mut Tracker {
-        let policy: &mut dyn Any = &mut *self.policy;
-        let timers = policy.downcast_mut::<Timers>();
-        &mut timers.expect("the caller knows the kind").tracker
+        &mut self.timers_mut().tracker
+    }
+
+    /// Ends the activities whose timers are gone. `timers` must have read at least as far.
+    pub(crate) fn end_without_timer(&mut self, timers: &mut Self, now: Instant) {
+        let timers = timers.timers_mut();
+        let mut tags = std::mem::take(&mut self.unchecked);
+        let stopped = timers
+            .stopped
+            .extract_if(.., |(queue, _)| *queue == self.name);
+        tags.extend(stopped.map(|(_, tag)| tag));
+        for tag in tags {
+            if let Some(id) = self.policy.id_of_tag(tag)
+                && !timers.running.contains(&tag)
+            {
+                self.end(id, now);
+            }
+        }
     }
 
     pub(crate) fn apply_event(&mut self, event: QueueEvent<'_>) -> Applied {

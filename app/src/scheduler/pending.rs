@@ -38,6 +38,8 @@ pub(crate) struct Pending {
     /// The records that have ended during the first read of the journal. `None` after that read.
     pub(crate) ended: Option<HashSet<u64>>,
     pub(crate) stale_copies: Vec<u64>,
+    /// The tags of the activities whose timers have not been looked up yet.
+    pub(crate) unchecked: Vec<u64>,
     pub(crate) dead_letters: usize,
     /// The events up to this one are to be deleted without delay.
     pub(crate) purge_to: u64,
@@ -90,6 +92,7 @@ impl Pending {
             finished: 0,
             ended: Some(HashSet::new()),
             stale_copies: Vec::new(),
+            unchecked: Vec::new(),
             dead_letters: 0,
             purge_to: 0,
             is_compaction_urgent: false,

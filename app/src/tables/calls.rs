@@ -3,26 +3,32 @@
 //! A paused node can deliver an old attempt at any later time, so no retention is long enough. The
 //! table therefore keeps the highest expired ID of each caller, and an attempt up to that ID is
 //! refused. An early expiry can thus make a call fail, but never take effect twice.
+//!
+//! At format level 3, a store with rows [gathers](GATHERED) the newest calls in its header.
 
 use std::collections::{HashMap, VecDeque};
 use std::convert::Infallible;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::try_join;
 use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_persistence::actor::CodecError;
+use treewarden_persistence::rows::{GATHERED, GATHERED_BYTES_MAX};
 use treewarden_persistence::{AppendError, Event, Expected, NewEvent};
 use treewarden_runtime::Failure;
 
 use super::maintenance::delete_to;
 use super::{Followed, Table, is_outage};
 use crate::base::Now;
-use crate::protocol::{CALLED, CALLS_EXPIRED, CallId, Refusal, unknown_format};
+use crate::protocol::{CALLED, CALLS_EXPIRED, CallId, Refusal, take_sized, unknown_format};
 
 /// The bounds of the retention, which is the app's call timeout.
 const RETENTION: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
 /// A record expires early once this many others have followed it.
 const FOLLOWERS_MAX: u64 = 16_384;
+/// The most calls in one event. Each has an ID and the length of its reply.
+const PER_EVENT_MAX: u64 = GATHERED_BYTES_MAX.div_ceil(17) as u64;
 /// The most callers whose expired IDs are known. The one that was idle for longest is forgotten.
 const CALLERS_MAX: usize = 256;
 
@@ -58,7 +64,7 @@ impl RecentCalls {
     /// Forgets the records up to `last`, and returns the event that replaces them.
     fn expire(&mut self, last: u64) -> Vec<u8> {
         let mut ended: Vec<_> = self.sequences.extract_if(|_, at| *at <= last).collect();
-        ended.sort_unstable_by_key(|call| call.1);
+        ended.sort_unstable_by_key(|(id, sequence)| (*sequence, id.to_bytes()));
         ended.into_iter().for_each(|call| self.note_expired(call.0));
         self.sequences.shrink_to(2 * self.sequences.len());
         self.expired
@@ -74,7 +80,17 @@ impl Table for RecentCalls {
 
     fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
         match (event.name, event.version) {
-            (CALLED, 1) => drop(self.sequences.insert(called(event)?.0, event.sequence)),
+            (CALLED, 1) => drop(
+                self.sequences
+                    .insert(called(event.payload)?.0, event.sequence),
+            ),
+            (GATHERED, 1) => {
+                let mut rest = event.payload;
+                while !rest.is_empty() {
+                    self.sequences
+                        .insert(take_call(&mut rest)?.0, event.sequence);
+                }
+            }
             (CALLS_EXPIRED, 1) => {
                 let mut rest = event.payload;
                 while let Some((id, after)) = CallId::split(rest) {
@@ -88,8 +104,25 @@ impl Table for RecentCalls {
     }
 }
 
-fn called<'a>(event: &Event<'a>) -> Result<(CallId, &'a [u8]), CodecError> {
-    CallId::split(event.payload).ok_or_else(|| "the call's ID is missing".into())
+fn called(payload: &[u8]) -> Result<(CallId, &[u8]), CodecError> {
+    CallId::split(payload).ok_or_else(|| "the call's ID is missing".into())
+}
+
+/// Takes the next of some gathered calls.
+fn take_call<'a>(calls: &mut &'a [u8]) -> Result<(CallId, &'a [u8]), CodecError> {
+    let (id, rest) = called(calls)?;
+    *calls = rest;
+    Ok((id, take_sized(calls)?))
+}
+
+fn find_gathered(mut calls: &[u8], wanted: CallId) -> Option<Bytes> {
+    while !calls.is_empty() {
+        let (id, reply) = take_call(&mut calls).ok()?;
+        if id == wanted {
+            return Some(Bytes::copy_from_slice(reply));
+        }
+    }
+    None
 }
 
 /// The caller treats this like an owner that does not know IDs: it sends the call without its ID,
@@ -113,25 +146,49 @@ impl Followed<RecentCalls> {
                 undecidable()
             }
         };
-        if !*is_loaded {
+        // A call moves from its mark to the header, and from there to the journal.
+        let marked = self.view(writer, |_, marks| {
+            let marked = marks.filter(|mark| mark.0 == id).last();
+            marked.map(|mark| mark.1.clone())
+        });
+        let gathered = self.journal.gathered(|calls| find_gathered(calls, id));
+        let may_have_moved = gathered.is_some();
+        if let Some(reply) = marked.or(gathered.flatten()) {
+            return Ok(Some(reply));
+        }
+        let is_behind = || self.journal.last_sequence() > self.with(|_, read| read);
+        if !*is_loaded || (may_have_moved && is_behind()) {
             Box::pin(self.catch_up()).await.map_err(refusal)?;
             *is_loaded = true;
         }
-        let (marked, found) = self.view(writer, |calls, marks| {
-            let marked = marks.filter(|mark| mark.0 == id).last();
-            (marked.map(|mark| mark.1.clone()), calls.find(id))
-        });
-        if marked.is_some() {
-            return Ok(marked);
-        }
-        let Some(sequence) = found? else {
+        let Some(sequence) = self.with(|calls, _| calls.find(id))? else {
             return Ok(None);
         };
         let reading = self.read(sequence, |event| {
-            Ok(Bytes::copy_from_slice(called(event)?.1))
+            Ok((
+                event.name == GATHERED,
+                Bytes::copy_from_slice(event.payload),
+            ))
         });
-        let reply = Box::pin(reading).await.map_err(refusal)?;
+        let reply = match Box::pin(reading).await.map_err(refusal)? {
+            Some((true, calls)) => find_gathered(&calls, id),
+            Some((false, call)) => CallId::split(&call).map(|(_, reply)| call.slice_ref(reply)),
+            None => None,
+        };
         reply.map(Some).ok_or_else(undecidable)
+    }
+
+    pub(crate) fn has_gathered(&self) -> bool {
+        self.journal.gathered(<[u8]>::is_empty) == Some(false)
+    }
+
+    /// Moves the gathered calls to the journal, where they can expire.
+    async fn flush(&self) -> Result<(), AppendError> {
+        if self.has_gathered() {
+            let events = [NewEvent::new(GATHERED, 1, &[])];
+            self.journal.append(Expected::Any, &events).await?;
+        }
+        Ok(())
     }
 
     /// Deletes the records as they expire.
@@ -148,27 +205,32 @@ impl Followed<RecentCalls> {
                 }
                 settled => settled?,
             }
-            let last = self.with(|calls, read| (!calls.sequences.is_empty()).then_some(read));
-            let Some(last) = last else {
+            let (known, last) = self.with(|calls, read| (calls.sequences.len(), read));
+            if known == 0 && !self.has_gathered() {
                 self.woken().await;
                 continue;
-            };
+            }
             let due = Instant::now() + retention;
-            let full_at = last + FOLLOWERS_MAX;
-            while Instant::now() < due && self.journal.last_sequence() < full_at {
+            let mut left = FOLLOWERS_MAX;
+            while Instant::now() < due && left > 0 {
+                let full_at = self.journal.last_sequence() + left.div_ceil(PER_EVENT_MAX);
                 let _ = timeout_at(due, self.woken_at(full_at)).await;
                 self.settle().await?;
+                let followers = self.with(|calls, _| calls.sequences.len().saturating_sub(known));
+                left = FOLLOWERS_MAX.saturating_sub(followers as u64);
             }
-            match self.expire(last).await {
+            // The two writes share a commit.
+            match try_join(self.expire(last), self.flush()).await {
                 // A later expiry includes these records.
                 Err(AppendError::Full(_)) => {}
-                expired => expired?,
+                expired => drop(expired?),
             }
         }
     }
 
     /// Deletes all stored replies.
     pub(crate) async fn expire_all(&self) -> Result<(), Failure> {
+        self.flush().await?;
         self.catch_up().await?;
         Ok(self.expire(self.with(|_, read| read)).await?)
     }

@@ -16,7 +16,7 @@ use super::{Messaging, Queue, RangeState, append, maintenance};
 use crate::base::{Range, read_failure};
 use crate::node::Shared;
 use crate::protocol::{
-    CALLS, IDEMPOTENCY, KeyAges, QueueKind, RECEIPTS, Record, outbox_of_dead_letters,
+    CALLS, IDEMPOTENCY, KeyAges, LEVEL_3, QueueKind, RECEIPTS, Record, outbox_of_dead_letters,
 };
 
 /// The pause between two attempts to repair the journals of a store.
@@ -126,6 +126,8 @@ pub(crate) async fn repair(
                 .await?;
             maintenance::merge(&state.receipts).await?;
         }
+        // Only its name matters.
+        (LEVEL_3, _) => maintenance::delete_to(&journal, last).await?,
         ("key-digests", _) => state.key_index.rewrite().await?,
         // The keys are then kept for longer.
         (KeyAges::NAME, _) => drop(put(KeyAges::NAME, &KeyAges::default().encode()).await?),

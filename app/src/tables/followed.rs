@@ -36,11 +36,16 @@ pub(crate) trait Table: Send + 'static {
 
     /// Notes that the table has reached the end of its journal.
     fn caught_up(&mut self) {}
+
+    /// Applies what follows from the table of its [leader](Followed::with_leader).
+    fn follow(&mut self, _leader: &mut Self, _now: Now) {}
 }
 
 pub(crate) struct Followed<T: Table> {
     /// The writes of any other handle have to be read back from the storage.
     pub(crate) journal: Journal,
+    /// Lock order: this table, and then its leader.
+    leader: Option<Arc<Self>>,
     state: Mutex<State<T>>,
     reading: tokio::sync::Mutex<()>,
     wake: Notify,
@@ -62,8 +67,14 @@ struct State<T: Table> {
 
 impl<T: Table> Followed<T> {
     pub(crate) fn new(journal: Journal, table: T) -> Arc<Self> {
+        Self::with_leader(journal, table, None)
+    }
+
+    /// Creates a table that also depends on another one, and catches up with both journals.
+    pub(crate) fn with_leader(journal: Journal, table: T, leader: Option<Arc<Self>>) -> Arc<Self> {
         Arc::new(Self {
             journal: journal.keeping_recent(),
+            leader,
             state: Mutex::new(State {
                 table,
                 read: 0,
@@ -161,6 +172,31 @@ impl<T: Table> Followed<T> {
     pub(crate) async fn catch_up_past(&self, given_up: u64) -> Result<(), Failure> {
         let last = self.journal.last_sequence();
         let _reading = self.reading.lock().await;
+        let Some(leader) = &self.leader else {
+            return self.read_to(last, given_up).await;
+        };
+        // The leader's first read can be long, and this table would be out of date in the meantime.
+        let is_first = self.state.locked().read == 0;
+        if is_first && last > 0 {
+            drop(Box::pin(leader.catch_up_alone()).await);
+        }
+        self.read_to(last, given_up).await?;
+        // The worker of an unreadable leader reports that, and a later call continues.
+        if Box::pin(leader.catch_up_alone()).await.is_ok() {
+            let table = &mut self.state.locked().table;
+            table.follow(&mut leader.state.locked().table, Now::read());
+        }
+        Ok(())
+    }
+
+    async fn catch_up_alone(&self) -> Result<(), Failure> {
+        let last = self.journal.last_sequence();
+        let _reading = self.reading.lock().await;
+        self.read_to(last, 0).await
+    }
+
+    /// The caller holds `reading`.
+    async fn read_to(&self, last: u64, given_up: u64) -> Result<(), Failure> {
         if self.apply_recent()? < last {
             Box::pin(self.replay(given_up)).await?;
         }

@@ -12,7 +12,7 @@ use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::{Rules, is_same_opening};
 
 use super::{Drain, EVICTIONS_MAX, Quarantine, RangeState, Schedules, holds};
-use crate::base::{Range, Settings};
+use crate::base::{Formats, Range, Settings};
 use crate::node::Shared;
 use crate::protocol::{ActivityStage, ActivityTimer, QueueKind};
 use crate::scheduler::{Backlog, Policy};
@@ -20,6 +20,7 @@ use crate::scheduler::{Backlog, Policy};
 /// The state of one process.
 pub(crate) struct Messaging {
     pub(crate) declared: Declarations,
+    pub(crate) formats: Formats,
     pub(crate) policy_of: PolicyOf,
     pub(crate) backlog: Arc<Backlog>,
     pub(crate) drain: Arc<Drain>,
@@ -66,6 +67,7 @@ impl Messaging {
         let drain = Arc::<Drain>::default();
         Arc::new(Self {
             declared,
+            formats: shared.formats.clone(),
             policy_of,
             backlog: Arc::new(Backlog::new(settings.backlog_max)),
             quarantine: Quarantine::new(shared, drain.clone(), settings.suspects_wait),

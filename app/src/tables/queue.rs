@@ -35,6 +35,10 @@ impl Table for Scheduler {
     fn caught_up(&mut self) {
         self.ended = None;
     }
+
+    fn follow(&mut self, timers: &mut Self, now: Now) {
+        self.end_without_timer(timers, now.instant);
+    }
 }
 
 /// The number of events that are read ahead with a record that is not in memory.

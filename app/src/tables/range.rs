@@ -19,7 +19,7 @@ use super::{DiskTimers, Followed, Holds, KeyIndex, Keys, Messaging, Queue, Recei
 use crate::base::{RANGES, Range};
 use crate::deployment::Wiring;
 use crate::node::Shared;
-use crate::protocol::{CALLS, IDEMPOTENCY, QueueKind, RECEIPTS, dead_letters};
+use crate::protocol::{CALLS, IDEMPOTENCY, LEVEL_3, QueueKind, RECEIPTS, dead_letters};
 use crate::scheduler::{Inherited, Scheduler};
 
 /// The first and the longest pause before a message or a timer is retried.
@@ -36,6 +36,8 @@ pub(crate) struct RangeState {
     pub(crate) calls: Arc<Followed<RecentCalls>>,
     pub(crate) keys: Arc<Followed<Keys>>,
     pub(crate) key_index: KeyIndex,
+    /// It gets an event with the range's first record of format level 3.
+    pub(crate) level_3: Journal,
     /// The queues that a program has added, by name.
     added: Mutex<SortedMap<Arc<str>, Arc<Queue>>>,
     /// The number of the last entity incarnation that has used this state.
@@ -57,13 +59,15 @@ pub(crate) fn entity_rules() -> Rules {
     rules_for_a_range(&options)
 }
 
-/// Creates the table of a queue. It inherits the records that the journal has now.
+/// Creates the table of a queue. It inherits the records that the journal has now. The records of
+/// activities end with their `timers`.
 fn open_queue(
     messaging: &Messaging,
     range: Range,
     store: &Store,
     kind: QueueKind,
     name: Arc<str>,
+    timers: Option<Arc<Queue>>,
 ) -> Arc<Queue> {
     let journal = store.journal(range.journal(&name));
     let rules = messaging.declared.queues.get(&name).cloned();
@@ -74,13 +78,14 @@ fn open_queue(
         last_id: journal.last_sequence(),
         due_ms: now_ms(),
     };
-    Followed::new(journal, scheduler)
+    Followed::with_leader(journal, scheduler, timers)
 }
 
 impl RangeState {
     pub(crate) fn new(messaging: &Messaging, range: Range, store: &Store) -> Self {
         let journal = |name: &str| store.journal(range.journal(name));
-        let queue = |kind: QueueKind| open_queue(messaging, range, store, kind, kind.queue(""));
+        let queue =
+            |kind: QueueKind| open_queue(messaging, range, store, kind, kind.queue(""), None);
         let timers = queue(QueueKind::Timers);
         let keys = Followed::new(journal(IDEMPOTENCY), Keys::new(messaging.keys.clone()));
         Self {
@@ -94,6 +99,7 @@ impl RangeState {
             calls: Followed::new(journal(CALLS), RecentCalls::default()),
             key_index: KeyIndex::new(range, &keys),
             keys,
+            level_3: journal(LEVEL_3),
             added: Mutex::default(),
             writers: AtomicU32::new(0),
             workers: AtomicU32::new(0),
@@ -107,7 +113,15 @@ impl RangeState {
         let mut added = self.added.locked();
         let queue = added.entry(name.clone()).or_insert_with(|| {
             let kind = QueueKind::parse(name).map_or(QueueKind::Outbox, |parsed| parsed.0);
-            open_queue(messaging, self.range, &self.store, kind, name.clone())
+            let timers = (kind == QueueKind::Activity).then(|| self.timers.clone());
+            open_queue(
+                messaging,
+                self.range,
+                &self.store,
+                kind,
+                name.clone(),
+                timers,
+            )
         });
         queue.clone()
     }

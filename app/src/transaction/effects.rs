@@ -65,6 +65,11 @@ impl Writes {
         self.marks.push(to.mark(writer, mark));
     }
 
+    /// Makes a table catch up after these writes, although none is in its journal.
+    pub(super) fn wake<T: Table>(&mut self, table: &Arc<Followed<T>>, writer: u32, mark: T::Mark) {
+        self.marks.push(table.mark(writer, mark));
+    }
+
     /// Increments a counter once the records are durable.
     pub(super) fn count(&mut self, counter: &Arc<AtomicU64>) {
         self.marks.push(Box::new(counter.clone()));

@@ -9,15 +9,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::{QUEUED, TRIED, now_ms};
+use treewarden_persistence::rows::GATHERED;
 use treewarden_runtime::Failure;
 
 use super::cleanups::{outlives_deletion, with_cleanups};
 use super::{Effect, Handled, Writes, admit_effects};
 use crate::base::Range;
 use crate::protocol::{
-    CALLED, CallAttempt, Envelope, Message, NO_REPLY, Note, Origin, PAYLOAD_BYTES_MAX, Received,
-    Recode, Record, Refusal, Replied, Sender, Sent, Timer, fingerprint, flow, is_repeated, name_of,
-    outline,
+    CALLED, COMPACT, CallAttempt, Envelope, LEVEL_3, Message, NO_REPLY, Note, Origin,
+    PAYLOAD_BYTES_MAX, QueueKind, Received, Recode, Record, Refusal, Replied, Sender, Sent, Timer,
+    fingerprint, flow, is_repeated, name_of, outline, put_sized,
 };
 use crate::tables::{Followed, Messaging, RangeState, Receiving, Row, Table};
 
@@ -211,6 +212,16 @@ impl Recorder {
         }
     }
 
+    /// Returns whether the service has format level 3, and then marks the range with these writes.
+    pub(super) fn use_level_3(&self, messaging: &Messaging, writes: &mut Writes) -> bool {
+        let is_compact = messaging.formats.is_compact();
+        let journal = &self.state.level_3;
+        if is_compact && journal.last_sequence() == 0 {
+            writes.records.push((journal.clone(), LEVEL_3, Vec::new()));
+        }
+        is_compact
+    }
+
     /// Returns the records of a command that has been handled.
     pub(crate) async fn record(
         &mut self,
@@ -246,8 +257,16 @@ impl Recorder {
                 } else {
                     &**reply
                 };
-                let record = [&id.to_bytes()[..], stored].concat();
-                writes.add(&state.calls, writer, (id, reply.clone()), CALLED, record);
+                let mut record = Vec::with_capacity(20 + stored.len());
+                record.extend(id.to_bytes());
+                let name = if state.store.has_rows() && self.use_level_3(messaging, &mut writes) {
+                    put_sized(&mut record, stored);
+                    GATHERED
+                } else {
+                    record.extend_from_slice(stored);
+                    CALLED
+                };
+                writes.add(&state.calls, writer, (id, reply.clone()), name, record);
             }
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
                 return Err(Refusal::rejected(format!(
@@ -301,6 +320,9 @@ impl Recorder {
         }
         let mut tags = BTreeMap::<_, Vec<u64>>::new();
         let mut tenant = None;
+        let has_tenant = effects
+            .iter()
+            .any(|effect| matches!(effect, Effect::Tenant(_)));
         for effect in with_cleanups(effects) {
             match effect {
                 Effect::Send { receiver, command } => {
@@ -315,8 +337,14 @@ impl Recorder {
                     writes.add(&state.messages, writer, None, QUEUED, queued);
                 }
                 Effect::Deliver(outbox, queued) => {
-                    let tag = Envelope::take(&queued).map(|record| record.key as u64);
-                    tags.entry(outbox.clone()).or_default().extend(tag);
+                    let record = Envelope::take(&queued);
+                    // The compact record of an activity names its entity.
+                    let is_known = record.is_some_and(|record| record.version == COMPACT)
+                        && QueueKind::Activity.has(&outbox);
+                    if !is_known || trace.is_some() || has_tenant {
+                        let tag = record.map(|record| record.key as u64);
+                        tags.entry(outbox.clone()).or_default().extend(tag);
+                    }
                     let outbox = state.added_queue(messaging, &outbox);
                     writes.add(&outbox, writer, None, QUEUED, queued);
                 }

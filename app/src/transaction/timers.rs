@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
+use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, now_ms, numbers};
 
 use super::{Admission, Recorder, Writes, load, unavailable};
 use crate::protocol::{
-    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, REQUEST,
-    Record, Refusal, Report, Subject, Timer, TimerEnded,
+    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Record,
+    Refusal, Report, Subject, Timer, TimerEnded, is_internal,
 };
+use crate::scheduler::running_activity;
 use crate::tables::{Messaging, stored_timer};
 
 const TIMERS_MAX: usize = 1000;
@@ -235,11 +236,16 @@ impl Recorder {
         now_ms: u64,
         writes: &mut Writes,
     ) -> Result<(), Refusal> {
-        for (name, _) in changes.iter().filter(|(_, timer)| timer.is_none()) {
-            if let Some(activity) = ActivityTimer::parse(name).filter(|activity| {
-                activity.stage == ActivityStage::Running && activity.function != REQUEST
-            }) {
-                let queue = self.state.added_queue(messaging, &activity.queue());
+        let has_activity = changes
+            .keys()
+            .any(|name| ActivityTimer::parse(name).is_some());
+        let is_compact = has_activity && self.use_level_3(messaging, writes);
+        let ended = changes.iter().filter(|(_, timer)| timer.is_none());
+        for activity in ended.filter_map(|(name, _)| running_activity(name)) {
+            let queue = self.state.added_queue(messaging, &activity.queue());
+            if is_compact {
+                writes.wake(&queue, self.writer, None);
+            } else {
                 let ended = Ended {
                     tag: activity.key as u64,
                 };
@@ -265,13 +271,27 @@ impl Recorder {
         }
         for ((name, timer), replaces) in changes.into_iter().zip(were_pending) {
             let mark = Some((name.clone(), timer.clone().map(Box::new)));
+            let ends_by_id = is_compact && timer.is_none() && is_internal(&name);
+            let id = ends_by_id.then(|| self.id_of(entity, &name)).flatten();
             let entity = entity.into();
-            let (event, record) = match timer {
-                None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
-                Some(timer) => (QUEUED, timer.queued(entity, name, replaces, now_ms)),
+            let (event, record) = match (timer, id) {
+                (None, Some(id)) => (DONE, numbers(&[id])),
+                (None, None) => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
+                (Some(timer), _) => (
+                    QUEUED,
+                    timer.queued(entity, name, replaces, now_ms, is_compact),
+                ),
             };
             writes.add(&self.state.timers, self.writer, mark, event, record);
         }
         Ok(())
+    }
+
+    /// Returns the ID of a timer in memory, unless a write of this entity is about to change it.
+    fn id_of(&self, entity: &str, name: &str) -> Option<u64> {
+        self.state.timers.view(self.writer, |queue, marks| {
+            let is_changing = marks.flatten().any(|(changed, _)| changed == name);
+            queue.timers().timer(entity, name).filter(|_| !is_changing)
+        })
     }
 }

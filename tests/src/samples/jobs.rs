@@ -49,7 +49,7 @@ pub fn write(dir: &Path, deployment: Deployment, program: &str) -> io::Result<()
 }
 
 fn write_contents(driver: &mut Driver) -> io::Result<()> {
-    expect(driver, Step::FormatLevel, json!(2))?;
+    expect(driver, Step::FormatLevel, json!(3))?;
     for number in 1..COUNT {
         expect(driver, Step::Count(number), json!(number))?;
     }

@@ -32,7 +32,7 @@ fn confirmed_upgrade_converts_a_running_service_to_rows() {
 
     for _repeated in 0..2 {
         let (code, text) = formats("upgrade --yes");
-        assert!(code == Some(0) && text.contains("has format level 2"));
+        assert!(code == Some(0) && text.contains("has format level 3"));
     }
     assert_eq!(server.sql("SELECT format FROM formats_command.store"), "3");
     // The idempotency keys were converted too.

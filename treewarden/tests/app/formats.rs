@@ -19,17 +19,21 @@ fn current(app: &mut App) -> Result<Admin, Failure> {
     Ok(app.admin())
 }
 
-/// Makes the node `n2` announce that it reads only level 1.
 fn mixed(app: &mut App) -> Result<Admin, Failure> {
+    with_earlier_node(app, 1)
+}
+
+/// Makes the node `n2` announce that it reads only up to this level.
+fn with_earlier_node(app: &mut App, level: u32) -> Result<Admin, Failure> {
     let node = app.node().unwrap().clone();
-    if node.id().name.as_str() == "n2" {
+    if node.id().name.as_str().starts_with("n2") {
         app.supervise(Child::future("earlier", move || {
             let node = node.clone();
             async move {
-                let change = node.agent().change_metadata(|metadata| {
+                let change = node.agent().change_metadata(move |metadata| {
                     metadata
                         .values
-                        .insert("treewarden.formats".into(), "1".into());
+                        .insert("treewarden.formats".into(), level.to_string());
                 });
                 change.await.unwrap();
                 std::future::pending::<()>().await;
@@ -61,7 +65,7 @@ async fn until_complete(service: &Service) {
                 .spawn(node, read)
                 .await
                 .unwrap()
-                .contains(r#""format": 2"#)
+                .contains(r#""format": 3"#)
         })
         .await;
     }
@@ -72,7 +76,7 @@ fn new_service_has_the_newest_formats() {
     for nodes in [1, 3] {
         simulate_small(async || {
             let service = TestCluster::start(nodes, current).await.unwrap();
-            assert_eq!(level(&service).await, 2);
+            assert_eq!(level(&service).await, 3);
             until_complete(&service).await;
         });
     }
@@ -134,6 +138,44 @@ fn upgrade_names_the_nodes_that_are_outdated_or_silent() {
         service.kill(0);
         until_complete(&service).await;
     });
+}
+
+#[test]
+fn level_2_stays_while_a_member_runs_its_release() {
+    let replicas = || TestClusterBuilder::new(3).cluster_on_postgres("postgres://simulated");
+    for has_voters in [true, false] {
+        simulate_small(async || {
+            let builder = if has_voters {
+                TestClusterBuilder::new(3)
+            } else {
+                replicas()
+            };
+            let builder = builder.configure(|config| config.format_level(2));
+            let mut service = builder
+                .start(|app| with_earlier_node(app, 2))
+                .await
+                .unwrap();
+            sleep(Duration::from_secs(3)).await;
+            let error = service.node(0).upgrade_formats().await.unwrap_err();
+            assert!(
+                error.to_string().contains("runs an earlier release"),
+                "{error}"
+            );
+            assert_eq!(level(&service).await, 2);
+
+            service.stop(2).await;
+            service.restart_with(2, current).await.unwrap();
+            until_async("the upgrade starts", async || {
+                service.node(0).upgrade_formats().await.is_ok()
+            })
+            .await;
+            for node in service.running() {
+                let formats = async || service.node(node).formats().await;
+                let is_complete = async || formats().await.is_ok_and(|status| status.is_complete());
+                until_async("the migration is complete", is_complete).await;
+            }
+        });
+    }
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod backups;
 mod by_hand;
 mod commands;
 mod configuration;
+mod costs;
 mod deletion;
 mod deployments;
 mod disks;

@@ -15,8 +15,8 @@ use crate::entity::Run;
 use crate::node::Shared;
 use crate::protocol::inspection::{Listed, Stage};
 use crate::protocol::{
-    ActivityTimer, Cause, Ended, Envelope, IS_PENDING, QueueKind, RENEW, Record, Renewal, Started,
-    failure,
+    ActivityTimer, COMPACT, Cause, Ended, Envelope, IS_PENDING, QueueKind, RENEW, Record, Renewal,
+    Sender, Started, envelope, failure, name_of, split_compact,
 };
 use crate::scheduler::{Applied, Pending, Policy, QueueEvent, Terms};
 use crate::tables::{Queue, RangeState, serve_range};
@@ -83,8 +83,25 @@ impl Policy for Activities {
     }
 
     fn add(&mut self, pending: &mut Pending, id: u64, event: QueueEvent<'_>) -> Applied {
+        let record = envelope(event.payload)?;
+        let tag = record.key as u64;
+        // An earlier activity with this key has ended, and its timer no longer shows that.
+        if let Some(&(earlier, _)) = self.0.get(&tag) {
+            pending.end(self, earlier, event.now.instant);
+            pending.senders.add(tag);
+        }
+        if record.version == COMPACT {
+            // A note follows only if there is more to know.
+            let sender = Sender {
+                from: name_of(split_compact(&record)?.0),
+                trace: None,
+                tenant: None,
+            };
+            pending.senders.expect(tag, sender);
+        }
         pending.records.queued(event.sequence, event.payload);
-        self.0.insert(pending.records.tag(id), (id, Arc::default()));
+        pending.unchecked.push(tag);
+        self.0.insert(tag, (id, Arc::default()));
         Ok(())
     }
 

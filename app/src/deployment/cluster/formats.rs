@@ -13,12 +13,12 @@ use treewarden_supervisor::Child;
 use treewarden_volumes::Volumes;
 
 use super::peers::Peers;
-use crate::base::{Formats, NEWEST};
+use crate::base::{Formats, NEWEST, OLDEST, UPGRADED};
 
 /// The metadata value with the highest level that a node reads.
 const READS: &str = "treewarden.formats";
 const RETRY_AFTER: Duration = Duration::from_millis(50);
-/// How often a node checks for an upgrade, until there was one.
+/// How often a node checks for an upgrade, until it has the newest level.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
 /// How long a new cluster waits for the metadata of its members.
 const GOSSIP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -38,11 +38,15 @@ impl Peers {
         loop {
             self.announce_level().await;
             match self.check_level().await {
-                Ok(true) => {
-                    self.volumes.iter().for_each(Volumes::use_batched_entries);
-                    return std::future::pending().await;
+                Ok(level) => {
+                    if level >= UPGRADED {
+                        self.volumes.iter().for_each(Volumes::use_batched_entries);
+                    }
+                    if level == NEWEST {
+                        return std::future::pending().await;
+                    }
+                    drop(timeout(CHECK_EVERY, self.formats.above(level)).await);
                 }
-                Ok(false) => drop(timeout(CHECK_EVERY, self.formats.upgraded()).await),
                 // The Raft store reports its own problems.
                 Err(_) if self.formats.level().is_none() => sleep(RETRY_AFTER).await,
                 Err(_) => sleep(CHECK_EVERY).await,
@@ -63,18 +67,17 @@ impl Peers {
         }
     }
 
-    /// Returns whether the Raft store has the newest level.
-    async fn check_level(&self) -> Result<bool, Failure> {
+    /// Returns the level that the Raft store has.
+    async fn check_level(&self) -> Result<u32, Failure> {
         let mut started = None;
         loop {
-            match self.sharding.has_upgraded_formats().await? {
+            let known = self.formats.level().unwrap_or(OLDEST);
+            match self.sharding.format_level().await? {
                 // This node has found upgraded data, for example in a backup.
-                Some(false) if self.formats.is_upgraded() => {
-                    self.sharding.upgrade_formats().await?
-                }
-                Some(is_upgraded) => {
-                    self.formats.learn(is_upgraded);
-                    return Ok(is_upgraded);
+                Some(level) if level < known => self.sharding.upgrade_formats(known).await?,
+                Some(level) => {
+                    self.formats.learn(level);
+                    return Ok(level);
                 }
                 None => {
                     self.propose(*started.get_or_insert_with(Instant::now))
@@ -87,30 +90,37 @@ impl Peers {
     /// Proposes the level of a new cluster, or waits a moment for its members.
     async fn propose(&self, started: Instant) -> Result<(), Failure> {
         if self.has_data || !self.formats.starts_upgraded() {
-            return self.sharding.propose_formats(false).await;
+            return self.sharding.propose_formats(OLDEST).await;
         }
-        // Every release that runs without voters reads the newest formats.
+        // Release 0.1.4 announces level 2.
+        let members = self.node.members();
+        let alive = members.iter().filter(|member| member.state == State::Alive);
+        let announced = alive.filter_map(|member| announced_level(&member.record.metadata));
+        let level = announced
+            .fold(self.formats.initial(), u32::min)
+            .max(UPGRADED);
+        // Every release that runs without voters reads level 2.
         if self.authority.raft().is_none() {
-            return self.sharding.propose_formats(true).await;
+            return self.sharding.propose_formats(level).await;
         }
         // A Raft store is bootstrapped only when all of these are running.
         let voters = self
             .node
             .consensus_settings()
             .map(|settings| settings.voters().to_vec());
-        let Some(obstacles) = describe(&self.obstacles(voters.unwrap_or_default())) else {
-            return self.sharding.propose_formats(true).await;
+        let Some(obstacles) = describe(&self.obstacles(level, voters.unwrap_or_default())) else {
+            return self.sharding.propose_formats(level).await;
         };
         if started.elapsed() < GOSSIP_TIMEOUT {
             sleep(RETRY_AFTER).await;
             return Ok(());
         }
         tracing::warn!(target: "treewarden::app", "the new cluster cannot use the newest formats: {obstacles}");
-        self.sharding.propose_formats(false).await
+        self.sharding.propose_formats(OLDEST).await
     }
 
-    /// Returns the voters and members that may not read the newest formats, with the reasons.
-    fn obstacles(&self, voters: Vec<String>) -> SortedMap<String, &'static str> {
+    /// Returns the voters and members that may not read a level, with the reasons.
+    fn obstacles(&self, level: u32, voters: Vec<String>) -> SortedMap<String, &'static str> {
         let mut obstacles = SortedMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
         let members = self.node.members();
         let own = self.node.agent().metadata();
@@ -124,14 +134,14 @@ impl Peers {
         for (name, state, metadata) in
             others.chain([(self.node.id().name.to_string(), State::Alive, &own)])
         {
-            let reads = metadata.values.get(READS);
+            let reads = announced_level(metadata) >= Some(level);
             match state {
-                State::Alive if reads.and_then(|version| version.parse().ok()) >= Some(NEWEST) => {
-                    obstacles.remove(&name)
-                }
+                State::Alive if reads => obstacles.remove(&name),
                 State::Alive => obstacles.insert(name, OUTDATED),
                 // A node that was cut off can rejoin without a restart.
-                State::Down(reason) if reason == DownReason::Left || reads.is_some() => None,
+                State::Down(reason) if reason == DownReason::Left || reads => None,
+                // A replica is down only when its row in the database has expired.
+                State::Down(_) if self.authority.raft().is_none() => None,
                 _ => obstacles.insert(name, SILENT),
             };
         }
@@ -147,18 +157,25 @@ impl Peers {
             Some(raft) => raft.report().await?.voters,
             None => Vec::new(),
         };
-        let mut obstacles = self.obstacles(voters.iter().map(|voter| voter.node.clone()).collect());
+        let mut obstacles = self.obstacles(
+            NEWEST,
+            voters.iter().map(|voter| voter.node.clone()).collect(),
+        );
         let missing = voters
             .into_iter()
             .filter(|voter| matches!(voter.state, VoterState::Missing { .. }));
         obstacles.extend(missing.map(|voter| (voter.node, SILENT)));
         obstacles.retain(|node, _| !ignored.contains(&node.as_str()));
         if obstacles.is_empty() {
-            self.sharding.upgrade_formats().await?;
-            self.formats.learn(true);
+            self.sharding.upgrade_formats(NEWEST).await?;
+            self.formats.learn(NEWEST);
         }
         Ok(describe(&obstacles))
     }
+}
+
+fn announced_level(metadata: &Metadata) -> Option<u32> {
+    metadata.values.get(READS)?.parse().ok()
 }
 
 fn describe(obstacles: &SortedMap<String, &str>) -> Option<String> {
@@ -170,10 +187,9 @@ fn describe(obstacles: &SortedMap<String, &str>) -> Option<String> {
 
 /// Learns the level from a store of this node, and records it there once it is raised.
 pub(super) async fn copy_level(formats: Formats, store: Store) -> Result<(), Failure> {
-    if !formats.is_upgraded() {
+    loop {
+        let known = formats.level().unwrap_or(OLDEST);
         formats.read(&store, false).await?;
-        formats.upgraded().await;
+        formats.above(known).await;
     }
-    formats.upgrade(&store).await?;
-    std::future::pending().await
 }

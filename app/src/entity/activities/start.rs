@@ -175,17 +175,20 @@ impl Start {
             key,
             name,
         };
-        let started = Started {
-            entity: self.entity,
-            timer: name.to_string(),
-            input,
+        let timer_name = name.to_string();
+        let queued = if shared.formats.is_compact() {
+            Started::compact(&self.entity, name, &input, now_ms())
+        } else {
+            let started = Started {
+                entity: self.entity,
+                timer: timer_name.clone(),
+                input,
+            };
+            started.queued_with(key, "", now_ms())
         };
         Ok([
-            Effect::Deliver(
-                function.queue.clone(),
-                started.queued_with(key, "", now_ms()),
-            ),
-            Effect::Timer(started.timer, Some(timer)),
+            Effect::Deliver(function.queue.clone(), queued),
+            Effect::Timer(timer_name, Some(timer)),
         ])
     }
 }

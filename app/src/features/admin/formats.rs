@@ -12,7 +12,7 @@ use treewarden_supervisor::Child;
 
 use super::{Admin, AdminError, unavailable};
 use crate::base::data_dir::record_level;
-use crate::base::{NEWEST, add_metrics};
+use crate::base::{NEWEST, OLDEST, add_metrics};
 use crate::deployment::{StartOrder, Wiring};
 use crate::protocol::REMAINING;
 
@@ -24,7 +24,7 @@ type Counts = BTreeMap<String, u64>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FormatStatus {
-    /// The level that the service writes. Release 0.1.2 reads only level 1.
+    /// The level that the service writes. Release 0.1.2 reads only level 1, and 0.1.4 up to level 2.
     pub level: u32,
     /// The amount of each kind of unfinished work, by its description.
     pub remaining: BTreeMap<String, u64>,
@@ -58,7 +58,7 @@ impl fmt::Display for FormatStatus {
 }
 
 impl Admin {
-    /// Switches the service to the newest stored formats. **Release 0.1.2 cannot run it afterwards.**
+    /// Switches the service to the newest stored formats. **No earlier release can run it afterwards.**
     ///
     /// It returns once the decision is durable. The data is migrated in the background, also after a
     /// restart, and [`formats`](Self::formats) reports the progress. Repeating the call is safe.
@@ -75,7 +75,7 @@ impl Admin {
         let stopped = || Err(Failure::msg("the node has stopped"));
         let shared = &self.shared;
         let raising = Box::pin(async move {
-            if shared.formats.is_upgraded() {
+            if shared.formats.level() == Some(NEWEST) {
                 Ok(None)
             } else {
                 shared.agreement.upgrade_formats(shared, nodes).await
@@ -105,7 +105,7 @@ impl Admin {
             .formats
             .level()
             .ok_or_else(|| failed(Failure::msg("the app is still starting")))?;
-        if level == NEWEST {
+        if level > OLDEST {
             let ask =
                 |home| shared.call_range_within::<Counts>(home, REMAINING, &(), STATUS_TIMEOUT);
             for counts in join_all(shared.homes().map_err(failed)?.into_iter().map(ask)).await {
@@ -132,10 +132,13 @@ pub(crate) fn install(wiring: &mut Wiring) {
         let formats = formats.clone();
         let dir = dir.clone();
         async move {
-            formats.upgraded().await;
-            // The stores are refused anyway, and the next start tries again.
-            if let Err(error) = record_level(dir, NEWEST).await {
-                tracing::debug!(target: "treewarden::app", %error, "failed to record the format level");
+            let mut level = OLDEST;
+            while level < NEWEST {
+                level = formats.above(level).await;
+                // The stores are refused anyway, and the next start tries again.
+                if let Err(error) = record_level(dir.clone(), level).await {
+                    tracing::debug!(target: "treewarden::app", %error, "failed to record the format level");
+                }
             }
             pending::<()>().await;
         }
@@ -168,7 +171,7 @@ pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 4] {
         })
     };
     let upgrades = "Migrates the service to the newest stored formats. This is permanent, and \
-                    release 0.1.2 cannot run the service afterwards.";
+                    no earlier release can run the service afterwards.";
     [
         action(
             "status",

@@ -93,8 +93,16 @@ async fn read_journal(
         records.extend(snapshot.map(Record::from));
         end = Cursor::end_of(store);
     } else if after < last {
-        let mut replay = journal.replay(after + 1..=last.min(after + EVENTS_MAX));
-        if let Some(events) = replay.next().await? {
+        let last = last.min(after + EVENTS_MAX);
+        let recent = journal.recent_events(after).into_iter();
+        records.extend(
+            recent
+                .take_while(|event| event.sequence <= last)
+                .map(Record::from),
+        );
+        if records.is_empty()
+            && let Some(events) = journal.replay(after + 1..=last).next().await?
+        {
             records.extend(events.iter().map(Record::from));
         }
     }

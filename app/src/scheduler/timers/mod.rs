@@ -5,7 +5,7 @@
 mod tracker;
 mod wall;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,7 +16,8 @@ pub(crate) use self::{tracker::*, wall::*};
 use super::{Applied, Pending, Policy, QueueEvent, Terms};
 use crate::base::{DELAY_MAX, Now};
 use crate::protocol::{
-    ActivityTimer, RETURNED, Record, Tag, TimerEnded, TimerSet, envelope, id_of, is_internal,
+    ActivityStage, ActivityTimer, REQUEST, RETURNED, Record, Tag, TimerEnded, TimerSet, envelope,
+    id_of, is_internal,
 };
 
 /// The entity and the name of a timer.
@@ -32,6 +33,16 @@ pub(crate) struct Timers {
     deadlines: BTreeMap<u64, Instant>,
     /// The entities with a timer in flight, and their other timers that are due.
     firing: BTreeMap<Arc<str>, (u64, Vec<u64>)>,
+    /// The tags of the activities that have no outcome yet.
+    pub(super) running: BTreeSet<u64>,
+    /// The queues and tags of those that have got one, until their queue has noticed that.
+    pub(super) stopped: Vec<(Arc<str>, u64)>,
+}
+
+/// Returns the activity that has a record for as long as this timer is pending.
+pub(crate) fn running_activity(timer: &str) -> Option<ActivityTimer<'_>> {
+    ActivityTimer::parse(timer)
+        .filter(|activity| activity.stage == ActivityStage::Running && activity.function != REQUEST)
 }
 
 impl Timers {
@@ -53,6 +64,12 @@ impl Timers {
             self.end_timer(pending, name.clone(), sequence, now.instant);
         } else if let Some(older) = other {
             pending.end(self, older, now.instant);
+        }
+        if let Some(activity) = running_activity(&name.1) {
+            let tag = activity.key as u64;
+            self.running.insert(tag);
+            // It has only been replaced.
+            self.stopped.pop_if(|stopped| stopped.1 == tag);
         }
         self.ids.insert(name.clone(), id);
         self.names.insert(id, name);
@@ -161,6 +178,14 @@ impl Policy for Timers {
     fn remove(&mut self, pending: &mut Pending, id: u64, now: Instant) {
         self.release(pending, id, now);
         if let Some(name) = self.names.remove(&id) {
+            if let Some(activity) = running_activity(&name.1) {
+                let tag = activity.key as u64;
+                self.running.remove(&tag);
+                // Until then, no queue has looked up any of its records.
+                if pending.is_loaded() {
+                    self.stopped.push((activity.queue(), tag));
+                }
+            }
             self.ids.remove(&name);
             self.deadlines.remove(&id);
             self.wall.remove(id);

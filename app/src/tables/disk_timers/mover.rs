@@ -200,7 +200,7 @@ impl<'a> Mover<'a> {
 
     async fn mark_store(&mut self) -> Result<(), Failure> {
         if !self.is_marked {
-            self.shared.formats.upgrade(&self.state.store).await?;
+            self.shared.formats.record(&self.state.store).await?;
             self.is_marked = true;
         }
         Ok(())

@@ -122,7 +122,7 @@ async fn start(
 ) -> TestCluster<Bank> {
     let dir = backups.to_owned();
     let every = Duration::from_secs(60);
-    let level = Simulation::random(1..3) as u32;
+    let level = Simulation::random(1..4) as u32;
     let cluster = TestClusterBuilder::new(nodes).configure(move |config| {
         let config = config
             .backup_dir(&dir)
