@@ -38,6 +38,8 @@ pub(crate) struct RowWriter {
     pub(crate) is_sweep_due: bool,
     table: Arc<Table>,
     header: Header,
+    /// The header before it, whose buffers the next draft uses.
+    spare: Header,
     segment_begun: Instant,
     old_log: OldLog,
 }
@@ -134,6 +136,7 @@ impl RowWriter {
             is_sweep_due: true,
             table,
             header,
+            spare: Header::default(),
             segment_begun: env::now(),
             old_log,
         };
@@ -189,9 +192,11 @@ impl RowWriter {
             return vec![Ok(Committed::NOTHING); all.len()];
         }
 
+        let mut header = std::mem::take(&mut self.spare);
+        header.reset_to(&self.header);
         let mut draft = Draft {
             writer: self,
-            header: self.header.clone(),
+            header,
             heads: HashMap::with_capacity(all.len()),
             journals: BTreeMap::new(),
             new: NewEntries {
@@ -249,7 +254,7 @@ impl RowWriter {
             (self.is_sweep_due, self.segment_begun) = (true, env::now());
         }
         self.table.integrity.committed(&header, &changes);
-        self.header = header;
+        self.spare = std::mem::replace(&mut self.header, header);
         self.table.latest.locked().add(latest, segment_bytes);
         for (binding, write, last) in &joined {
             kept.extend(

@@ -76,6 +76,24 @@ impl Header {
             .transpose()
     }
 
+    /// Makes this a copy of `source` in its own buffers, except for the totals.
+    pub(super) fn reset_to(&mut self, source: &Self) {
+        let mut histories = std::mem::take(&mut self.histories);
+        let mut segments = std::mem::take(&mut self.segments);
+        let mut payloads = std::mem::take(&mut self.gathered.payloads);
+        histories.clone_from(&source.histories);
+        segments.clone_from(&source.segments);
+        payloads.clone_from(&source.gathered.payloads);
+        let journal = source.gathered.journal.clone();
+        *self = Self {
+            histories,
+            segments,
+            gathered: Gathered { journal, payloads },
+            totals: self.totals.take(),
+            ..*source
+        };
+    }
+
     /// Counts a commit, and returns it without any rows.
     pub(super) fn next_commit(&mut self) -> Commit {
         self.version += 1;
@@ -89,7 +107,8 @@ impl Header {
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
-        let mut bytes = vec![0; 4];
+        let mut bytes = Vec::with_capacity(256 + self.gathered.payloads.len());
+        bytes.extend([0; 4]);
         let mut put = |numbers: &[u64]| {
             numbers
                 .iter()

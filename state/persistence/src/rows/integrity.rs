@@ -116,7 +116,8 @@ impl Integrity {
     /// Completes the header of a commit with these changes.
     pub(super) fn describe(&self, header: &mut Header, changes: &[Change]) {
         let state = self.state.locked();
-        let mut totals = state.totals.clone();
+        let mut totals = header.totals.take().unwrap_or_default();
+        totals.reset_to(&state.totals);
         changes.iter().for_each(|change| totals.apply(change));
         header.journals = totals.journals();
         header.totals = state.has_totals.then_some(totals);

@@ -86,12 +86,18 @@ impl Change {
     }
 }
 
+/// The sums that are not 0, in the order of their indexes. The store of one range has about three.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Totals(Vec<u64>);
+pub(crate) struct Totals(Vec<(usize, u64)>);
 
 impl Totals {
     pub(crate) fn get(&self, slot: Slot) -> u64 {
-        self.0.get(slot.index()).copied().unwrap_or(0)
+        self.find(slot).map_or(0, |place| self.0[place].1)
+    }
+
+    fn find(&self, slot: Slot) -> Result<usize, usize> {
+        let wanted = slot.index();
+        self.0.binary_search_by_key(&wanted, |(index, _)| *index)
     }
 
     pub(super) fn journals(&self) -> u64 {
@@ -101,16 +107,25 @@ impl Totals {
             .cast_unsigned()
     }
 
+    /// Makes this a copy of `source` in its own buffer.
+    pub(super) fn reset_to(&mut self, source: &Self) {
+        self.0.clone_from(&source.0);
+    }
+
     /// Returns the sums that are not 0.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Slot, u64)> {
-        let sums = self.0.iter().enumerate().filter(|(_, sum)| **sum != 0);
-        sums.map(|(index, sum)| (Slot::at(index), *sum))
+        self.0.iter().map(|(index, sum)| (Slot::at(*index), *sum))
     }
 
     pub(super) fn add(&mut self, slot: Slot, amount: u64) {
-        let index = slot.index();
-        self.0.resize(self.0.len().max(index + 1), 0);
-        self.0[index] = self.0[index].wrapping_add(amount);
+        match self.find(slot) {
+            Ok(place) => match self.0[place].1.wrapping_add(amount) {
+                0 => _ = self.0.remove(place),
+                sum => self.0[place].1 = sum,
+            },
+            Err(place) if amount != 0 => self.0.insert(place, (slot.index(), amount)),
+            Err(_) => {}
+        }
     }
 
     pub(super) fn apply(&mut self, change: &Change) {
@@ -120,15 +135,14 @@ impl Totals {
 
     /// Encodes each run of sums as its first index, its length and its sums.
     pub(super) fn encode(&self, bytes: &mut Vec<u8>) {
-        let mut index = 0;
-        for run in self.0.split(|sum| *sum == 0) {
-            if index == 0 || !run.is_empty() {
-                let numbers = [index, run.len() as u64]
-                    .into_iter()
-                    .chain(run.iter().copied());
-                numbers.for_each(|number| varint::put(bytes, number));
-            }
-            index += run.len() as u64 + 1;
+        // The first run starts at 0 even if it is empty, so that totals always take some bytes.
+        if self.get(Slot::Journals) == 0 {
+            bytes.extend([0, 0]);
+        }
+        for run in self.0.chunk_by(|earlier, later| earlier.0 + 1 == later.0) {
+            varint::put(bytes, run[0].0 as u64);
+            varint::put(bytes, run.len() as u64);
+            run.iter().for_each(|(_, sum)| varint::put(bytes, *sum));
         }
     }
 
@@ -143,5 +157,30 @@ impl Totals {
             }
         }
         Some(totals)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn totals_keep_only_their_sums_and_are_encoded_in_runs() {
+        let encoded = |totals: &Totals| {
+            let mut bytes = Vec::new();
+            totals.encode(&mut bytes);
+            assert_eq!(Totals::decode(&bytes).as_ref(), Some(totals));
+            bytes
+        };
+        let mut totals = Totals::default();
+        assert_eq!(encoded(&totals), [0, 0]);
+        totals.add(Slot::Range(Some(101)), 8);
+        totals.add(Slot::Range(Some(100)), 7);
+        assert_eq!(encoded(&totals), [0, 0, 103, 2, 7, 8]);
+        totals.add(Slot::Journals, 5);
+        totals.add(Slot::Range(Some(100)), 7_u64.wrapping_neg());
+        totals.add(Slot::Range(None), 0);
+        assert_eq!(encoded(&totals), [0, 1, 5, 104, 1, 8]);
+        assert_eq!(totals.0.len(), 2);
     }
 }
