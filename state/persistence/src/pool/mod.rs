@@ -9,9 +9,11 @@
 //! |---|---|
 //! | `lane` | bounded groups of threads that start on demand |
 //! | `task` | a future that runs on a lane or on a tokio runtime |
+//! | `round` | one tokio task for the writers of many stores |
 //! | `timer` | one thread for all deadlines |
 
 mod lane;
+mod round;
 mod task;
 mod timer;
 
@@ -21,6 +23,8 @@ use std::task::{Context, Poll, Waker};
 use treewarden_base::env::thread;
 
 pub(crate) use self::lane::{Lane, reads_per_store};
+#[cfg(feature = "postgres")]
+pub(crate) use self::round::{together, wake_afterwards};
 pub(crate) use self::task::{AbortOnDrop, Task};
 pub(crate) use self::timer::{Alarm, sleep};
 

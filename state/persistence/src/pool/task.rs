@@ -9,7 +9,7 @@ use tokio::runtime::Handle;
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
-use super::Lane;
+use super::{Lane, round};
 
 type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
@@ -18,6 +18,8 @@ pub(crate) struct Task {
     lane: Lane,
     /// A simulated task stays with its [`Proxy`], and ends with its process.
     is_simulated: bool,
+    /// The runtime whose [rounds](round) poll the task, instead of a [`Proxy`].
+    rounds_on: Option<Handle>,
     state: Mutex<State>,
     /// Locked only by the thread that has set [`Phase::Running`].
     future: Mutex<Option<BoxFuture>>,
@@ -42,9 +44,10 @@ enum Phase {
 }
 
 impl Task {
-    fn new(lane: Lane, is_on_runtime: bool, future: BoxFuture) -> Arc<Self> {
-        Arc::new(Self {
+    fn new(lane: Lane, is_on_runtime: bool, future: BoxFuture) -> Self {
+        Self {
             lane,
+            rounds_on: None,
             is_simulated: env::is_simulated(),
             state: Mutex::new(State {
                 phase: Phase::Scheduled,
@@ -53,7 +56,7 @@ impl Task {
                 is_aborted: false,
             }),
             future: Mutex::new(Some(future)),
-        })
+        }
     }
 
     /// Runs a future, which may block, on the threads of `lane`.
@@ -62,7 +65,7 @@ impl Task {
         future: impl Future<Output = ()> + Send + 'static,
     ) -> Arc<Self> {
         let process = env::simulated();
-        let task = Self::new(lane, process.is_some(), Box::pin(future));
+        let task = Arc::new(Self::new(lane, process.is_some(), Box::pin(future)));
         match process {
             Some(process) => process.spawn_thread(Box::pin(Proxy(task.clone()))),
             None => lane.push(task.clone()),
@@ -77,8 +80,22 @@ impl Task {
         lane: Lane,
         future: impl Future<Output = ()> + Send + 'static,
     ) -> Arc<Self> {
-        let task = Self::new(lane, true, Box::pin(future));
+        let task = Arc::new(Self::new(lane, true, Box::pin(future)));
         runtime.spawn(Proxy(task.clone()));
+        task
+    }
+
+    /// Like [`spawn_on`](Self::spawn_on), for a task that is usually woken together with others.
+    pub(crate) fn spawn_in_rounds(
+        runtime: &Handle,
+        lane: Lane,
+        future: impl Future<Output = ()> + Send + 'static,
+    ) -> Arc<Self> {
+        let task = Arc::new(Self {
+            rounds_on: Some(runtime.clone()),
+            ..Self::new(lane, true, Box::pin(future))
+        });
+        round::join(runtime, &task);
         task
     }
 
@@ -109,6 +126,17 @@ impl Task {
     pub(super) fn run(self: Arc<Self>) -> Option<Arc<Self>> {
         let phase = self.poll(self.state.locked()).phase;
         (phase == Phase::Scheduled).then_some(self)
+    }
+
+    /// Polls the future in a round, unless it has left the runtime.
+    pub(super) fn run_on_runtime(self: &Arc<Self>) {
+        let state = self.state.locked();
+        if state.is_on_runtime {
+            let state = self.poll(state);
+            if state.phase == Phase::Scheduled {
+                self.dispatch(state);
+            }
+        }
     }
 
     /// Polls the future if it is scheduled.
@@ -146,10 +174,12 @@ impl Task {
         let is_on_runtime = state.is_on_runtime;
         let proxy = state.proxy.clone();
         drop(state);
-        if is_on_runtime {
-            proxy.into_iter().for_each(Waker::wake);
-        } else {
+        if !is_on_runtime {
             self.lane.push(self.clone());
+        } else if let Some(runtime) = &self.rounds_on {
+            round::join(runtime, self);
+        } else {
+            proxy.into_iter().for_each(Waker::wake);
         }
     }
 }

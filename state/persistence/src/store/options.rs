@@ -405,6 +405,7 @@ impl StoreOptions {
             None if !is_async && !self.is_internal => Gather::Spin(lane),
             None => Gather::Never,
         };
+        let has_rows = writer.log.shared().rows.is_some();
         let (end, ended) = watch::channel(None);
         let write = async move {
             let queue = Served(queue);
@@ -425,6 +426,9 @@ impl StoreOptions {
         Mode::Task {
             began_on_runtime: runtime.is_some(),
             writer: match runtime {
+                Some(runtime) if has_rows && !env::is_simulated() => {
+                    Task::spawn_in_rounds(&runtime, lane, write)
+                }
                 Some(runtime) => Task::spawn_on(&runtime, lane, write),
                 None => Task::spawn(lane, write),
             },
