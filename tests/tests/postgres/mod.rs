@@ -2,6 +2,7 @@
 
 mod actors;
 mod command;
+mod commits;
 mod copies;
 mod damage;
 mod format1;

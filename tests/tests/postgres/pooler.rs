@@ -3,7 +3,7 @@
 use treewarden_persistence::Expected;
 use treewarden_persistence::storage::Postgres;
 
-use super::{append, open, payloads};
+use super::{append, open, payloads, sql_at};
 use crate::pooler::Pooler;
 use treewarden_test_support::postgres::Server;
 
@@ -41,4 +41,7 @@ fn a_pooler_may_give_each_transaction_another_connection() {
             });
         }
     });
+    // The sessions are shared with other clients, so they must stay as they were.
+    let session = "SELECT current_setting('lock_timeout'), count(*) FROM pg_prepared_statements";
+    assert_eq!(sql_at(server, &server.url_at(port), session), "0|0");
 }

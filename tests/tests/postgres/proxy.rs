@@ -15,6 +15,8 @@ pub(crate) struct Proxy {
     pub(crate) connections: AtomicU64,
     /// The number of round trips, including those of connecting.
     pub(crate) requests: AtomicU64,
+    /// The number of appends that were sent as text, which the server must parse and plan.
+    pub(crate) parsed: AtomicU64,
     /// The number of bytes that the server has sent.
     pub(crate) fetched: AtomicU64,
     pub(crate) latency_ms: AtomicU64,
@@ -63,7 +65,7 @@ impl Proxy {
         proxy
     }
 
-    /// Cuts the connection that carries the next append.
+    /// Cuts the connection that carries the next append or prepared statement.
     pub(crate) fn cut(&self, cut: Cut) {
         self.cuts.lock().expect("no panic").push(cut);
     }
@@ -107,7 +109,9 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
             let is_append = request
                 .windows(11)
                 .any(|some| appends.iter().any(|append| some == *append));
-            let cut = if is_append {
+            proxy.parsed.fetch_add(is_append.into(), Ordering::Relaxed);
+            // A prepared statement starts with the message Bind.
+            let cut = if is_append || request.starts_with(b"B\0") {
                 proxy.cuts.lock().expect("no panic").pop()
             } else {
                 None

@@ -90,28 +90,14 @@ impl RowWriter {
             let attempt = "create the store, because another process has created it; retry";
             return Err(StorageError::new(InUse, attempt).into());
         }
-        let mut header = match Header::read(&*backend).await? {
-            Some(_) if is_new => return Err(incomplete("file")),
-            Some(header) if !header.segments.is_empty() => header,
-            None if is_new => Header {
-                segments: vec![Segment::new(1, 1)],
-                totals: Some(Default::default()),
-                ..Header::new(new_store_id()?, 1)?
-            },
-            _ => return Err(incomplete("store_head")),
+        let is_copy = storage.is_copy();
+        let (header, heads) = match record_opening(&*backend, is_new, is_copy).await {
+            // The previous owner had begun a commit before the claim. It can make no other one.
+            Err(OpenError::Storage(error)) if error.kind == InUse => {
+                record_opening(&*backend, is_new, is_copy).await?
+            }
+            recorded => recorded?,
         };
-        let heads = resident(&*backend, &header).await?;
-        let start = (header.position, is_new || storage.is_copy());
-        history::open(&mut header.histories, start, history::ROW_OPENINGS)?;
-        let commit = Commit {
-            creates_marker: is_new,
-            ..header.next_commit()
-        };
-        match backend.write(commit).await {
-            // A full database still serves reads, and the next commit records the opening.
-            Err(error) if error.kind == Full && !start.1 => header.version -= 1,
-            written => written?,
-        }
         if is_new {
             // A release that ignores the marker then reports a lost log instead of starting one.
             storage
@@ -141,6 +127,38 @@ impl RowWriter {
             .await?;
         Ok(Self::new(Arc::new(shared), table, epoch, header, old_log))
     }
+}
+
+/// Reads the store, and commits its opening. That commit fails if the previous owner has made one
+/// since the read, and otherwise prevents that.
+async fn record_opening(
+    backend: &dyn RowBackend,
+    is_new: bool,
+    is_copy: bool,
+) -> Result<(Header, Heads), OpenError> {
+    let mut header = match Header::read(backend).await? {
+        Some(_) if is_new => return Err(incomplete("file")),
+        Some(header) if !header.segments.is_empty() => header,
+        None if is_new => Header {
+            segments: vec![Segment::new(1, 1)],
+            totals: Some(Default::default()),
+            ..Header::new(new_store_id()?, 1)?
+        },
+        _ => return Err(incomplete("store_head")),
+    };
+    let heads = resident(backend, &header).await?;
+    let start = (header.position, is_new || is_copy);
+    history::open(&mut header.histories, start, history::ROW_OPENINGS)?;
+    let commit = Commit {
+        creates_marker: is_new,
+        ..header.next_commit()
+    };
+    match backend.write(commit).await {
+        // A full database still serves reads, and the next commit records the opening.
+        Err(error) if error.kind == Full && !start.1 => header.version -= 1,
+        written => written?,
+    }
+    Ok((header, heads))
 }
 
 async fn resident(backend: &dyn RowBackend, header: &Header) -> Result<Heads, OpenError> {

@@ -1,5 +1,5 @@
 //! Group commit across stores: concurrent calls of a function in `schema.sql` share one statement,
-//! which is one round trip and one transaction.
+//! which is one round trip and one transaction. Commits of rows have their own committer.
 //!
 //! - A call never waits for more calls. A batch consists of the calls that arrived while the
 //!   previous batch was in flight.
@@ -14,18 +14,19 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
 use tokio::runtime::Handle;
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc, oneshot};
 use tokio::time::timeout;
-use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{Client, Row};
+use tokio_postgres::Row;
+use tokio_postgres::types::Type;
 use treewarden_base::task::erased;
 use treewarden_postgres::SHOW_WARNINGS;
 
 use super::failure::Failure;
 use super::operations::Chunks;
-use super::pool::Pool;
+use super::pool::{Connection, Pool};
 use super::schema::Schema;
 use super::service::GUARD_SETTING;
+use super::session::Parameter;
 use crate::storage::StorageErrorKind::Failed;
 
 pub(super) const CALLS_MAX: usize = 256;
@@ -45,7 +46,6 @@ pub(super) enum Function {
     Change,
     List,
     Read,
-    WriteRows,
     ReadRows,
     /// Long reads, which have their own queue so that activations do not wait for them.
     SearchRows,
@@ -53,12 +53,11 @@ pub(super) enum Function {
 }
 
 impl Function {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 7] = [
         Self::Append,
         Self::Change,
         Self::List,
         Self::Read,
-        Self::WriteRows,
         Self::ReadRows,
         Self::SearchRows,
         Self::DeleteRows,
@@ -70,7 +69,6 @@ impl Function {
             Self::Change => "log_change",
             Self::List => "log_list",
             Self::Read => "log_read",
-            Self::WriteRows => "rows_write",
             Self::ReadRows | Self::SearchRows => "rows_read",
             Self::DeleteRows => "rows_delete",
         }
@@ -103,8 +101,6 @@ pub(super) enum Argument {
     /// Any number of elements.
     Numbers(Vec<i64>),
     ByteStrings(Vec<Arc<[u8]>>),
-    /// The index of this call in `requests`, this many times.
-    Index(usize),
 }
 
 /// One store's request.
@@ -175,8 +171,14 @@ impl Batches {
 
     /// Makes a call that is likely to fail or to wait for a lock, in its own statement.
     pub(super) async fn call_isolated(&self, call: Call) -> Result<Vec<Row>, Failure> {
-        let _permit = self.isolated.acquire().await;
+        let _turn = self.isolate().await;
         Box::pin(query(&self.pool, &[&call])).await
+    }
+
+    /// Waits until such a statement may take a connection.
+    pub(super) async fn isolate(&self) -> SemaphorePermit<'_> {
+        let permit = self.isolated.acquire().await;
+        permit.expect("the semaphore is never closed")
     }
 }
 
@@ -272,7 +274,7 @@ async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
 }
 
 /// Sends one statement with a function call for each schema.
-pub(super) async fn send(client: &Client, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
+pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
     let mut statement = String::new();
     let mut arrays = Vec::new();
     let mut first = 0;
@@ -305,11 +307,17 @@ pub(super) async fn send(client: &Client, calls: &[&Call]) -> Result<Vec<Row>, F
         first += calls.len() as i64;
     }
     let parameters: Vec<_> = arrays.iter().map(Array::parameter).collect();
+    // Activations wait for these reads, whose text is always the same for one schema.
+    if matches!(calls[0].function, Function::ReadRows)
+        && arrays.len() == 1 + calls[0].arguments.len()
+    {
+        return client.query_prepared(&statement, &parameters).await;
+    }
     Ok(client.query_typed(&statement, &parameters).await?)
 }
 
 /// The same argument of several calls.
-enum Array<'c> {
+pub(super) enum Array<'c> {
     Numbers(Vec<i64>),
     Texts(Vec<&'c str>),
     Bytes(Vec<&'c [u8]>),
@@ -318,21 +326,16 @@ enum Array<'c> {
 impl<'c> Array<'c> {
     fn of(calls: &[&'c Call], index: usize) -> Self {
         let mut array = match calls[0].arguments[index] {
-            Argument::Number(_) | Argument::Numbers(_) | Argument::Index(_) => {
-                Self::Numbers(Vec::new())
-            }
+            Argument::Number(_) | Argument::Numbers(_) => Self::Numbers(Vec::new()),
             Argument::Text(_) => Self::Texts(Vec::new()),
             Argument::Bytes(_) | Argument::ByteStrings(_) => Self::Bytes(Vec::new()),
         };
-        for (nth, call) in (1..).zip(calls) {
+        for call in calls {
             match (&mut array, &call.arguments[index]) {
                 (Self::Numbers(array), Argument::Number(number)) => array.push(*number),
                 (Self::Texts(array), Argument::Text(text)) => array.push(text),
                 (Self::Bytes(array), Argument::Bytes(bytes)) => array.push(bytes),
                 (Self::Numbers(array), Argument::Numbers(numbers)) => array.extend(numbers),
-                (Self::Numbers(array), Argument::Index(count)) => {
-                    array.resize(array.len() + count, nth)
-                }
                 (Self::Bytes(array), Argument::ByteStrings(all)) => {
                     array.extend(all.iter().map(|call| &**call))
                 }
@@ -342,7 +345,7 @@ impl<'c> Array<'c> {
         array
     }
 
-    fn parameter(&self) -> (&(dyn ToSql + Sync), Type) {
+    pub(super) fn parameter(&self) -> Parameter<'_> {
         match self {
             Self::Numbers(array) => (array, Type::INT8_ARRAY),
             Self::Texts(array) => (array, Type::TEXT_ARRAY),

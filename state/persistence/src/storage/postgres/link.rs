@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use tokio_postgres::Row;
 use treewarden_base::task;
 
-use super::batch::Call;
+use super::batch::{Call, Function};
 use super::cache::Cache;
 use super::failure::Failure;
 use super::pool::SLOW;
@@ -187,7 +187,7 @@ impl Link {
     pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
         let batches = &self.server.batches;
         let call = self.guarded(call)?;
-        let result = if self.is_failing.load(Relaxed) {
+        let result = if self.is_failing() {
             batches.call_isolated(call).await
         } else {
             batches.call(call).await
@@ -198,7 +198,7 @@ impl Link {
     /// Makes a call in a batch, on any executor. Returns `None` without making the call if it
     /// needs its own statement.
     pub(super) async fn call_if_batched(&self, call: Call) -> Option<Result<Vec<Row>, Failure>> {
-        if call.is_large() || self.is_failing.load(Relaxed) {
+        if call.is_large() || self.is_failing() {
             return None;
         }
         let call = self.guarded(call).ok()?;
@@ -213,7 +213,23 @@ impl Link {
         Ok(call)
     }
 
-    fn record(&self, result: Result<Vec<Row>, Failure>) -> Result<Vec<Row>, Failure> {
+    /// Returns the same restriction for a commit of rows.
+    pub(super) fn guard_of_rows(&self) -> Result<Option<Arc<str>>, Failure> {
+        let member = self.member.as_ref();
+        member.map_or(Ok(None), |member| member.condition(Function::Append))
+    }
+
+    pub(super) fn is_failing(&self) -> bool {
+        self.is_failing.load(Relaxed)
+    }
+
+    /// Keeps the next call out of batches.
+    pub(super) fn suspect(&self) {
+        self.is_failing.store(true, Relaxed);
+    }
+
+    /// Notes whether the server has rejected a call.
+    pub(super) fn record<T>(&self, result: Result<T, Failure>) -> Result<T, Failure> {
         let is_failing = result.as_ref().is_err_and(Failure::is_rejection);
         self.is_failing.store(is_failing, Relaxed);
         result

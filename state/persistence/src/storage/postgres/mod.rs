@@ -7,7 +7,8 @@
 //! - An append takes one round trip, which it shares with other stores. It checks that this writer
 //!   is not fenced, and that the file ends at the offset of the append.
 //! - Changes are idempotent, so one whose connection breaks is sent again.
-//! - Nothing depends on the session, so a pooler may use another connection for each transaction.
+//! - Only a direct connection has a `session`, so a pooler may use another connection for each
+//!   transaction.
 //!
 //! A request passes through `writing` or `reading`, `operations`, the retries in `link`, `format2`
 //! and `batch` to a connection of `pool`, and is executed by a function of `schema.sql`.
@@ -29,6 +30,7 @@ mod rows;
 mod schema;
 mod server;
 mod service;
+mod session;
 mod writing;
 
 use std::fmt;

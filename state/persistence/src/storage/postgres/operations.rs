@@ -263,7 +263,11 @@ async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failur
         Format::Two => format2::claim(&attempt, floor, stamp).await,
     };
     if claimed.as_ref().is_err_and(Failure::is_locked) {
-        right::terminate_stuck_writer(&attempt, format).await?;
+        let row = match format {
+            Format::One => right::FORMAT1_ROW,
+            Format::Two => right::LOG_ROW,
+        };
+        right::terminate_stuck_writer(&attempt, row).await?;
     }
     let (right, home) = claimed?;
     if let Some((member, guard)) = link.member.as_ref().zip(attempt.guard.as_ref()) {

@@ -3,18 +3,22 @@
 //! A request holds at most one connection, so a pool of any size makes progress.
 
 use std::ops::Deref;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use deadpool::managed::{self, Metrics, PoolError, QueueMode, RecycleError, RecycleResult};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep, timeout};
-use tokio_postgres::Client;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio_postgres::{Client, Row};
 use treewarden_base::sync::MutexExt;
 use treewarden_postgres::{Address, describe};
 
 use super::failure::Failure;
+use super::session::{Parameter, Session};
 use crate::storage::StorageErrorKind::Failed;
 
 /// Older versions are unmaintained and untested.
@@ -29,6 +33,9 @@ const PROBE_AFTER: Duration = Duration::from_secs(3);
 const PROBE_EVERY: Duration = Duration::from_secs(1);
 /// After this many unanswered probes in a row, the network counts as interrupted.
 const UNANSWERED_MIN: u32 = 2;
+/// The interval of probes while the network is interrupted, and at which slow requests check whether
+/// the interruption has ended.
+const RECHECK_EVERY: Duration = Duration::from_millis(200);
 /// After a refused connection, requests wait this long for a working one before another is opened.
 const REFUSAL_PAUSE: Duration = Duration::from_secs(1);
 /// How long a refused connection is reported if none is opened afterwards.
@@ -65,6 +72,7 @@ struct Connector {
 
 struct Pooled {
     client: Client,
+    session: Session,
     generation: u64,
     instance: i64,
 }
@@ -121,8 +129,7 @@ impl Pool {
     }
 
     pub(super) async fn get(&self) -> Result<Connection<'_>, Failure> {
-        // Connecting needs a large future, which every request would otherwise contain.
-        let mut taking = Box::pin(self.take_or_open());
+        let mut taking = pin!(self.take_or_open());
         let mut limit = READY;
         let mut pooled = timeout(limit, &mut taking).await;
         if pooled.is_err() {
@@ -171,10 +178,12 @@ impl Pool {
         loop {
             connector.is_waiting.notified().await;
             let mut unanswered = 0_u32;
-            while connector.address.drops_packets(PROBE_EVERY).await {
-                unanswered = unanswered.saturating_add(1);
+            while unanswered < UNANSWERED_MIN && connector.address.drops_packets(PROBE_EVERY).await
+            {
+                unanswered += 1;
             }
-            if unanswered >= UNANSWERED_MIN {
+            if unanswered == UNANSWERED_MIN {
+                connector.wait_for_network().await;
                 connector.interruptions.fetch_add(1, Relaxed);
             }
             sleep(PROBE_EVERY).await;
@@ -214,6 +223,23 @@ impl Pool {
 }
 
 impl Connection<'_> {
+    /// Returns whether the connection has its own server process, with no pooler in between.
+    pub(super) fn is_direct(&self) -> bool {
+        self.pooled.session.is_direct()
+    }
+
+    /// Runs a frequent statement, which is prepared if the connection is direct.
+    pub(super) async fn query_prepared(
+        &self,
+        text: &str,
+        parameters: &[Parameter<'_>],
+    ) -> Result<Vec<Row>, Failure> {
+        let Pooled {
+            client, session, ..
+        } = &*self.pooled;
+        Ok(session.query(client, text, parameters).await?)
+    }
+
     /// Runs `work`, which uses this connection, and reports if it is slow or finds an outage.
     pub(super) async fn watch<T>(
         &self,
@@ -225,10 +251,12 @@ impl Connection<'_> {
         let connector = pool.connections.manager();
         let interruptions = connector.interruptions.load(Relaxed);
         let mut next_warning = SLOW;
+        let mut interval = PROBE_EVERY;
         let result = loop {
-            if let Ok(result) = timeout(PROBE_EVERY, &mut work).await {
+            if let Ok(result) = timeout(interval, &mut work).await {
                 break result;
             }
+            interval = RECHECK_EVERY;
             if self.pooled.instance != connector.instance.load(Relaxed) {
                 break Err(Failure::Abandoned);
             }
@@ -267,13 +295,29 @@ impl Deref for Connection<'_> {
 }
 
 impl Connector {
+    /// Returns once a probe is answered. The probes overlap, so a distant server has time to respond.
+    async fn wait_for_network(&self) {
+        let mut probes = FuturesUnordered::new();
+        loop {
+            probes.push(self.address.drops_packets(PROBE_EVERY));
+            let next = Instant::now() + RECHECK_EVERY;
+            while let Ok(Some(is_dropped)) = timeout_at(next, probes.next()).await {
+                if !is_dropped {
+                    return;
+                }
+            }
+        }
+    }
+
     async fn open(&self) -> Result<Pooled, Failure> {
         let interruptions = self.interruptions.load(Relaxed);
         let mut opening = Box::pin(self.open_once());
+        let mut interval = PROBE_EVERY;
         while interruptions == self.interruptions.load(Relaxed) {
-            if let Ok(opened) = timeout(PROBE_EVERY, &mut opening).await {
+            if let Ok(opened) = timeout(interval, &mut opening).await {
                 return opened;
             }
+            interval = RECHECK_EVERY;
             self.is_waiting.notify_one();
         }
         opening.set(self.open_once());
@@ -284,10 +328,11 @@ impl Connector {
         let generation = self.generation.load(Relaxed);
         let client = self.address.connect().await.map_err(Failure::Connect)?;
         let checked = timeout(READY, check(&client, &self.address)).await;
-        let instance =
+        let (instance, backend) =
             checked.map_err(|_| Failure::Unready("the server does not respond".into()))??;
         self.instance.store(instance, Relaxed);
         Ok(Pooled {
+            session: Session::new(&client, backend).await,
             client,
             generation,
             instance,
@@ -300,7 +345,8 @@ impl managed::Manager for Connector {
     type Error = Failure;
 
     async fn create(&self) -> Result<Pooled, Failure> {
-        let opened = self.open().await;
+        // Connecting needs a large future, which every request would otherwise contain.
+        let opened = Box::pin(self.open()).await;
         let failure = opened.as_ref().err();
         *self.refusal.locked() = failure.map(|failure| (Instant::now(), failure.text()));
         opened
@@ -315,12 +361,14 @@ impl managed::Manager for Connector {
     }
 }
 
-/// Checks that the server can keep the storage's guarantees, and returns its start time. Connecting
-/// has checked that it is writable, and each transaction sets `synchronous_commit`.
-async fn check(client: &Client, address: &Address) -> Result<i64, Failure> {
+/// Checks that the server can keep the storage's guarantees, and returns its start time and the ID of
+/// its process. Connecting has checked that it is writable, and each transaction sets
+/// `synchronous_commit`.
+async fn check(client: &Client, address: &Address) -> Result<(i64, i32), Failure> {
     let settings = "SELECT current_setting('server_version_num')::int / 10000, \
                     current_setting('fsync'), \
-                    (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
+                    (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, \
+                    pg_backend_pid()";
     // A pooler may connect to its server only now.
     let settings = client.query_typed_one(settings, &[]).await;
     let settings = settings.map_err(|error| Failure::Unready(describe(&error)))?;
@@ -336,5 +384,5 @@ async fn check(client: &Client, address: &Address) -> Result<i64, Failure> {
                     durable in another way";
         return Err(Failure::found(Failed, text));
     }
-    Ok(settings.try_get(2)?)
+    Ok((settings.try_get(2)?, settings.try_get(3)?))
 }

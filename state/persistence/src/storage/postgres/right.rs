@@ -2,7 +2,9 @@
 //!
 //! Each claim raises the epoch and draws a new *stamp*, which is a random number. A change names
 //! the stamp that it expects, and locks the store's row until it commits. A claim therefore waits
-//! for a change in progress, and no change of the old writer starts after a claim.
+//! for a change in progress, and no change of the old writer starts after a claim. An
+//! ordinary commit of rows locks the store's head instead, which the next writer replaces before it
+//! opens the store.
 //!
 //! The epoch alone is not enough, because a restored server or a lagging standby issues the same
 //! epoch again.
@@ -16,11 +18,15 @@ use tokio_postgres::types::Type;
 
 use super::failure::Failure;
 use super::link::Attempt;
-use super::schema::Format;
 use crate::storage::StorageErrorKind::{Failed, Fenced, InUse};
 
 /// How long a claim waits for the previous writer's transaction before terminating it.
 const OTHERS_MAX: Duration = Duration::from_secs(3);
+
+/// The rows that a writer locks, each as a table `s` and a condition on the store's name `$1`.
+pub(super) const FORMAT1_ROW: (&str, &str) = ("store", "$1 = ''");
+pub(super) const LOG_ROW: (&str, &str) = ("log", "s.name = $1");
+pub(super) const HEAD_ROW: (&str, &str) = ("store_head", "s.name = $1");
 
 /// The right to write.
 #[derive(Clone, Copy, Debug, Default)]
@@ -41,12 +47,13 @@ impl Right {
     }
 }
 
-/// Terminates the transaction that has locked the store's row, once a claim has waited long enough.
+/// Terminates the transaction that has locked the store's row, once its next writer has waited long
+/// enough.
 ///
 /// That transaction was not acknowledged. If it is a batch, its other stores repeat their requests.
 pub(super) async fn terminate_stuck_writer(
     attempt: &Attempt,
-    format: Format,
+    (table, row): (&str, &str),
 ) -> Result<(), Failure> {
     let since = attempt.locked_since;
     if since.is_none_or(|since| since.elapsed() < OTHERS_MAX) {
@@ -54,10 +61,6 @@ pub(super) async fn terminate_stuck_writer(
     }
     let link = &attempt.link;
     let schema = &attempt.link.schema;
-    let (table, row) = match format {
-        Format::One => ("store", "$1 = ''"),
-        Format::Two => ("log", "s.name = $1"),
-    };
     // A locked row has the id of the locking transaction in its column `xmax`. If the whole table
     // is locked, as by a migration, the query would wait, and nothing is terminated.
     let exclusive = format!(

@@ -13,6 +13,7 @@ use super::cache::Blocks;
 use super::failure::Failure;
 use super::pool::{Limits, Pool};
 use super::registry::Registry;
+use super::rows::Committer;
 use super::schema::{Layout, Schema};
 use crate::storage::StorageErrorKind::Failed;
 
@@ -22,11 +23,13 @@ static SERVERS: LazyLock<Registry<(String, Limits), Server>> = LazyLock::new(Reg
 pub(super) struct Server {
     pub(super) pool: Arc<Pool>,
     pub(super) batches: Batches,
+    pub(super) committer: Committer,
     pub(super) blocks: Arc<Blocks>,
     pub(super) layouts: Registry<Schema, Layout>,
     /// For each store, a lock that is held while a claim is in flight.
     pub(super) claims: Registry<(Schema, Arc<str>), Mutex<()>>,
-    /// A dedicated runtime, so that a storage works on any thread, with or without a runtime.
+    /// A dedicated runtime, so that a storage works on any thread, with or without a runtime. It
+    /// owns all sockets, so a caller that blocks its own runtime still gets its response.
     pub(super) runtime: Handle,
     /// The runtime stops, and closes all connections, when this is dropped.
     _alive: oneshot::Sender<()>,
@@ -56,6 +59,7 @@ impl Server {
         runtime.spawn(erased(pool.clone().watch_network()));
         Ok(Self {
             batches: Batches::start(&pool, &runtime),
+            committer: Committer::start(&pool, &runtime),
             pool,
             blocks: Arc::default(),
             layouts: Registry::default(),

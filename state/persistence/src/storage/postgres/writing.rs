@@ -304,10 +304,8 @@ impl Storage for Postgres {
     fn row_backend(&self) -> Option<std::sync::Arc<dyn crate::rows::RowBackend>> {
         let options = self.rows?;
         let link = self.link().ok()?.clone();
-        Some(std::sync::Arc::new(super::rows::PostgresRows {
-            link,
-            options,
-        }))
+        let rows = super::rows::PostgresRows::new(link, options);
+        Some(std::sync::Arc::new(rows))
     }
 
     fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {

@@ -1,32 +1,20 @@
-//! The arguments and the results of the functions in `rows.sql`. Each list of arguments comes with
-//! the approximate number of bytes that the call moves.
+//! The arguments and the results of `rows_read` and `rows_delete`. Each list of arguments comes
+//! with the approximate number of bytes that the call moves.
 
 use std::sync::Arc;
 
 use tokio_postgres::Row;
 
-use crate::log::index::is_resident;
+use super::statement::{optional, signed, unexpected};
 use crate::rows::read::RESPONSE_BYTES;
-use crate::rows::{
-    Commit, END, Entry, EntryKind, Found, Garbage, JournalRow, Request, RowOptions, Select, Span,
-};
+use crate::rows::{END, Entry, EntryKind, Found, Garbage, JournalRow, Request, Select, Span};
 use crate::storage::StorageErrorKind::Failed;
-use crate::storage::postgres::batch::Argument::{
-    self, ByteStrings, Bytes, Index, Number, Numbers, Text,
-};
+use crate::storage::postgres::batch::Argument::{self, ByteStrings, Number, Numbers, Text};
 use crate::storage::postgres::failure::Failure;
-use crate::storage::postgres::right::{Right, lost};
+use crate::storage::postgres::right::Right;
 
 /// The assumed cost of a row that is read or deleted, in bytes.
 const ROW_BYTES: usize = 512;
-
-fn signed(number: u64) -> i64 {
-    number.min(END).cast_signed()
-}
-
-fn optional(number: Option<u64>) -> i64 {
-    number.map_or(-1, signed)
-}
 
 fn numbers_of(span: &Span) -> [i64; 5] {
     [
@@ -36,83 +24,6 @@ fn numbers_of(span: &Span) -> [i64; 5] {
         signed(span.last),
         optional(span.position),
     ]
-}
-
-fn unexpected(what: &str) -> Failure {
-    Failure::found(Failed, format!("the server has returned {what}"))
-}
-
-pub(super) fn write(
-    store: &Arc<str>,
-    right: Right,
-    commit: &Commit,
-    tag: i64,
-    options: RowOptions,
-) -> (Vec<Argument>, usize) {
-    let Commit {
-        journals, entries, ..
-    } = commit;
-    let of_journals =
-        |field: &dyn Fn(&JournalRow) -> i64| Numbers(journals.iter().map(field).collect());
-    let of_entries = |field: fn(&Entry) -> i64| Numbers(entries.iter().map(field).collect());
-    let arguments = vec![
-        Text(store.clone()),
-        Number(right.epoch),
-        Number(if commit.is_beside_log {
-            -1
-        } else {
-            right.stamp
-        }),
-        Number(signed(commit.key)),
-        Number(signed(commit.version)),
-        Number(tag),
-        Bytes(commit.header[..].into()),
-        Number(commit.creates_marker.into()),
-        Index(journals.len()),
-        of_journals(&|journal| signed(journal.number)),
-        of_journals(&|journal| signed(journal.created)),
-        of_journals(&|journal| optional(journal.erased)),
-        of_journals(&|journal| optional((options.placement)(&journal.name).map(u64::from))),
-        of_journals(&|journal| is_resident(&journal.name).into()),
-        ByteStrings(
-            journals
-                .iter()
-                .map(|journal| journal.name.clone().into())
-                .collect(),
-        ),
-        Index(entries.len()),
-        of_entries(|entry| signed(entry.journal)),
-        of_entries(|entry| signed(entry.sequence)),
-        of_entries(|entry| signed(entry.position)),
-        of_entries(|entry| signed(entry.written_ms)),
-        of_entries(|entry| entry.ordinal.into()),
-        of_entries(|entry| entry.version.cast_signed().into()),
-        of_entries(|entry| entry.checksum.cast_signed().into()),
-        of_entries(|entry| entry.kind as i64),
-        ByteStrings(
-            entries
-                .iter()
-                .map(|entry| entry.name.clone().into())
-                .collect(),
-        ),
-        ByteStrings(entries.iter().map(|entry| entry.payload.clone()).collect()),
-    ];
-    (arguments, entries.iter().map(Entry::size).sum())
-}
-
-pub(super) fn written(rows: &[Row], right: Right) -> Result<(), Failure> {
-    let row = rows.first().ok_or_else(|| unexpected("no outcome"))?;
-    Err(match row.try_get(1)? {
-        "done" => return Ok(()),
-        "locked" => Failure::Locked,
-        "stale" => right.superseded(row.try_get(2)?),
-        "lost" => lost("commits of the store"),
-        "overtaken" => Failure::found(
-            Failed,
-            "a commit that seemed to have failed has taken effect",
-        ),
-        other => unexpected(other),
-    })
 }
 
 pub(super) fn read(

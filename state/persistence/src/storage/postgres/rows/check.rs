@@ -99,7 +99,7 @@ impl Snapshot<'_> {
                     Box::new(all.iter().map(|bytes| bytes.to_vec()).collect::<Vec<_>>()),
                     Type::BYTEA_ARRAY,
                 ),
-                Argument::Bytes(_) | Argument::Index(_) => unreachable!("only writes have them"),
+                Argument::Bytes(_) => unreachable!("only writes have them"),
             });
         }
         let values: Vec<(&(dyn ToSql + Sync), Type)> = values

@@ -1,30 +1,45 @@
 //! [`PostgresRows`]: the rows of one store of a service.
 //!
-//! Its requests share the pool, the batches, the retries and the guards of the log's requests. A
-//! commit carries a random tag, so a repeated one is recognized and has no effect.
+//! Its requests share the pool, the retries and the guards of the log's requests. Reads and deletions
+//! also share their batches. A commit passes through `writing`, the `committer` and its `window` to
+//! a `statement`.
 
 mod calls;
 mod check;
+mod committer;
+mod statement;
 pub(super) mod tables;
+mod window;
+mod writing;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use tokio_postgres::Row;
 
+pub(super) use self::committer::Committer;
 use super::batch::{Argument, Call, Function};
 use super::failure::Failure;
 use super::link::{Attempt, Link};
-use super::right::new_stamp;
 use super::service::Member;
 use crate::rows::{Commit, Found, Garbage, Query, Request, RowBackend, RowOptions, Select};
 use crate::storage::{StorageErrorKind, StorageFuture};
 
 pub(super) struct PostgresRows {
-    pub(super) link: Arc<Link>,
-    pub(super) options: RowOptions,
+    link: Arc<Link>,
+    options: RowOptions,
+    /// The tags of the commits count up from a random number.
+    last_tag: Mutex<Option<i64>>,
 }
 
 impl PostgresRows {
+    pub(super) fn new(link: Arc<Link>, options: RowOptions) -> Self {
+        Self {
+            link,
+            options,
+            last_tag: Mutex::default(),
+        }
+    }
+
     fn member(&self) -> &Member {
         self.link.member.as_ref().expect("only a service has rows")
     }
@@ -132,17 +147,7 @@ impl RowBackend for PostgresRows {
     }
 
     fn write(&self, commit: Commit) -> StorageFuture<'_, ()> {
-        self.run("commit rows", async move {
-            let (right, _) = self.member().acknowledged();
-            let arguments =
-                calls::write(&self.link.store, right, &commit, new_stamp()?, self.options);
-            self.call(Function::WriteRows, arguments, move |rows| {
-                calls::written(&rows, right)
-            })
-            .await?;
-            self.member().has_commits(commit.version);
-            Ok(())
-        })
+        self.run("commit rows", self.commit(commit))
     }
 
     fn delete(&self, garbage: Garbage) -> StorageFuture<'_, usize> {

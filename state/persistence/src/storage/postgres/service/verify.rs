@@ -347,7 +347,16 @@ impl Service {
     pub(super) async fn poll(&self) -> Result<(), Failure> {
         let guard = self.verified().await?;
         let client = self.link.server.pool.get().await?;
-        match client.watch(self.is_current(&client, &guard)).await {
+        let asking = async {
+            loop {
+                match self.is_current(&client, &guard).await {
+                    // A direct connection waits only briefly for each lock.
+                    Err(failure) if failure.is_locked() && client.is_direct() => {}
+                    result => return result,
+                }
+            }
+        };
+        match client.watch(asking).await {
             Ok(true) => return Ok(()),
             Err(failure) if !failure.is_outdated() => return Err(failure),
             _ => drop(client),
