@@ -3,6 +3,7 @@
 use std::error::Error as _;
 use std::future::poll_fn;
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
@@ -18,6 +19,9 @@ use treewarden_base::task;
 use crate::address::{CONNECT_TIMEOUT, Server};
 use crate::error::has_transient_code;
 use crate::{Address, ConnectError, ConnectErrorKind, describe, passfile};
+
+/// Receives the payload of each notification of a connection.
+type Listener = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// Makes the next connection start with the following server, unless this attempt succeeds. The
 /// caller's timeout can end an attempt, so a silent server must not stay first in that case either.
@@ -46,6 +50,16 @@ impl Address {
     ///
     /// Returns an error if no server accepts the connection.
     pub async fn connect(&self) -> Result<Client, ConnectError> {
+        self.connect_with(None).await
+    }
+
+    /// Like [`connect`](Self::connect). After a `LISTEN`, `listener` gets the payload of each
+    /// notification.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if no server accepts the connection.
+    pub async fn connect_with(&self, listener: Option<Listener>) -> Result<Client, ConnectError> {
         let tls = self.tls.connector().map_err(|text| ConnectError {
             kind: ConnectErrorKind::Certificate,
             text,
@@ -65,7 +79,10 @@ impl Address {
                 next: (index + 1) % self.servers.len(),
             };
             let mut failures = Vec::new();
-            if let Some(client) = self.try_server(server, &tls, &mut failures).await {
+            if let Some(client) = self
+                .try_server(server, &tls, &listener, &mut failures)
+                .await
+            {
                 turn.next = index;
                 self.first_server.store(index, Relaxed);
                 return Ok(client);
@@ -91,6 +108,7 @@ impl Address {
         &self,
         server: &Server,
         tls: &MakeRustlsConnect,
+        listener: &Option<Listener>,
         failures: &mut Vec<ConnectError>,
     ) -> Option<Client> {
         let limit = self.connect_timeout();
@@ -124,7 +142,7 @@ impl Address {
             }
             let attempt = async {
                 for &mode in modes {
-                    let error = match open(config.ssl_mode(mode), tls).await {
+                    let error = match open(config.ssl_mode(mode), tls, listener.clone()).await {
                         Ok(client) => return Some(client),
                         Err(error) => error,
                     };
@@ -243,7 +261,11 @@ impl Address {
     }
 }
 
-async fn open(config: &Config, tls: &MakeRustlsConnect) -> Result<Client, Error> {
+async fn open(
+    config: &Config,
+    tls: &MakeRustlsConnect,
+    listener: Option<Listener>,
+) -> Result<Client, Error> {
     let (client, mut connection) = config.connect(tls.clone()).await?;
     // Pending requests fail when this task ends, so their callers report the error.
     task::spawn(async move {
@@ -258,6 +280,11 @@ async fn open(config: &Config, tls: &MakeRustlsConnect) -> Result<Client, Error>
                         "PostgreSQL has stopped waiting for synchronous replication; the commit \
                          is not confirmed until a retry has been replicated"
                     );
+                }
+                Ok(AsyncMessage::Notification(notification)) => {
+                    if let Some(listener) = &listener {
+                        listener(notification.payload());
+                    }
                 }
                 Ok(_) => {}
                 Err(error) => {
