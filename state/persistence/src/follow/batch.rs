@@ -1,7 +1,7 @@
 //! [`Batch`]: a sequence of events, and the cursor after them.
 
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use super::cursor::Cursor;
 #[cfg(feature = "actors")]
@@ -49,6 +49,12 @@ struct Span {
         expect(dead_code, reason = "only projections split batches")
     )]
     place: u64,
+    /// When it was written, in Unix milliseconds, or 0 if that is unknown.
+    #[cfg_attr(
+        not(feature = "actors"),
+        expect(dead_code, reason = "only decoded events have a time")
+    )]
+    written_ms: u64,
     /// The range of its payload in `Batch::bytes`.
     start: usize,
     end: usize,
@@ -75,6 +81,12 @@ impl Batch {
     #[cfg(feature = "actors")]
     pub(super) fn journal_number(&self, index: usize) -> u64 {
         self.events[index].number
+    }
+
+    /// Returns when the event at `index` was written.
+    #[cfg(feature = "actors")]
+    pub(super) fn written_at(&self, index: usize) -> Option<SystemTime> {
+        known_time(self.events[index].written_ms)
     }
 
     /// Returns the cursor between the event at `index` and the one before it, or the cursor of the
@@ -129,8 +141,7 @@ impl Batch {
     /// reader began.
     #[must_use]
     pub fn written(&self) -> Option<SystemTime> {
-        let since = std::time::Duration::from_millis(self.written_ms);
-        (self.written_ms > 0).then(|| SystemTime::UNIX_EPOCH + since)
+        known_time(self.written_ms)
     }
 
     /// Returns the total size of the payloads, in bytes.
@@ -143,6 +154,7 @@ impl Batch {
         &mut self,
         (number, journal): (u64, &str),
         (place, sequence): (u64, u64),
+        written_ms: u64,
     ) {
         self.events.push(Span {
             journal: journal.into(),
@@ -151,6 +163,7 @@ impl Batch {
             sequence,
             version: 0,
             place,
+            written_ms,
             start: 0,
             end: 0,
         });
@@ -163,6 +176,7 @@ impl Batch {
         filter: &mut Filter,
         (number, journal): (u64, &Arc<str>),
         (place, sequence): (u64, u64),
+        written_ms: u64,
         record: &Record<'_>,
     ) {
         let Some(name) = filter.event(shared, record.kind) else {
@@ -177,8 +191,13 @@ impl Batch {
             sequence,
             version: record.version,
             place,
+            written_ms,
             start,
             end: self.bytes.len(),
         });
     }
+}
+
+fn known_time(unix_ms: u64) -> Option<SystemTime> {
+    (unix_ms > 0).then(|| SystemTime::UNIX_EPOCH + Duration::from_millis(unix_ms))
 }

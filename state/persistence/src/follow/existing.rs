@@ -17,6 +17,7 @@ use crate::log::format::entry::{Kind, Record};
 use crate::log::index::{Journal, Located};
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{self, Cursor};
+use crate::log::written::FrameTimes;
 
 /// A state counts as this many events in a batch, because each state takes a separate read.
 const STATE_WEIGHT: usize = 8;
@@ -35,6 +36,7 @@ pub(super) struct Existing {
     cursor: Option<Cursor>,
     memory: read::Batch,
     prefetched: Prefetched,
+    times: FrameTimes,
     /// How many journals of `rest` come after the prefetched ones.
     uncovered: usize,
     /// How many events are left. It is an estimate for the unlisted journals.
@@ -102,6 +104,7 @@ impl Existing {
             },
             left: 0,
             prefetched: Prefetched::default(),
+            times: FrameTimes::default(),
             uncovered: 0,
             cursor: None,
             memory: read::Batch::default(),
@@ -228,8 +231,20 @@ impl Existing {
                         version,
                         payload: &payload,
                     };
+                    let mut time_ms = 0;
+                    if let Some(located) = located.filter(|_| filter.follow.with_times) {
+                        let origin = read::origin_of(shared, &self.prefetched, located).await?;
+                        time_ms = self.times.of(shared, origin).await?;
+                    }
                     let place = (rest.journal, rest.next);
-                    batch.add(shared, filter, (rest.journal, &name), place, &record);
+                    batch.add(
+                        shared,
+                        filter,
+                        (rest.journal, &name),
+                        place,
+                        time_ms,
+                        &record,
+                    );
                 }
                 seen += STATE_WEIGHT;
                 self.left = self.left.saturating_sub(1);
@@ -261,9 +276,21 @@ impl Existing {
                 Err(error) => return Err(error.into()),
             };
             self.memory.truncate_at(rest.end);
-            for (sequence, record) in self.memory.events() {
+            for (index, (sequence, record)) in self.memory.events().enumerate() {
+                let origin = self
+                    .memory
+                    .origin(index)
+                    .filter(|_| filter.follow.with_times);
+                let time_ms = self.times.of(shared, origin).await?;
                 let place = (rest.journal, sequence);
-                batch.add(shared, filter, (rest.journal, &name), place, &record);
+                batch.add(
+                    shared,
+                    filter,
+                    (rest.journal, &name),
+                    place,
+                    time_ms,
+                    &record,
+                );
             }
             seen += self.memory.len().max(1);
             self.left = self.left.saturating_sub(next.min(rest.end) - rest.next);

@@ -223,6 +223,7 @@ fn add_frame(
     let mut journals = journals.into_iter();
     let mut open_transaction = None;
     let before = batch.len();
+    let time_ms = frame.head.time_ms;
     for (position, entry) in new() {
         let transaction = open_transaction.unwrap_or(position);
         open_transaction = entry.is_more.then_some(transaction);
@@ -230,7 +231,8 @@ fn add_frame(
             filter.names.forget(entry.subject);
             let name = str::from_utf8(entry.records).map_err(|_| Problem::Malformed(position))?;
             if filter.follow.with_deletions && filter.follow.has_journal(name) {
-                batch.add_deletion((entry.subject, name), (transaction, entry.sequence + 1));
+                let place = (transaction, entry.sequence + 1);
+                batch.add_deletion((entry.subject, name), place, time_ms);
             }
         }
         if !is_change(entry) {
@@ -243,11 +245,18 @@ fn add_frame(
         for sequence in entry.sequence..entry.sequence + u64::from(entry.count) {
             let record = Record::take(&mut records).ok_or(Problem::Malformed(position))?;
             let place = (transaction, sequence);
-            batch.add(shared, filter, (entry.subject, &journal), place, &record);
+            batch.add(
+                shared,
+                filter,
+                (entry.subject, &journal),
+                place,
+                time_ms,
+                &record,
+            );
         }
     }
     if batch.written_ms == 0 && batch.len() > before {
-        batch.written_ms = frame.head.time_ms;
+        batch.written_ms = time_ms;
     }
     Ok(())
 }

@@ -62,7 +62,8 @@ pub(super) async fn read_changes(
         entry.verify(shared)?;
         if entry.kind == EntryKind::Erased {
             if filter.follow.with_deletions {
-                batch.add_deletion((entry.journal, name), (entry.position, entry.sequence + 1));
+                let place = (entry.position, entry.sequence + 1);
+                batch.add_deletion((entry.journal, name), place, entry.written_ms);
             }
         } else if entry.kind == EntryKind::Event || filter.has_states(shared).await? {
             let place = (entry.position, entry.sequence);
@@ -71,6 +72,7 @@ pub(super) async fn read_changes(
                 filter,
                 (entry.journal, name),
                 place,
+                entry.written_ms,
                 &entry.record(shared),
             );
         }
@@ -144,6 +146,7 @@ impl ExistingRows {
                     filter,
                     (entry.journal, name),
                     place,
+                    entry.written_ms,
                     &entry.record(shared),
                 );
             }

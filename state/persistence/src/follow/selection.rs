@@ -24,6 +24,7 @@ pub struct Follow {
     pub(super) without_deleted: bool,
     with_states: bool,
     pub(super) with_deletions: bool,
+    pub(super) with_times: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,6 +61,7 @@ impl Follow {
             without_deleted: false,
             with_states: false,
             with_deletions: false,
+            with_times: false,
         }
     }
 
@@ -92,6 +94,13 @@ impl Follow {
     /// began. The reader may receive only some of its events, or none, before the deletion.
     pub fn with_deletions(mut self) -> Self {
         self.with_deletions = true;
+        self
+    }
+
+    /// Also finds the commit times of the events that existed when the reader began. In a log, that
+    /// takes a further read for each of their commits. Other events have their times anyway.
+    pub fn with_times(mut self) -> Self {
+        self.with_times = true;
         self
     }
 

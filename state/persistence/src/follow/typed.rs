@@ -2,6 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use treewarden_runtime::Panic;
 
@@ -16,6 +17,12 @@ pub struct Followed<E> {
     pub journal: Arc<str>,
     /// The sequence number of the event in the journal.
     pub sequence: u64,
+    /// The time on the writer's clock at which the event was committed.
+    ///
+    /// A log loses this time when a compaction moves the event, and has the time of the restore for
+    /// a restored event. For events that existed when the reader began, see
+    /// [`Follow::with_times`](super::Follow::with_times).
+    pub committed_at: Option<SystemTime>,
     /// The event.
     pub event: E,
 }
@@ -30,6 +37,21 @@ pub enum Change<E> {
     Event(E),
     /// The journal was deleted. Later events with its name belong to a new journal.
     Deleted,
+}
+
+impl<E> Followed<Change<E>> {
+    /// Returns the event, or `None` for a deletion.
+    pub fn into_event(self) -> Option<Followed<E>> {
+        let Change::Event(event) = self.event else {
+            return None;
+        };
+        Some(Followed {
+            journal: self.journal,
+            sequence: self.sequence,
+            committed_at: self.committed_at,
+            event,
+        })
+    }
 }
 
 impl<E: Stored> Stored for Change<E> {
@@ -74,6 +96,7 @@ impl Batch {
             Ok(decoded) => Ok(Followed {
                 journal: journal.clone(),
                 sequence: event.sequence,
+                committed_at: self.written_at(index),
                 event: decoded,
             }),
             Err(cause) => Err(FollowError::Unreadable {

@@ -69,7 +69,7 @@ pub(crate) mod token;
 pub(crate) mod types;
 pub(crate) mod verify;
 pub(crate) mod view;
-mod written;
+pub(crate) mod written;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;

@@ -5,7 +5,7 @@ use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
 use super::format::table;
 use super::index::{Entries, Journal, Located, Run};
 use super::prefetch::{Prefetch, Prefetched, Upcoming, likely_entry, likely_length};
-use super::written::time_of_frame;
+use super::written::{FrameTimes, Origin};
 use super::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
 
@@ -71,6 +71,7 @@ struct Span {
     sequence: u64,
     kind: u32,
     version: u32,
+    origin: Option<Origin>,
     start: usize,
     end: usize,
 }
@@ -96,13 +97,23 @@ impl Batch {
         self.bytes.len()
     }
 
+    /// Returns where the event at `index` was first written, unless a compaction has moved it.
+    pub(crate) fn origin(&self, index: usize) -> Option<Origin> {
+        self.events[index].origin
+    }
+
     pub(crate) fn add(&mut self, sequence: u64, record: &Record<'_>) {
+        self.add_from(None, sequence, record);
+    }
+
+    fn add_from(&mut self, origin: Option<Origin>, sequence: u64, record: &Record<'_>) {
         let start = self.bytes.len();
         self.bytes.extend_from_slice(record.payload);
         self.events.push(Span {
             sequence,
             kind: record.kind,
             version: record.version,
+            origin,
             start,
             end: self.bytes.len(),
         });
@@ -184,11 +195,12 @@ impl Cursor {
         let segment = run.segment;
         let offset = run.offsets[run.at];
         let bytes = entry_bytes(shared, &self.prefetched, segment, offset, ENTRY_MIN).await?;
-        if check_entry(shared, segment, offset, &bytes)?.is_copy {
-            Ok(0)
-        } else {
-            Ok(time_of_frame(shared, segment, offset.into()).await?)
-        }
+        let origin = Origin::of(
+            &check_entry(shared, segment, offset, &bytes)?,
+            segment,
+            offset,
+        );
+        FrameTimes::default().of(shared, origin).await
     }
 
     /// Reads some entries. Returns `false` if the next event does not exist yet.
@@ -430,7 +442,7 @@ impl Cursor {
             for sequence in entry.sequence..end {
                 let record = Record::take(&mut records).ok_or_else(damaged)?;
                 if sequence >= self.next {
-                    batch.add(sequence, &record);
+                    batch.add_from(Origin::of(&entry, segment, offset), sequence, &record);
                 }
             }
             self.next = end;
@@ -494,6 +506,23 @@ pub(crate) async fn read_snapshot_with(
         Ok(snapshot) => Ok(snapshot),
         Err(error) => Err(shared.failed_to_read(error).await),
     }
+}
+
+/// Returns where a state was first written, unless a compaction has moved it.
+pub(crate) async fn origin_of(
+    shared: &Shared,
+    prefetched: &Prefetched,
+    located: Located,
+) -> Result<Option<Origin>, ReadError> {
+    let segment = located.segment;
+    let offset = located.offset;
+    let length = likely_length(located.length, 1);
+    let bytes = match entry_bytes(shared, prefetched, segment, offset, length).await {
+        Err(error) if may_have_moved(&error, segment, &mut None) => return Ok(None),
+        bytes => bytes?,
+    };
+    let entry = check_entry(shared, segment, offset, &bytes)?;
+    Ok(Origin::of(&entry, segment, offset))
 }
 
 async fn read_whole(

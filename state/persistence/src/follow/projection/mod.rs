@@ -97,6 +97,13 @@ pub trait Projection: Send + 'static {
         usize::MAX
     }
 
+    /// Returns whether the next batch must be delivered even if it is empty. Not part of the public
+    /// API.
+    #[doc(hidden)]
+    fn needs_batch(&self) -> bool {
+        false
+    }
+
     /// Notes that this instance has handled all events that existed at its start. Not part of the
     /// public API.
     #[doc(hidden)]

@@ -204,7 +204,7 @@ impl Runner {
                 batch => batch?,
             };
             has_read = true;
-            let is_idle = batch.is_empty() && !batch.is_milestone;
+            let is_idle = batch.is_empty() && !batch.is_milestone && !projection.needs_batch();
             if !is_idle {
                 self.deliver(&mut projection, Arc::new(batch)).await?;
             }
