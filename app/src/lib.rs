@@ -78,7 +78,8 @@ pub use self::features::admin::formats::FormatStatus;
 pub use self::features::admin::{Admin, AdminError, Deliveries, EventPage, KeyPage, StoredEvent};
 pub use self::features::history::{History, HistoryPage};
 pub use self::features::read_models::{
-    Index, IndexQuery, Page, PageRequest, ReadModel, ReadModelOptions, ReadModelStatus, View,
+    EntityChange, FeedHandler, Index, IndexQuery, Page, PageRequest, ReadModel, ReadModelOptions,
+    ReadModelStatus, View,
 };
 #[cfg(feature = "postgres")]
 pub use self::features::read_models::{PostgresReadModel, PostgresTarget};

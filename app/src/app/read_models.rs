@@ -2,14 +2,18 @@
 
 use std::sync::Arc;
 
+#[cfg(feature = "postgres")]
+use serde::Serialize;
 use treewarden_persistence::actor::Stored;
 
 use super::App;
 use crate::base::AppError;
 use crate::entity::{DurableEntity, Entities};
-use crate::features::read_models::{Index, ReadModelOptions, View};
 #[cfg(feature = "postgres")]
-use crate::features::read_models::{PostgresReadModel, PostgresTarget, ReadModel};
+use crate::features::read_models::export::Source;
+use crate::features::read_models::{FeedHandler, Index, ReadModel, ReadModelOptions, View};
+#[cfg(feature = "postgres")]
+use crate::features::read_models::{Followee, PostgresReadModel, PostgresTarget};
 use crate::protocol::IndexKey;
 
 impl App {
@@ -70,6 +74,95 @@ impl App {
         keys: impl Fn(&Row) -> I + Send + Sync + 'static,
     ) -> Result<Index<E, Row, I::Item>, AppError> {
         view.add_index(&self.wiring.shared, name, keys)
+    }
+
+    /// Adds a feed: a read model that passes batches of changes to an async function, for a target
+    /// such as Kafka or a search index.
+    ///
+    /// The function gets each change at least once, and those of one entity in order. A batch is
+    /// repeated after an error, a panic or a failover, and a rebuild repeats all stored changes. In a
+    /// cluster, each range has its own batches, which run concurrently.
+    ///
+    /// # Errors
+    ///
+    /// See [`view`](Self::view).
+    pub fn feed<E: DurableEntity>(
+        &mut self,
+        _entities: &Entities<E>,
+        options: impl Into<ReadModelOptions>,
+        handler: impl FeedHandler<E::Key, E::Event>,
+    ) -> Result<ReadModel, AppError> {
+        self.read_models.add_feed::<E>(
+            &mut self.wiring,
+            options.into(),
+            Arc::new(move |changes| {
+                let handler = handler.clone();
+                Box::pin(async move { handler.handle(changes).await })
+            }),
+        )
+    }
+
+    /// Adds an export: a read model that keeps the current state of each entity in a PostgreSQL
+    /// table, as `jsonb`.
+    ///
+    /// The table has the name of the export, with `_` for `-`, and is created on the connection's
+    /// search path. Its columns are `key`, `state`, `sequence`, `committed_at`, `error` and
+    /// `key_range`. A rebuild updates it in place. See `docs/guides/sql.md`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the name is invalid or taken.
+    #[cfg(feature = "postgres")]
+    pub fn export<E: DurableEntity + Serialize>(
+        &mut self,
+        _entities: &Entities<E>,
+        options: impl Into<ReadModelOptions>,
+        target: &PostgresTarget,
+    ) -> Result<ReadModel, AppError> {
+        self.add_export::<E>(options.into(), target, Source::states::<E>())
+    }
+
+    /// Like [`export`](Self::export), with a row for each event in the column `event`.
+    ///
+    /// # Errors
+    ///
+    /// See [`view`](Self::view).
+    #[cfg(feature = "postgres")]
+    pub fn export_events<E: DurableEntity<Event: Serialize>>(
+        &mut self,
+        _entities: &Entities<E>,
+        options: impl Into<ReadModelOptions>,
+        target: &PostgresTarget,
+    ) -> Result<ReadModel, AppError> {
+        self.add_export::<E>(options.into(), target, Source::events::<E::Event>())
+    }
+
+    /// Like [`export`](Self::export), for the rows of a view. Raising the view's version rebuilds the
+    /// export too.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the name is invalid or taken, for example by the view.
+    #[cfg(feature = "postgres")]
+    pub fn export_view<E: DurableEntity, Row: Stored + Serialize>(
+        &mut self,
+        view: &View<E, Row>,
+        options: impl Into<ReadModelOptions>,
+        target: &PostgresTarget,
+    ) -> Result<ReadModel, AppError> {
+        self.add_export::<E>(options.into().after(view), target, Source::view(view))
+    }
+
+    #[cfg(feature = "postgres")]
+    fn add_export<E: DurableEntity>(
+        &mut self,
+        options: ReadModelOptions,
+        target: &PostgresTarget,
+        source: Source,
+    ) -> Result<ReadModel, AppError> {
+        let followee = Followee::of::<E>();
+        self.read_models
+            .add_export(&mut self.wiring, followee, options, target, source)
     }
 
     /// Adds a read model in PostgreSQL. It works in every deployment, and the entities keep working

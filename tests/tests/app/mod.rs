@@ -10,3 +10,4 @@ mod fatal;
 mod fixtures;
 mod read_models;
 mod replicas;
+mod sql;

@@ -187,6 +187,10 @@ impl<P: Projection> Projection for Guarded<P> {
         self.1.suspect_events().map_or(usize::MAX, |_| 1)
     }
 
+    fn needs_batch(&self) -> bool {
+        self.0.needs_batch()
+    }
+
     fn on_caught_up(&self) {
         self.1.caught_up();
     }

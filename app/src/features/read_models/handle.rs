@@ -105,6 +105,8 @@ impl ReadModel {
     /// Empties the read model, and delivers all events to it again, including skipped ones. It
     /// returns once each range has started to rebuild; see [`caught_up`](Self::caught_up).
     ///
+    /// The table of an export and the target of a feed are not emptied.
+    ///
     /// # Errors
     ///
     /// Fails if a range cannot be reached or reset. The other ranges are rebuilt, so repeat the
@@ -192,7 +194,7 @@ impl ReadModel {
     fn rebuild_action(self) -> Action {
         let effect = "Empties the read model on all nodes, and delivers all events to it again, \
                       including skipped ones. Queries fail or see incomplete data until it has \
-                      caught up. No event is changed.";
+                      caught up. An export or a feed is not emptied. No event is changed.";
         let path = format!("read-model/{}", self.name);
         Action::new(path, "rebuild", effect, move |_| {
             let read_model = self.clone();

@@ -1,8 +1,13 @@
 //! Read models: one `Projection` for each store that this process owns.
 //!
 //! A target keeps the data and the cursors: [`view`] in the store itself, and [`postgres`] in the
-//! user's database. Everything else is common to both.
+//! user's database. An [`export`] is such a read model with a fixed table. A [`feed`] keeps only its
+//! cursor. Everything else is common to all.
 
+mod change;
+#[cfg(feature = "postgres")]
+pub(crate) mod export;
+mod feed;
 mod guard;
 mod handle;
 mod options;
@@ -20,6 +25,8 @@ use treewarden_persistence::Store;
 use treewarden_persistence::follow::{Follow, ProjectionOptions};
 use treewarden_runtime::Failure;
 
+pub use self::change::EntityChange;
+pub use self::feed::FeedHandler;
 use self::guard::{Guard, Guarded};
 pub use self::handle::ReadModel;
 pub use self::options::ReadModelOptions;
@@ -35,6 +42,30 @@ use crate::entity::{DurableEntity, IndexChecks};
 
 /// The start of the name under which a store retains its log for a read model.
 const FOLLOWER_PREFIX: &str = "read-model/";
+
+/// The entity type that a read model follows.
+#[derive(Clone, Copy)]
+pub(crate) struct Followee {
+    name: &'static str,
+    deletes_events: bool,
+    /// Whether the read model gets the commit times.
+    has_times: bool,
+}
+
+impl Followee {
+    pub(crate) fn of<E: DurableEntity>() -> Self {
+        Self {
+            name: E::NAME,
+            deletes_events: E::snapshots().deletes_events(),
+            has_times: false,
+        }
+    }
+
+    fn with_times(mut self) -> Self {
+        self.has_times = true;
+        self
+    }
+}
 
 /// The read models of an app.
 #[derive(Default)]
@@ -70,23 +101,27 @@ impl ReadModels {
         });
     }
 
-    /// Runs a read model of `E` for each store. `target` creates its target for one store.
-    fn add<E: DurableEntity, T: Target>(
+    /// Runs a read model for each store. `target` creates its target for one store.
+    fn add<T: Target>(
         &mut self,
         wiring: &mut Wiring,
+        followee: Followee,
         options: &ReadModelOptions,
         target: impl Fn(Ranges, Store) -> T + Send + Sync + 'static,
     ) -> Result<(ReadModel, Arc<Parts<T>>), AppError> {
-        self.check::<E>(options)?;
+        self.check(followee, options)?;
         let name: Arc<str> = options.name.as_str().into();
         // Skipped events are recorded under this name too, so a new version receives them again.
         let follower: Arc<str> = format!("{FOLLOWER_PREFIX}{name}/{}", options.version).into();
         self.followers
             .insert(options.name.clone(), follower.clone());
-        let follow = Follow::journals(format!("{}/", E::NAME)).with_states();
+        let follow = Follow::journals(format!("{}/", followee.name)).with_states();
         let mut follow = follow.with_deletions().named(follower).keep(options.keep);
         if options.without_deleted {
             follow = follow.without_deleted();
+        }
+        if followee.has_times {
+            follow = follow.with_times();
         }
         let projection = ProjectionOptions::new()
             .interval(options.interval)
@@ -128,7 +163,7 @@ impl ReadModels {
         Ok((read_model, parts))
     }
 
-    fn check<E: DurableEntity>(&self, options: &ReadModelOptions) -> Result<(), AppError> {
+    fn check(&self, followee: Followee, options: &ReadModelOptions) -> Result<(), AppError> {
         let name = &options.name;
         check_name("read model", name)?;
         if self.followers.contains_key(name) {
@@ -136,12 +171,12 @@ impl ReadModels {
                 "the app already has a read model named {name:?}; clone its handle instead"
             )));
         }
-        if E::snapshots().deletes_events() && !options.without_deleted {
+        if followee.deletes_events && !options.without_deleted {
             return Err(AppError::Invalid(format!(
                 "the read model {name:?} could not be rebuilt, because the entity type {} deletes \
                  its events after snapshots; keep the events, or accept incomplete rebuilds with \
                  ReadModelOptions::without_deleted",
-                E::NAME
+                followee.name
             )));
         }
         Ok(())

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// The name, version and limits of a read model. A `&str` converts into the default options.
 #[derive(Clone, Debug)]
-#[must_use = "pass them to App::view or App::postgres_read_model"]
+#[must_use = "pass them to a method such as App::view or App::export"]
 pub struct ReadModelOptions {
     pub(super) name: String,
     pub(super) version: u32,

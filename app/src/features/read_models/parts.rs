@@ -7,9 +7,10 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use treewarden_base::sorted::SortedMap;
 use treewarden_persistence::follow::{Projection, ProjectionHandle};
-use treewarden_runtime::Failure;
+use treewarden_runtime::{Failure, HealthProblem, System};
 
-use crate::base::{Layout, Range, Ranges};
+use super::options::ReadModelOptions;
+use crate::base::{Layout, Range, Ranges, add_check};
 
 /// How long a request waits for a projection to start on a range that has just arrived.
 const START_TIMEOUT: Duration = Duration::from_secs(5);
@@ -83,6 +84,28 @@ impl<T> Parts<T> {
 
     pub(super) fn all(&self) -> Vec<Arc<Part<T>>> {
         self.by_home.borrow().values().cloned().collect()
+    }
+}
+
+impl<T: Target> Parts<T> {
+    /// Degrades the health while the read model makes progress, but is far behind.
+    pub(super) fn report_lag(self: &Arc<Self>, system: &System, options: &ReadModelOptions) {
+        let name = format!("read-model/{}", options.name);
+        let limit = options.stall_timeout.saturating_add(options.interval);
+        add_check(system, self, move |parts| {
+            let parts = parts.all();
+            let projections = parts.iter().map(|part| &part.projection);
+            let working = projections.filter(|projection| projection.failure().is_none());
+            let ages = working.filter_map(|projection| Some(projection.lag()?.age));
+            let Some(age) = ages.max().filter(|age| *age > limit) else {
+                return Vec::new();
+            };
+            let problem = HealthProblem::degraded(name.clone(), "the read model is behind");
+            vec![problem.with_detail(format_args!(
+                "it is applying changes from {} s ago; check the speed of its target",
+                age.as_secs()
+            ))]
+        });
     }
 }
 

@@ -60,7 +60,7 @@ impl Saved {
 }
 
 /// Starts a transaction. The server ends it if this process is paused while it holds a lock.
-pub(super) async fn begin(client: &mut Client) -> Result<Transaction<'_>, Error> {
+pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>, Error> {
     let builder = client.build_transaction();
     let builder = builder.isolation_level(IsolationLevel::ReadCommitted);
     let transaction = builder.start().await?;

@@ -3,21 +3,27 @@
 mod cursors;
 mod pool;
 mod projection;
+mod writer;
 
 use std::fmt;
 use std::sync::Arc;
 
 use tokio_postgres::Transaction;
+use treewarden_persistence::Store;
+use treewarden_persistence::follow::{Change, Followed};
 use treewarden_postgres::Address;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
 
 use self::cursors::Cursors;
-use self::pool::Pool;
+pub(crate) use self::cursors::begin;
+pub(crate) use self::pool::{Connection, Pool};
 use self::projection::{Database, PostgresPart, watch_cursors};
-use super::ReadModels;
+pub(super) use self::writer::{Sweep, Writer};
+use super::change::EntityChange;
 use super::handle::ReadModel;
 use super::options::ReadModelOptions;
+use super::{Followee, ReadModels, key_text, parse_key};
 use crate::base::AppError;
 use crate::deployment::{StartOrder, Wiring};
 use crate::entity::DurableEntity;
@@ -32,8 +38,8 @@ pub trait PostgresReadModel: Send + Sync + 'static {
     /// The entity type whose events it receives.
     type Entity: DurableEntity;
 
-    /// Leaves the read model's tables empty and in their current shape, for example by dropping and
-    /// creating them.
+    /// Leaves the read model's tables empty and in their current shape. Prefer `CREATE TABLE IF
+    /// NOT EXISTS` and `DELETE` to dropping a table, which loses its grants and fails under a view.
     ///
     /// It runs once for the whole cluster: before the first event, and at each rebuild. No batch
     /// runs at the same time.
@@ -44,12 +50,37 @@ pub trait PostgresReadModel: Send + Sync + 'static {
 
     /// Applies an event, or a whole state of a state-stored entity. The events of one entity arrive
     /// in order.
+    ///
+    /// The default fails. Implement either this method or [`apply_change`](Self::apply_change).
     fn apply(
         &self,
         transaction: &Transaction<'_>,
         key: &<Self::Entity as DurableEntity>::Key,
         event: <Self::Entity as DurableEntity>::Event,
-    ) -> impl Future<Output = Result<(), Failure>> + Send;
+    ) -> impl Future<Output = Result<(), Failure>> + Send {
+        let _ = (transaction, key, event);
+        let error = "implement PostgresReadModel::apply or PostgresReadModel::apply_change";
+        std::future::ready(Err(Failure::msg(error)))
+    }
+
+    /// Applies an event or a deletion, with its sequence number and its commit time.
+    ///
+    /// The default calls [`apply`](Self::apply) or [`delete`](Self::delete).
+    fn apply_change(
+        &self,
+        transaction: &Transaction<'_>,
+        change: EntityChange<
+            <Self::Entity as DurableEntity>::Key,
+            <Self::Entity as DurableEntity>::Event,
+        >,
+    ) -> impl Future<Output = Result<(), Failure>> + Send {
+        async move {
+            match change.event {
+                Some(event) => self.apply(transaction, &change.key, event).await,
+                None => self.delete(transaction, &change.key).await,
+            }
+        }
+    }
 
     /// Removes the rows of an entity that was deleted. Later events with its key belong to a new
     /// entity. After a rebuild, the entity may have no rows.
@@ -84,9 +115,49 @@ pub trait PostgresReadModel: Send + Sync + 'static {
     }
 }
 
+/// Writes each change through the program's own [`PostgresReadModel`].
+struct Custom<M>(M);
+
+impl<M: PostgresReadModel> Writer for Custom<M> {
+    type Event = <M::Entity as DurableEntity>::Event;
+    type Batch = Vec<Followed<Change<Self::Event>>>;
+    type Cache = ();
+
+    async fn reset(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        self.0.reset(transaction).await
+    }
+
+    async fn prepare(
+        &self,
+        (): &(),
+        _: &Store,
+        batch: Self::Batch,
+    ) -> Result<Self::Batch, Failure> {
+        Ok(batch)
+    }
+
+    async fn write(
+        &self,
+        transaction: &Transaction<'_>,
+        batch: Self::Batch,
+    ) -> Result<(), Failure> {
+        for followed in batch {
+            let text = key_text::<M::Entity>(&followed.journal);
+            let key = parse_key::<M::Entity>(text);
+            if key.is_err() && matches!(followed.event, Change::Deleted) {
+                self.0.delete_unparsed(transaction, text).await?;
+            } else {
+                let change = EntityChange::new(key?, followed);
+                self.0.apply_change(transaction, change).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
 /// A bounded pool of connections to the database of read models. Clones share the pool.
 #[derive(Clone)]
-pub struct PostgresTarget(Pool);
+pub struct PostgresTarget(pub(crate) Pool);
 
 impl PostgresTarget {
     /// Creates a pool of up to 4 connections. It connects on first use.
@@ -127,19 +198,37 @@ impl ReadModels {
         target: &PostgresTarget,
         model: M,
     ) -> Result<ReadModel, AppError> {
+        let followee = Followee::of::<M::Entity>();
+        let cursors = options.name.clone();
+        self.add_writer(wiring, followee, &options, cursors, target, Custom(model))
+    }
+
+    /// `cursors` is the name under which the database has the cursors.
+    pub(super) fn add_writer<W: Writer>(
+        &mut self,
+        wiring: &mut Wiring,
+        followee: Followee,
+        options: &ReadModelOptions,
+        cursors: String,
+        target: &PostgresTarget,
+        writer: W,
+    ) -> Result<ReadModel, AppError> {
         let database = Arc::new(Database {
             cursors: Cursors {
                 app: wiring.shared.name.clone(),
-                name: options.name.clone(),
+                name: cursors,
                 version: options.version.into(),
                 stores: wiring.shared.profile.layout.homes().count() as i32,
             },
             pool: target.0.clone(),
-            model,
+            writer,
         });
         let shared = database.clone();
         let part = move |ranges, store| PostgresPart::new(shared.clone(), ranges, store);
-        let (read_model, parts) = self.add::<M::Entity, _>(wiring, &options, part)?;
+        let (read_model, parts) = self.add(wiring, followee.with_times(), options, part)?;
+        if W::SWEEPS {
+            parts.report_lag(&wiring.shared.system, options);
+        }
         let id = format!("read-model-{}-cursors", options.name);
         let child = Child::future(id, move || watch_cursors(database.clone(), parts.clone()));
         wiring.add_child(StartOrder::Program, child);

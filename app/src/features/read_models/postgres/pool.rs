@@ -7,20 +7,26 @@ use tokio_postgres::Client;
 use treewarden_postgres::{Address, ConnectError};
 use treewarden_runtime::Failure;
 
-#[derive(Clone)]
-pub(super) struct Pool(managed::Pool<Connector>);
+pub(crate) type Connection = Object<Connector>;
 
-pub(super) struct Connector(Address);
+#[derive(Clone)]
+pub(crate) struct Pool(managed::Pool<Connector>);
+
+pub(crate) struct Connector(Address);
 
 impl Pool {
-    pub(super) fn new(address: Address, connections: usize) -> Self {
+    pub(crate) fn new(address: Address, connections: usize) -> Self {
         let pool = managed::Pool::builder(Connector(address)).max_size(connections);
         Self(pool.build().expect("only timeouts need a runtime"))
     }
 
-    pub(super) async fn get(&self) -> Result<Object<Connector>, Failure> {
+    pub(crate) fn address(&self) -> &Address {
+        &self.0.manager().0
+    }
+
+    pub(crate) async fn get(&self) -> Result<Connection, Failure> {
         self.0.get().await.map_err(|error| {
-            let place = self.0.manager().0.place();
+            let place = self.address().place();
             let cause = match error {
                 PoolError::Backend(error) => error.to_string(),
                 other => other.to_string(),

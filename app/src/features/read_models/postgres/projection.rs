@@ -1,7 +1,7 @@
 //! Applies the events of one store to the user's tables.
 //!
 //! All stores share those tables, and a row does not show which store it came from. So a reset for
-//! any store empties the tables and resets the cursors of all stores. The others notice that with
+//! any store resets the tables and the cursors of all stores. The others notice that with
 //! their next batch, or through [`watch_cursors`] if they are idle.
 
 use std::sync::{Arc, Mutex};
@@ -15,27 +15,27 @@ use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Proj
 use treewarden_persistence::{Expected, NewEvent, Store};
 use treewarden_runtime::Failure;
 
-use super::PostgresReadModel;
 use super::cursors::{Cursors, Saved, begin};
 use super::pool::Pool;
+use super::writer::{Sweep, Writer};
 use crate::base::{Range, Ranges};
-use crate::entity::DurableEntity;
 use crate::features::read_models::parts::{Parts, Target};
-use crate::features::read_models::{key_text, parse_key};
 
 /// How often a process compares the cursors of its stores with the database, in one query.
 const WATCH_EVERY: Duration = Duration::from_secs(5);
 const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
+const HAS_RESUMED: &str = "a projection resumes or resets before it handles events";
 
-pub(super) struct Database<M> {
+pub(super) struct Database<W> {
     pub(super) cursors: Cursors,
     pub(super) pool: Pool,
-    pub(super) model: M,
+    pub(super) writer: W,
 }
 
-pub(super) struct PostgresPart<M> {
-    database: Arc<Database<M>>,
+pub(super) struct PostgresPart<W> {
+    database: Arc<Database<W>>,
     store: Store,
+    ranges: Ranges,
     home: Range,
     /// The row that the projection continues from. It is `None` during a write and after a failure.
     saved: Mutex<Option<Saved>>,
@@ -43,17 +43,19 @@ pub(super) struct PostgresPart<M> {
     requested: Mutex<Option<i64>>,
 }
 
-pub(super) struct PostgresProjection<M> {
-    part: Arc<PostgresPart<M>>,
+pub(super) struct PostgresProjection<W: Writer> {
+    part: Arc<PostgresPart<W>>,
     /// The generation that this instance found when it resumed.
     generation: Option<i64>,
+    cache: W::Cache,
 }
 
-impl<M> PostgresPart<M> {
-    pub(super) fn new(database: Arc<Database<M>>, ranges: Ranges, store: Store) -> Self {
+impl<W> PostgresPart<W> {
+    pub(super) fn new(database: Arc<Database<W>>, ranges: Ranges, store: Store) -> Self {
         Self {
             database,
             store,
+            ranges,
             home: ranges.home(),
             saved: Mutex::default(),
             requested: Mutex::default(),
@@ -79,14 +81,42 @@ impl<M> PostgresPart<M> {
     }
 }
 
-impl<M: PostgresReadModel> Target for PostgresPart<M> {
-    type Projection = PostgresProjection<M>;
+impl<W: Writer> PostgresPart<W> {
+    /// Removes the outdated rows that a reset has left. The build has begun, so it receives the
+    /// deletion of each entity that the sweep still finds.
+    async fn sweep(&self) -> Result<(), Failure> {
+        let database = &self.database;
+        let saved = self.saved().expect(HAS_RESUMED);
+        let mut next = self.ranges.iter().last().map(|last| Sweep {
+            range: self.home.0.cast_signed(),
+            key: String::new(),
+            last_range: last.0.cast_signed(),
+        });
+        while let Some(sweep) = next {
+            let mut client = database.pool.get().await?;
+            let transaction = begin(&mut client).await?;
+            if !database.cursors.lock(&transaction, &saved).await? {
+                return Err(FollowError::CursorChanged.into());
+            }
+            next = database
+                .writer
+                .sweep(&transaction, &self.store, sweep)
+                .await?;
+            transaction.commit().await?;
+        }
+        Ok(())
+    }
+}
+
+impl<W: Writer> Target for PostgresPart<W> {
+    type Projection = PostgresProjection<W>;
 
     fn projection(self: Arc<Self>) -> Self::Projection {
         *self.saved.locked() = None;
         PostgresProjection {
             part: self,
             generation: None,
+            cache: W::Cache::default(),
         }
     }
 
@@ -102,8 +132,8 @@ impl<M: PostgresReadModel> Target for PostgresPart<M> {
     }
 }
 
-impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
-    type Event = Change<<M::Entity as DurableEntity>::Event>;
+impl<W: Writer> Projection for PostgresProjection<W> {
+    type Event = Change<W::Event>;
     type Error = Failure;
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
@@ -143,7 +173,7 @@ impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
             return Err(FollowError::CursorChanged.into());
         }
         database.cursors.delete_all(&transaction).await?;
-        database.model.reset(&transaction).await?;
+        database.writer.reset(&transaction).await?;
         database.cursors.insert_all(&transaction, &first).await?;
         transaction.commit().await?;
         *part.saved.locked() = Some(first);
@@ -156,29 +186,31 @@ impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         let database = &self.part.database;
+        if self.needs_batch() {
+            self.part.sweep().await?;
+        }
+        let store = &self.part.store;
+        let batch = database.writer.prepare(&self.cache, store, events).await?;
         let saved = self.part.saved.locked().take();
-        let mut saved = saved.expect("a projection resumes or resets before it handles events");
+        let mut saved = saved.expect(HAS_RESUMED);
         let mut client = database.pool.get().await?;
         let transaction = begin(&mut client).await?;
         if !database.cursors.lock(&transaction, &saved).await? {
             return Err(FollowError::CursorChanged.into());
         }
-        for Followed { journal, event, .. } in events {
-            let model = &database.model;
-            let text = key_text::<M::Entity>(&journal);
-            let key = parse_key::<M::Entity>(text);
-            match (event, key) {
-                (Change::Event(event), key) => model.apply(&transaction, &key?, event).await?,
-                (Change::Deleted, Ok(key)) => model.delete(&transaction, &key).await?,
-                (Change::Deleted, Err(_)) => model.delete_unparsed(&transaction, text).await?,
-            }
-        }
+        database.writer.write(&transaction, batch).await?;
         // This fails if the handler has ignored an SQL error. The commit would roll back silently.
         saved.cursor = cursor.to_string();
         database.cursors.save(&transaction, &saved).await?;
         transaction.commit().await?;
         *self.part.saved.locked() = Some(saved);
         Ok(())
+    }
+
+    /// A store without events may have rows to sweep too.
+    fn needs_batch(&self) -> bool {
+        let is_at_start = |saved: Saved| saved.cursor.parse() == Ok(Cursor::start());
+        W::SWEEPS && self.part.saved().is_some_and(is_at_start)
     }
 }
 
@@ -208,9 +240,9 @@ fn check(cursors: &Cursors, home: Range, saved: Option<Saved>) -> Result<Saved, 
 
 /// Makes idle projections resume after another process has changed their cursors. That happens
 /// after a reset, and when the database was restored or has failed over to an older state.
-pub(super) async fn watch_cursors<M>(
-    database: Arc<Database<M>>,
-    parts: Arc<Parts<PostgresPart<M>>>,
+pub(super) async fn watch_cursors<W>(
+    database: Arc<Database<W>>,
+    parts: Arc<Parts<PostgresPart<W>>>,
 ) {
     let compare = || async {
         let client = database.pool.get().await?;

@@ -29,7 +29,7 @@ pub use self::query::{IndexQuery, PageRequest};
 use self::table::Table;
 use super::handle::ReadModel;
 use super::options::ReadModelOptions;
-use super::{ReadModels, parse_key};
+use super::{Followee, ReadModels, parse_key};
 use crate::base::{AppError, Range, ReadModelError, add_check};
 use crate::deployment::Wiring;
 use crate::entity::{DurableEntity, IndexCheck, IntoKey};
@@ -63,7 +63,7 @@ impl ReadModels {
             ),
             update: update.clone(),
         };
-        let (read_model, parts) = self.add::<E, _>(wiring, &options, target)?;
+        let (read_model, parts) = self.add(wiring, Followee::of::<E>(), &options, target)?;
         // The owner responds with the reason before the caller's own timeout.
         let services = &mut wiring.services;
         let wait = wiring.shared.call_timeout / 2;
@@ -113,6 +113,7 @@ impl ReadModels {
         });
         Ok(View {
             read_model,
+            version,
             indexes,
             types: PhantomData,
         })
@@ -126,6 +127,7 @@ impl ReadModels {
 /// [`ReadModel`], which has the status, `wait_for`, `caught_up` and `rebuild`.
 pub struct View<E, Row> {
     read_model: ReadModel,
+    pub(super) version: u32,
     indexes: Indexes,
     types: PhantomData<fn() -> (E, Row)>,
 }
@@ -225,6 +227,13 @@ async fn page(view: &ReadModel, after: Option<&str>, limit: usize) -> Result<Enc
     Ok((rows.into_values().collect(), next))
 }
 
+/// Returns the rows of those entities that have one.
+#[cfg(feature = "postgres")]
+pub(super) async fn latest_rows(view: &ReadModel, keys: &[&str]) -> Result<Vec<RowData>, Failure> {
+    let ids = keys.iter().copied().map(RowId::of).collect();
+    Ok(fetch_all(view, ids).await?.into_values().collect())
+}
+
 async fn fetch_all(
     view: &ReadModel,
     ids: BTreeSet<RowId>,
@@ -291,6 +300,7 @@ impl<E, Row> Clone for View<E, Row> {
     fn clone(&self) -> Self {
         Self {
             read_model: self.read_model.clone(),
+            version: self.version,
             indexes: self.indexes.clone(),
             types: PhantomData,
         }

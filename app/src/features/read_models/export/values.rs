@@ -1,0 +1,223 @@
+//! Computes the JSON of an entity's state, of an event and of a view's row.
+//!
+//! A value that cannot be decoded or written does not stop an export. Its row gets the cause.
+
+use std::collections::HashMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex};
+
+use serde::Serialize;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::actor::{CodecError, Stored, cbor};
+use treewarden_persistence::follow::Followed;
+use treewarden_persistence::{Journal, ReadError, Snapshot, Store};
+use treewarden_runtime::{Failure, Panic};
+
+use super::json::to_json;
+use crate::entity::DurableEntity;
+use crate::protocol::RowData;
+
+/// A state is kept for the next batch if it has this many events. Others are cheap to recover.
+const KEPT_FROM: u64 = 32;
+
+/// An event or a state that is decoded later, so that all exports share one projection.
+pub(crate) struct Encoded {
+    name: String,
+    version: u32,
+    payload: Vec<u8>,
+}
+
+impl Stored for Encoded {
+    fn format(&self) -> (&'static str, u32) {
+        ("encoded", self.version)
+    }
+
+    fn encode(&self, _: &mut Vec<u8>) -> Result<(), CodecError> {
+        Err("an export only reads".into())
+    }
+
+    fn decode(name: &str, version: u32, payload: &[u8]) -> Result<Self, CodecError> {
+        Ok(Self {
+            name: name.into(),
+            version,
+            payload: payload.into(),
+        })
+    }
+}
+
+/// The content of a row.
+pub(super) struct Value {
+    pub(super) json: Option<String>,
+    pub(super) error: Option<String>,
+}
+
+impl Value {
+    /// After an error, the row gets the value in its `stored` form, if that is CBOR.
+    pub(super) fn new(stored: Option<&Encoded>, json: &dyn Fn() -> Result<String, String>) -> Self {
+        let error = match caught(json) {
+            Ok(json) => {
+                let json = Some(json);
+                return Self { json, error: None };
+            }
+            Err(error) => Some(error),
+        };
+        let stored =
+            stored.and_then(|stored| cbor::decode::<ciborium::Value>(&stored.payload).ok());
+        let json = stored.and_then(|stored| to_json(&stored).ok());
+        Self { json, error }
+    }
+}
+
+fn caught<T>(work: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
+    catch_unwind(AssertUnwindSafe(work))
+        .unwrap_or_else(|panic| Err(format!("panic: {}", Panic::from_payload(panic))))
+}
+
+fn decode<T: Stored>(name: &str, version: u32, payload: &[u8]) -> Result<T, String> {
+    T::decode(name, version, payload).map_err(|error| error.to_string())
+}
+
+pub(super) fn event_json<T: Stored + Serialize>(event: &Encoded) -> Result<String, String> {
+    to_json(&decode::<T>(&event.name, event.version, &event.payload)?)
+}
+
+pub(super) fn state_json<E: DurableEntity + Serialize>(state: &Encoded) -> Result<String, String> {
+    let mut entity = E::default();
+    entity.apply_owned(decode(&state.name, state.version, &state.payload)?);
+    to_json(&entity)
+}
+
+pub(super) fn row_json<Row: Stored + Serialize>(row: &RowData) -> Result<String, String> {
+    to_json(&row.decode::<Row>().map_err(|error| error.to_string())?)
+}
+
+/// The state of an event-sourced entity without its Rust type.
+pub(crate) trait State: Send + Sync {
+    fn apply_stored(&mut self, name: &str, version: u32, payload: &[u8]) -> Result<(), String>;
+
+    /// Starts from a snapshot if a recovery would, and returns whether it has.
+    fn load(&mut self, snapshot: &Snapshot, is_trimmed: bool) -> bool;
+
+    fn json(&self) -> Result<String, String>;
+}
+
+impl<E: DurableEntity + Serialize> State for E {
+    fn apply_stored(&mut self, name: &str, version: u32, payload: &[u8]) -> Result<(), String> {
+        decode(name, version, payload).map(|event| self.apply_owned(event))
+    }
+
+    fn load(&mut self, snapshot: &Snapshot, is_trimmed: bool) -> bool {
+        let decoded = E::snapshots().decode(&snapshot.name, snapshot.version, &snapshot.payload);
+        let usable = decoded.filter(|(_, is_complete)| *is_complete || is_trimmed);
+        usable.map(|(state, _)| *self = state).is_some()
+    }
+
+    fn json(&self) -> Result<String, String> {
+        to_json(self)
+    }
+}
+
+/// A state after the event `sequence`, or the first error on the way there.
+struct Folded {
+    sequence: u64,
+    state: Result<Box<dyn State>, String>,
+}
+
+impl Folded {
+    fn apply(&mut self, name: &str, version: u32, payload: &[u8]) {
+        self.sequence += 1;
+        if let Ok(state) = &mut self.state
+            && let Err(error) = caught(|| state.apply_stored(name, version, payload))
+        {
+            self.state = Err(format!("event {}: {error}", self.sequence));
+        }
+    }
+}
+
+/// The states of some busy entities of one store, which would otherwise be replayed for each batch.
+#[derive(Default)]
+pub(crate) struct Recent(Mutex<HashMap<Arc<str>, Folded>>);
+
+impl Recent {
+    pub(super) fn forget(&self, journal: &str) {
+        self.0.locked().remove(journal);
+    }
+
+    /// Returns the state of an entity after some of its events, or `None` if a later change of the
+    /// entity has made that impossible. The export then receives that change.
+    pub(super) async fn state_after(
+        &self,
+        store: &Store,
+        events: &[Followed<Encoded>],
+        new: fn() -> Box<dyn State>,
+        kept_max: usize,
+    ) -> Result<Option<Value>, Failure> {
+        let name = &events[0].journal;
+        let last = events[events.len() - 1].sequence;
+        let kept = self.0.locked().remove(name);
+        let mut folded = kept.unwrap_or_else(|| Folded {
+            sequence: 0,
+            state: Ok(new()),
+        });
+        if folded.sequence + 1 == events[0].sequence
+            && folded.sequence + events.len() as u64 == last
+        {
+            for Followed { event, .. } in events {
+                folded.apply(&event.name, event.version, &event.payload);
+            }
+        } else {
+            match recover(&store.journal(name.clone()), new(), last).await? {
+                Some(recovered) => folded = recovered,
+                None => return Ok(None),
+            }
+        }
+        let json = || folded.state.as_ref().map_err(Clone::clone)?.json();
+        let value = Value::new(None, &json);
+        if last >= KEPT_FROM {
+            let mut kept = self.0.locked();
+            if kept.len() >= kept_max {
+                // Any entry will do, because a busy entity soon returns.
+                kept.extract_if(|_, _| true).next();
+            }
+            kept.insert(name.clone(), folded);
+        }
+        Ok(Some(value))
+    }
+}
+
+/// Reads the state after the event `last` from a snapshot and the events that follow it.
+async fn recover(
+    journal: &Journal,
+    mut state: Box<dyn State>,
+    last: u64,
+) -> Result<Option<Folded>, Failure> {
+    let newest = journal.load().await?;
+    let is_trimmed = journal.first_sequence() > 1;
+    let mut sequence = 0;
+    let mut up_to = last;
+    while let Some(snapshot) = journal.snapshot(up_to).await? {
+        if caught(|| Ok(state.load(&snapshot, is_trimmed))) == Ok(true) {
+            sequence = snapshot.sequence;
+            break;
+        }
+        up_to = snapshot.sequence - 1;
+    }
+    if sequence == 0 && is_trimmed {
+        let state = Err("its first events are deleted, and no snapshot can be read".into());
+        return Ok((newest == last).then_some(Folded { sequence, state }));
+    }
+    let state = Ok(state);
+    let mut folded = Folded { sequence, state };
+    let mut replay = journal.replay(sequence + 1..last + 1);
+    while folded.sequence < last {
+        let events = match replay.next().await {
+            Ok(Some(events)) => events,
+            Ok(None) | Err(ReadError::JournalDeleted) => return Ok(None),
+            Err(error) => return Err(error.into()),
+        };
+        for event in events.iter() {
+            folded.apply(event.name, event.version, event.payload);
+        }
+    }
+    Ok(Some(folded))
+}

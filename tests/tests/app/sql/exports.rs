@@ -1,0 +1,360 @@
+//! Entities, events and views as tables.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden::app::{
+    App, Context, Entities, PostgresTarget, ReadModel, ReadModelOptions, Snapshots, Stored,
+};
+use treewarden::runtime::Failure;
+use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden_test_support::postgres::Server;
+
+use super::{metric, until_reported};
+use crate::app::fixtures::accounts::{AccountEvent, keys, restore_without, retry};
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "balance", version = 1)]
+struct Balance {
+    cents: i64,
+}
+
+#[treewarden::entity(name = "accounts", key = String, event = AccountEvent)]
+impl Balance {
+    fn apply(&mut self, event: &AccountEvent) {
+        if let AccountEvent::Deposited(cents) = event {
+            self.cents += cents;
+        }
+    }
+
+    pub fn deposit(&self, cx: &mut Context<Self>, cents: i64, times: u32) {
+        for _ in 0..times {
+            cx.persist(AccountEvent::Deposited(cents));
+        }
+    }
+
+    pub fn close(&self, cx: &mut Context<Self>) {
+        cx.persist(AccountEvent::Closed);
+    }
+}
+
+type Bank = (Entities<Balance>, Vec<ReadModel>);
+
+/// Without a URL, the program has no exports.
+fn bank(url: Option<String>) -> impl Fn(&mut App) -> Result<Bank, Failure> {
+    move |app| {
+        let accounts = app.entities::<Balance>()?;
+        let open = app.view(&accounts, "open", |row, _, event| match event {
+            AccountEvent::Deposited(cents) => *row = Some(Balance { cents: *cents }),
+            AccountEvent::Closed => *row = None,
+        })?;
+        let Some(url) = &url else {
+            return Ok((accounts, Vec::new()));
+        };
+        let target = PostgresTarget::new(url)?;
+        let exports = vec![
+            app.export(&accounts, "order", &target)?,
+            app.export_events(&accounts, "account-events", &target)?,
+            app.export_view(&open, "last_deposits", &target)?,
+        ];
+        Ok((accounts, exports))
+    }
+}
+
+async fn catch_up(exports: &[ReadModel]) {
+    for export in exports {
+        retry(|| export.caught_up()).await;
+    }
+}
+
+/// Returns the count and the sum of the states, of the events and of the view's rows.
+async fn totals(server: &Server, (_, exports): &Bank) -> String {
+    catch_up(exports).await;
+    let totals = server.sql(
+        r#"SELECT count(*), sum((state->'cents')::int) FROM "order";
+        SELECT count(*), sum((event->'Deposited')::int) FROM account_events;
+        SELECT count(*), sum((state->'cents')::int) FROM last_deposits"#,
+    );
+    totals.replace('\n', " ")
+}
+
+async fn deposit(accounts: &Entities<Balance>, keys: &[String], cents: i64) {
+    let id = &cents.to_string();
+    let call = |key| retry(move || accounts.of(key).deposit(cents, 1).idempotency_key(id));
+    futures_util::future::join_all(keys.iter().map(call)).await;
+}
+
+#[tokio::test]
+async fn exports_have_existing_entities_and_follow_deletions() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = TestCluster::start(1, bank(None)).await.unwrap();
+    deposit(&app.node(0).0, &keys(3), 10).await;
+    app.stop(0).await;
+    app.restart_with(0, bank(Some(server.url()))).await.unwrap();
+    assert_eq!(totals(&server, app.node(0)).await, "3|30 3|30 3|30");
+
+    let accounts = &app.node(0).0;
+    for _ in 0..3 {
+        accounts.of("a000").deposit(1, 40).await.unwrap();
+        catch_up(&app.node(0).1).await;
+    }
+    accounts.of("a001").close().await.unwrap();
+    accounts.delete("a002").await.unwrap();
+    assert_eq!(totals(&server, app.node(0)).await, "2|140 123|140 1|1");
+    let row = r#"SELECT sequence, now() - committed_at BETWEEN '0' AND '2 min', error IS NULL
+        FROM "order" WHERE key = 'a000'"#;
+    assert_eq!(server.sql(row), "121|t|t");
+
+    accounts.delete("a000").await.unwrap();
+    accounts.of("a000").deposit(7, 1).await.unwrap();
+    assert_eq!(totals(&server, app.node(0)).await, "2|17 3|17 1|7");
+}
+
+#[tokio::test]
+async fn rebuild_keeps_rows_times_grants_and_views() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = Some(server.url());
+    let mut app = TestCluster::start(1, bank(url.clone())).await.unwrap();
+    deposit(&app.node(0).0, &keys(600), 1).await;
+    assert_eq!(
+        totals(&server, app.node(0)).await,
+        "600|600 600|600 600|600"
+    );
+    server.sql(
+        r#"CREATE ROLE analyst; GRANT SELECT ON "order" TO analyst;
+        CREATE INDEX by_cents ON "order" ((state->'cents'));
+        CREATE VIEW revenue AS SELECT sum((state->'cents')::int) FROM "order";
+        CREATE TABLE before AS SELECT xmin::text AS version, * FROM "order";
+        UPDATE "order" SET state = '{"cents": 50}' WHERE key = 'a001';
+        INSERT INTO account_events SELECT key, event, 2, NULL, NULL, key_range FROM account_events"#,
+    );
+    // A reader that holds its table locks would block a `TRUNCATE` or a `DROP`.
+    let address = treewarden_postgres::Address::parse(&server.url()).unwrap();
+    let reader = address.connect().await.unwrap();
+    let read = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM revenue";
+    reader.batch_execute(read).await.unwrap();
+    for export in &app.node(0).1 {
+        export.rebuild().await.unwrap();
+    }
+    assert_eq!(
+        totals(&server, app.node(0)).await,
+        "600|600 600|600 600|600"
+    );
+    let unchanged = r#"SELECT count(*), count(*) FILTER (WHERE "order".xmin::text = version)
+        FROM "order" JOIN before USING (key, state, committed_at)"#;
+    assert_eq!(server.sql(unchanged), "600|599");
+    assert_eq!(
+        server.sql("SET ROLE analyst; SELECT count(*) FROM \"order\""),
+        "600"
+    );
+
+    // The exports never receive these deletions.
+    app.stop(0).await;
+    app.restart_with(0, bank(None)).await.unwrap();
+    app.node(0).0.delete("a599").await.unwrap();
+    app.stop(0).await;
+    app.restart_with(0, bank(url)).await.unwrap();
+    restore_without(&mut app, "accounts/a000").await;
+    assert_eq!(
+        totals(&server, app.node(0)).await,
+        "598|598 598|598 598|598"
+    );
+    assert_eq!(server.sql(unchanged), "598|597");
+    assert_eq!(server.sql("SELECT * FROM revenue"), "598");
+
+    // No event starts this rebuild.
+    let empty = TestCluster::start(1, bank(Some(server.url())));
+    app.stop(0).await;
+    let empty = empty.await.unwrap();
+    assert_eq!(totals(&server, empty.node(0)).await, "0| 0| 0|");
+}
+
+#[tokio::test]
+async fn exports_of_replicas_are_exact_after_a_kill() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.trusted_url_at(server.port);
+    let replicas = TestClusterBuilder::new(2).cluster_on_postgres(&url);
+    let replicas = replicas.configure(|config| config.session(Duration::from_secs(5)));
+    let build = move |app: &mut App| {
+        let accounts = app.entities::<Balance>()?;
+        let export = app.export(&accounts, "accounts", &PostgresTarget::new(&url)?)?;
+        Ok((accounts, export))
+    };
+    let mut app = replicas.start(build).await.unwrap();
+    deposit(&app.node(0).0, &keys(20), 1).await;
+    app.kill(1);
+    let (accounts, export) = app.node(0);
+    deposit(accounts, &keys(20), 2).await;
+    retry(|| accounts.delete("a000")).await;
+    let totals = "SELECT count(*), sum((state->'cents')::int), min(committed_at) FROM accounts";
+    retry(|| export.caught_up()).await;
+    let before = server.sql(totals);
+    assert!(before.starts_with("19|57|2"), "{before}");
+    server.sql("UPDATE accounts SET committed_at = NULL, state = '{}'");
+    retry(|| export.rebuild()).await;
+    retry(|| export.caught_up()).await;
+    assert_eq!(server.sql(totals), before);
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+enum Shape {
+    #[default]
+    Unit,
+    Pair(u8, Option<char>),
+    Named {
+        next: Box<Shape>,
+    },
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "odd", version = 1)]
+struct Odd {
+    text: String,
+    floats: Vec<f64>,
+    wide: (u128, i128),
+    by_pair: BTreeMap<(u8, String), ()>,
+    by_text: BTreeMap<String, Shape>,
+    address: Option<IpAddr>,
+}
+
+#[treewarden::entity(name = "odds", key = String)]
+impl Odd {
+    pub fn set(&mut self, to: Odd) {
+        *self = to;
+    }
+}
+
+/// A later release, whose conversion panics for some values.
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "odd", version = 2, from(1 = Odd))]
+struct Converted {
+    length: usize,
+}
+
+impl From<Odd> for Converted {
+    fn from(odd: Odd) -> Self {
+        assert!(!odd.text.is_empty(), "no\0text");
+        let length = odd.text.len();
+        Self { length }
+    }
+}
+
+#[treewarden::entity(name = "odds", key = String)]
+impl Converted {
+    pub fn touch(&self) {}
+}
+
+#[tokio::test]
+async fn no_value_stops_an_export() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let target = PostgresTarget::new(&server.url()).unwrap();
+    let first = target.clone();
+    let build = move |app: &mut App| {
+        let odds = app.entities::<Odd>()?;
+        Ok((app.export(&odds, "odds", &first)?, Some(odds)))
+    };
+    let mut app = TestCluster::start(1, build).await.unwrap();
+    let nest = |inner, _| Shape::Named {
+        next: Box::new(inner),
+    };
+    let odd = Odd {
+        text: "a\0\"\\u0000\n{".into(),
+        floats: vec![f64::NAN, f64::NEG_INFINITY, 1e300, 0.1],
+        wide: (u128::MAX, i128::MIN),
+        by_pair: [((1, "\0[".into()), ())].into(),
+        by_text: BTreeMap::from([
+            ("\0".into(), Shape::Unit),
+            ("␀".into(), Shape::Pair(1, Some('\0'))),
+            ("deep".into(), (0..50).fold(Shape::Unit, nest)),
+        ]),
+        address: Some([127, 0, 0, 1].into()),
+    };
+    let (export, odds) = app.node(0);
+    let odds = odds.as_ref().unwrap();
+    odds.of("\0").set(odd).await.unwrap();
+    let plain = Odd {
+        floats: vec![1.5],
+        ..Odd::default()
+    };
+    odds.of("␀0").set(plain).await.unwrap();
+    retry(|| export.caught_up()).await;
+    let values = "SELECT state->>'text', (state#>>'{floats,0}')::float8, state#>>'{floats,1}',
+        (state#>'{floats,2}')::float8, state->'wide', state->'by_pair', (state->'by_text') - 'deep',
+        state->>'address' FROM odds WHERE key = '␀0'";
+    let expected = format!(
+        "a␀\"\\u0000\n{{|NaN|-Infinity|1e+300|[{}, {}]|{}|{}|127.0.0.1",
+        u128::MAX,
+        i128::MIN,
+        r#"{"[1,\"␀[\"]": null}"#,
+        r#"{"␀": {"Pair": [1, "␀"]}}"#
+    );
+    assert_eq!(server.sql(values), expected);
+
+    app.stop(0).await;
+    let second = move |app: &mut App| {
+        let odds = app.entities::<Converted>()?;
+        let options = ReadModelOptions::new("odds").version(2);
+        Ok((app.export(&odds, options, &target)?, None))
+    };
+    app.restart_with(0, second).await.unwrap();
+    retry(|| app.node(0).0.caught_up()).await;
+    let rows =
+        "SELECT key, state->'length', state->'floats', error ~ 'no␀0text' FROM odds ORDER BY 1";
+    assert_eq!(server.sql(rows), "␀0|11||\n␀10||[1.5]|t");
+    assert_eq!(metric(app.system(0), "app_export_unreadable_total"), 1.0);
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "trimmed", version = 1)]
+struct Trimmed(u64);
+
+#[treewarden::entity(
+    name = "trimmed", key = u64, event = AccountEvent,
+    snapshots = Snapshots::every(5).delete_events()
+)]
+impl Trimmed {
+    fn apply(&mut self, _: &AccountEvent) {
+        self.0 += 1;
+    }
+
+    pub fn count(&self, cx: &mut Context<Self>) {
+        cx.persist(AccountEvent::Closed);
+    }
+}
+
+#[tokio::test]
+async fn export_refuses_another_table_and_starts_from_snapshots() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("CREATE TABLE counts AS SELECT '1' AS key, 0::smallint AS key_range, 9 AS sequence");
+    let target = PostgresTarget::new(&server.url()).unwrap();
+    let build = move |app: &mut App| {
+        let trimmed = app.entities::<Trimmed>()?;
+        assert!(app.export(&trimmed, "a\"; DROP TABLE b", &target).is_err());
+        assert!(app.export_events(&trimmed, "events", &target).is_err());
+        Ok((app.export(&trimmed, "counts", &target)?, trimmed))
+    };
+    let app = TestCluster::start(1, build).await.unwrap();
+    let (export, trimmed) = app.node(0);
+    for _ in 0..42 {
+        trimmed.of(1).count().await.unwrap();
+    }
+    until_reported(app.system(0), "give the export another name").await;
+    assert_eq!(server.sql("TABLE counts; DROP TABLE counts"), "1|0|9");
+    retry(|| export.caught_up()).await;
+    assert_eq!(
+        server.sql("SELECT key, state, sequence FROM counts"),
+        "1|42|42"
+    );
+}

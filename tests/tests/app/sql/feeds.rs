@@ -1,0 +1,147 @@
+//! Feeds, and the sequence numbers and times of changes.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
+
+use treewarden::app::tokio_postgres::Transaction;
+use treewarden::app::{App, EntityChange, PostgresReadModel, PostgresTarget, ReadModelOptions};
+use treewarden::runtime::Failure;
+use treewarden::testkit::TestCluster;
+use treewarden_test_support::postgres::Server;
+
+use super::until_reported;
+use crate::app::fixtures::accounts::{Account, Profile, retry};
+
+#[tokio::test]
+async fn feed_resumes_at_its_cursor_and_a_rebuild_keeps_the_times() {
+    let received = Arc::new(Mutex::new(Vec::new()));
+    let is_down = Arc::new(AtomicBool::new(false));
+    let shared = (received.clone(), is_down.clone());
+    let build = move |app: &mut App| {
+        let accounts = app.entities::<Account>()?;
+        let (received, is_down) = shared.clone();
+        let feed = app.feed(&accounts, "search", async move |changes| {
+            if is_down.load(Ordering::Relaxed) {
+                return Err(Failure::msg("the index is down"));
+            }
+            for change in changes {
+                let time = change.committed_at.unwrap();
+                let seen = (change.key, change.sequence, change.event.is_some(), time);
+                received.lock().unwrap().push(seen);
+            }
+            Ok(())
+        })?;
+        Ok((accounts, feed))
+    };
+    let mut app = TestCluster::start(1, build).await.unwrap();
+    let started = SystemTime::now() - Duration::from_millis(1);
+    app.node(0).0.of("a").deposit(1).await.unwrap();
+    retry(|| app.node(0).1.caught_up()).await;
+    is_down.store(true, Ordering::Relaxed);
+    for key in ["b", "a"] {
+        app.node(0).0.of(key).deposit(2).await.unwrap();
+    }
+    app.node(0).0.delete("b").await.unwrap();
+    until_reported(app.system(0), "the index is down").await;
+    app.kill(0);
+    is_down.store(false, Ordering::Relaxed);
+    app.restart(0).await.unwrap();
+    retry(|| app.node(0).1.caught_up()).await;
+    let mut first = std::mem::take(&mut *received.lock().unwrap());
+    let changes: Vec<_> = first
+        .iter()
+        .map(|seen| (&*seen.0, seen.1, seen.2))
+        .collect();
+    assert_eq!(
+        changes,
+        [
+            ("a", 1, true),
+            ("b", 1, true),
+            ("a", 2, true),
+            ("b", 2, false)
+        ]
+    );
+    assert!(
+        first
+            .iter()
+            .all(|seen| (started..SystemTime::now()).contains(&seen.3))
+    );
+
+    app.node(0).1.rebuild().await.unwrap();
+    retry(|| app.node(0).1.caught_up()).await;
+    first.retain(|seen| seen.0 == "a");
+    assert_eq!(*received.lock().unwrap(), first);
+}
+
+#[tokio::test]
+async fn feed_that_is_behind_degrades_the_health() {
+    let build = |app: &mut App| {
+        let profiles = app.entities::<Profile>()?;
+        let options = ReadModelOptions::new("behind").stall_timeout(Duration::from_secs(1));
+        // Each batch has one of the large states, and is faster than the limit.
+        app.feed(&profiles, options, async |_| {
+            tokio::time::sleep(Duration::from_millis(500)).await;
+            Ok(())
+        })?;
+        Ok(profiles)
+    };
+    let app = TestCluster::start(1, build).await.unwrap();
+    for key in 0..16 {
+        app.node(0)
+            .of(key)
+            .rename("x".repeat(600_000))
+            .await
+            .unwrap();
+    }
+    until_reported(app.system(0), "the read model is behind").await;
+}
+
+struct Renames;
+
+impl PostgresReadModel for Renames {
+    type Entity = Profile;
+
+    async fn reset(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        Ok(transaction.batch_execute("DELETE FROM renames").await?)
+    }
+
+    async fn apply_change(
+        &self,
+        transaction: &Transaction<'_>,
+        change: EntityChange<u64, Profile>,
+    ) -> Result<(), Failure> {
+        let insert = "INSERT INTO renames VALUES ($1, $2, $3)";
+        let name = change.event.map(|profile| profile.0);
+        let sequence = change.sequence.cast_signed();
+        transaction
+            .execute(insert, &[&name, &sequence, &change.committed_at])
+            .await?;
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn read_model_in_postgres_gets_sequence_numbers_and_times() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("CREATE TABLE renames (name text, sequence int8, at timestamptz NOT NULL)");
+    let target = PostgresTarget::new(&server.url()).unwrap();
+    let build = move |app: &mut App| {
+        let profiles = app.entities::<Profile>()?;
+        let renames = app.postgres_read_model(&profiles, "renames", &target, Renames)?;
+        Ok((profiles, renames))
+    };
+    let app = TestCluster::start(1, build).await.unwrap();
+    let (profiles, renames) = app.node(0);
+    for name in ["ann", "bob"] {
+        profiles.of(1).rename(name.into()).await.unwrap();
+    }
+    retry(|| renames.caught_up()).await;
+    let latest = server.sql("SELECT * FROM renames WHERE sequence = 2");
+    assert!(latest.starts_with("bob|2|2"), "{latest}");
+    renames.rebuild().await.unwrap();
+    retry(|| renames.caught_up()).await;
+    assert_eq!(server.sql("TABLE renames"), latest);
+}
