@@ -83,6 +83,8 @@ pub use self::features::read_models::{
 };
 #[cfg(feature = "postgres")]
 pub use self::features::read_models::{PostgresReadModel, PostgresTarget};
+#[cfg(feature = "postgres")]
+pub use self::features::sql_inbox::{SqlInbox, SqlMessage, SqlSender};
 pub use self::features::subscriptions::{
     Broadcasts, ServerSentEvents, Subscribe, Subscription, Update,
 };

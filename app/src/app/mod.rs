@@ -5,6 +5,8 @@ mod cluster;
 mod config_check;
 mod read_models;
 mod run;
+#[cfg(feature = "postgres")]
+mod sql_inbox;
 mod work;
 
 use std::sync::Arc;
@@ -39,6 +41,7 @@ pub struct App {
     retired_types: Vec<&'static str>,
     program: Program,
     read_models: ReadModels,
+    has_sql_inbox: bool,
 }
 
 impl App {
@@ -63,6 +66,7 @@ impl App {
                 retired_types: Vec::new(),
                 program: Program::default(),
                 read_models: ReadModels::default(),
+                has_sql_inbox: false,
             })
         })
     }

@@ -5,7 +5,7 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
 
-use super::variants::Variant;
+pub(crate) use super::variants::Variant;
 
 /// The size limit of a stored command or reply.
 pub(crate) const PAYLOAD_BYTES_MAX: usize = 1 << 20;

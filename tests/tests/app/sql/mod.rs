@@ -2,6 +2,7 @@
 
 mod exports;
 mod feeds;
+mod inbox;
 
 use std::time::Duration;
 

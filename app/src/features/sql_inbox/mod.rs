@@ -1,0 +1,106 @@
+//! The SQL inbox: messages that the user's own PostgreSQL transactions send to entities.
+//!
+//! The function `send` of `inbox.sql` inserts a row into one of 16 *lanes*, by its key. Each lane
+//! belongs to a range, whose owner [moves](transfer) the rows to that range's queue of messages. From
+//! there on they are ordinary messages. The owner of range 0 [watches](watcher) the table for all.
+
+mod api;
+mod commands;
+mod monitor;
+mod receipts;
+mod schema;
+mod transfer;
+mod watcher;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+use treewarden_base::random::fresh_seed;
+use treewarden_runtime::Failure;
+use treewarden_supervisor::{Child, TaskContext};
+
+pub use self::api::{SqlInbox, SqlMessage, SqlSender};
+use self::monitor::Task;
+use self::schema::Inbox;
+use crate::base::{AppError, Range};
+use crate::deployment::{StartOrder, Wiring};
+use crate::features::read_models::postgres::Pool;
+
+/// The connections of a process, apart from the watcher's. Read models cannot take them.
+const CONNECTIONS: usize = 4;
+/// How long a start and a stop wait for the database.
+const START_TIMEOUT: Duration = Duration::from_secs(3);
+const STOP_TIMEOUT: Duration = Duration::from_secs(1);
+/// The pause after a registration that has succeeded, and after one that has failed.
+const RENEW_EVERY: Duration = Duration::from_secs(300);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Adds an inbox to an app. It is inlined so that only a program with an inbox compiles its tasks.
+#[inline]
+pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSender, AppError> {
+    let sender = settings.sender()?;
+    let inbox = Arc::new(Inbox {
+        app: wiring.shared.name.clone(),
+        schema: format!("\"{}\"", settings.schema),
+        process: fresh_seed().cast_signed(),
+        pool: Pool::new(settings.target.0.address().clone(), CONNECTIONS),
+        commands: settings.commands,
+        monitor: monitor::register(&wiring.shared),
+    });
+
+    let shared = wiring.shared.clone();
+    let served = inbox.clone();
+    let serve =
+        move |_, store, request| transfer::run(shared.clone(), served.clone(), store, request);
+    wiring.services.add(transfer::SERVICE, serve);
+
+    let shared = wiring.shared.clone();
+    let watched = inbox.clone();
+    wiring
+        .deployment
+        .for_each_store("SQL inbox", move |ranges, _| {
+            let shared = shared.clone();
+            let inbox = watched.clone();
+            async move {
+                if ranges.home() == Range(0) {
+                    Box::pin(watcher::run(&shared, &inbox)).await;
+                }
+                Ok(())
+            }
+        });
+
+    let child = Child::task("$sql-inbox", move |cx| stay_registered(inbox.clone(), cx));
+    // It starts before the children of the program, which may send at once.
+    wiring.add_child(StartOrder::Disk, child);
+    Ok(sender)
+}
+
+/// Keeps the commands of this process in the database. The app starts once `send` accepts them, or
+/// without the database if that is unavailable.
+async fn stay_registered(inbox: Arc<Inbox>, cx: TaskContext) -> Result<(), Failure> {
+    let renew = async {
+        loop {
+            let registered = inbox.register().await;
+            inbox
+                .monitor
+                .note(Task::Register, registered.as_ref().err());
+            cx.ready();
+            sleep(registered.map_or(RETRY_PAUSE, |()| RENEW_EVERY)).await;
+        }
+    };
+    let start = async {
+        sleep(START_TIMEOUT).await;
+        cx.ready();
+        cx.cancelled().await;
+    };
+    tokio::select! {
+        biased;
+        () = cx.cancelled() => {}
+        () = start => {}
+        () = renew => {}
+    }
+    // Otherwise the commands expire.
+    drop(timeout(STOP_TIMEOUT, inbox.retire()).await);
+    Ok(())
+}

@@ -1,0 +1,391 @@
+//! Moves one batch of a lane's rows to the queue of messages of its range.
+//!
+//! The messages commit with a [`Receipt`], and the rows are then deleted in one transaction with
+//! that receipt's number. A transfer expects that number to be the journal's last one. If it is not,
+//! the transfer only deletes the rows of the later receipts. So a row takes effect once, wherever a
+//! process is killed, however many transfers run, and if the database loses the deletion.
+//!
+//! No position in the table is kept, so the order in which transactions commit has no effect.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+use tokio_postgres::types::Type;
+use tokio_postgres::{Row, Transaction};
+use treewarden_persistence::outbox::plumbing::{QUEUED, VERSION, now_ms};
+use treewarden_persistence::{Expected, Journal, NewEvent, Store};
+use treewarden_runtime::Failure;
+
+use super::commands::encoded_digits;
+use super::receipts::{self, EXPIRE_EVERY, Receipt};
+use super::schema::{Inbox, LANES};
+use crate::base::{Range, range_count};
+use crate::node::Shared;
+use crate::protocol::inspection::Stage;
+use crate::protocol::{CauseId, Lineage, Message, Record, flow};
+use crate::scheduler::{Scheduler, Sending};
+use crate::tables::{Messaging, RangeState};
+
+pub(super) const SERVICE: &str = "sql-inbox/transfer";
+/// The sender of the messages, for operators.
+const SENDER: &str = "sql";
+
+const BATCH_ROWS: usize = 256;
+const BATCH_BYTES: usize = 2 << 20;
+/// Rows stay in the table while their range has this many undelivered messages.
+const PENDING_MAX: usize = 1024;
+/// A receiver with this many of them no longer holds back the others of its lane.
+const PENDING_EACH: usize = 64;
+const ERROR_BYTES_MAX: usize = 1024;
+const SENT_US: &str = "(extract(epoch FROM sent_at) * 1000000)::bigint";
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Request {
+    pub(super) lane: u16,
+    /// Whether to search behind the rows of receivers that do not keep up, which can take long.
+    pub(super) may_skip: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Transferred {
+    /// The lane has no rows that are due.
+    Nothing,
+    Some,
+    /// The queue has no capacity for the next rows.
+    Full,
+}
+
+pub(super) fn range_of(lane: u16) -> Range {
+    Range(lane * range_count() / LANES)
+}
+
+pub(super) async fn run(
+    shared: Arc<Shared>,
+    inbox: Arc<Inbox>,
+    store: Store,
+    Request { lane, may_skip }: Request,
+) -> Result<Transferred, Failure> {
+    let range = range_of(lane);
+    let state = shared.get::<Messaging>().range(range, &store);
+    state.messages.catch_up().await?;
+    let skipped = state
+        .messages
+        .with(|queue, _| receivers_to_skip(queue, may_skip));
+    let Some(skipped) = skipped else {
+        return Ok(Transferred::Full);
+    };
+    let transfer = Transfer {
+        shared: &shared,
+        inbox: &inbox,
+        state: &state,
+        lane: lane.cast_signed(),
+        receipts: store.journal(range.journal(&format!("sql-received-{lane}"))),
+        skipped,
+    };
+    let transfer = &transfer;
+    inbox
+        .transact(|transaction, _| Box::pin(transfer.run(transaction)))
+        .await
+}
+
+/// Returns the receivers whose rows stay in the table, or `None` if all rows do.
+fn receivers_to_skip(queue: &Scheduler, may_skip: bool) -> Option<Vec<String>> {
+    if queue.records.len() < PENDING_MAX {
+        return Some(Vec::new());
+    }
+    if !may_skip {
+        return None;
+    }
+    let stuck: HashSet<_> = queue
+        .records
+        .ids()
+        .filter(|id| matches!(queue.stage(*id), Stage::Failing | Stage::Paused))
+        .filter_map(|id| queue.entity(id))
+        .collect();
+    let mut counts = HashMap::<_, usize>::new();
+    for receiver in queue.records.ids().filter_map(|id| queue.entity(id)) {
+        *counts.entry(receiver).or_default() += 1;
+    }
+    counts.retain(|receiver, count| *count >= PENDING_EACH || stuck.contains(receiver));
+    let others = queue.records.len() - counts.values().sum::<usize>();
+    (others < PENDING_MAX).then(|| counts.keys().map(ToString::to_string).collect())
+}
+
+struct Transfer<'a> {
+    shared: &'a Shared,
+    inbox: &'a Inbox,
+    state: &'a RangeState,
+    lane: i16,
+    receipts: Journal,
+    skipped: Vec<String>,
+}
+
+impl Transfer<'_> {
+    async fn run(&self, transaction: &Transaction<'_>) -> Result<Transferred, Failure> {
+        let schema = &self.inbox.schema;
+        // If this transaction is lost, the next one repeats its deletions.
+        let lock = format!(
+            "SELECT receipt, set_config('synchronous_commit', 'off', true)
+            FROM {schema}.inbox_lane WHERE lane = $1 AND app = $2 FOR UPDATE"
+        );
+        let lane = [
+            (&self.lane as _, Type::INT2),
+            (&self.inbox.app as _, Type::TEXT),
+        ];
+        let row = transaction.query_typed_one(&lock, &lane).await?;
+        let confirmed = row.try_get::<_, i64>(0)?.cast_unsigned();
+        if confirmed != self.receipts.last_sequence() {
+            self.reconcile(transaction, confirmed).await?;
+            return Ok(Transferred::Some);
+        }
+        let rows = self.select(transaction).await?;
+        if rows.is_empty() && self.skipped.is_empty() {
+            return Ok(Transferred::Nothing);
+        } else if rows.is_empty() {
+            return Ok(Transferred::Full);
+        }
+        let (receipt, messages) = self.convert(transaction, &rows).await?;
+        if !messages.is_empty() {
+            self.commit(confirmed, &receipt, &messages).await?;
+            self.delete(transaction, confirmed + 1, &receipt).await?;
+            let retention = self.shared.idempotency_retention;
+            if confirmed.is_multiple_of(EXPIRE_EVERY)
+                && let Err(error) = receipts::expire(&self.receipts, confirmed, retention).await
+            {
+                tracing::warn!(target: "treewarden::app", %error, "failed to expire receipts");
+            }
+        }
+        Ok(Transferred::Some)
+    }
+
+    /// Deletes the rows of the next receipts that the database has not confirmed.
+    async fn reconcile(
+        &self,
+        transaction: &Transaction<'_>,
+        confirmed: u64,
+    ) -> Result<(), Failure> {
+        let mut last = self.receipts.last_sequence();
+        if confirmed > last {
+            // The store was restored or replaced, and uses these numbers again.
+            transaction
+                .batch_execute("SET LOCAL synchronous_commit = on")
+                .await?;
+        } else if confirmed + 1 < self.receipts.first_sequence() {
+            tracing::warn!(
+                target: "treewarden::app",
+                lane = self.lane,
+                "the SQL inbox is older than idempotency_retention; its messages may be repeated"
+            );
+        }
+        let mut all = Receipt::default();
+        for (sequence, receipt) in receipts::after(&self.receipts, confirmed).await? {
+            all.ids.extend(receipt.ids);
+            all.sent_us.extend(receipt.sent_us);
+            last = sequence;
+        }
+        if !all.ids.is_empty() {
+            // The store may remember commits that its database has lost. A write would then fail.
+            let empty = Receipt::default().encode();
+            let proof = [NewEvent::new(Receipt::NAME, 1, &empty)];
+            self.receipts.append(Expected::Any, &proof).await?;
+        }
+        self.delete(transaction, last, &all).await
+    }
+
+    async fn select(&self, transaction: &Transaction<'_>) -> Result<Vec<Row>, Failure> {
+        let schema = &self.inbox.schema;
+        let select = format!(
+            "SELECT id, {SENT_US}, entity_type, key, command, arguments FROM (
+                SELECT *, sum(octet_length(arguments))
+                    OVER (ORDER BY due_at, id) - octet_length(arguments) AS bytes_before
+                FROM (
+                    SELECT * FROM {schema}.inbox AS own
+                    WHERE lane = $1 AND due_at <= now() AND entity_type || '/' || key <> ALL ($2)
+                    AND NOT EXISTS (
+                        SELECT FROM {schema}.inbox
+                        WHERE key = own.key AND entity_type = own.entity_type AND retry_at > now()
+                        OFFSET 0
+                    )
+                    ORDER BY due_at, id LIMIT {BATCH_ROWS}
+                ) AS oldest
+            ) AS sized WHERE bytes_before < {BATCH_BYTES} ORDER BY due_at, id"
+        );
+        // The statistics of this table are often wrong, and a sort would read the whole lane.
+        let plan =
+            "SET LOCAL enable_sort = off; SET LOCAL enable_seqscan = off; SET LOCAL jit = off";
+        transaction.batch_execute(plan).await?;
+        let values = [
+            (&self.lane as _, Type::INT2),
+            (&self.skipped as _, Type::TEXT_ARRAY),
+        ];
+        Ok(transaction.query_typed(&select, &values).await?)
+    }
+
+    /// Returns the records for the queue, and sets aside the rows that this process cannot use.
+    async fn convert(
+        &self,
+        transaction: &Transaction<'_>,
+        rows: &[Row],
+    ) -> Result<(Receipt, Vec<Vec<u8>>), Failure> {
+        let backlog = &self.shared.get::<Messaging>().backlog;
+        let mut receipt = Receipt {
+            at_ms: now_ms(),
+            ..Receipt::default()
+        };
+        let mut messages = Vec::new();
+        let mut waiting = Vec::new();
+        for row in rows {
+            let id: i64 = row.try_get(0)?;
+            let sent_us: i64 = row.try_get(1)?;
+            let entity_type: &str = row.try_get(2)?;
+            let key: &str = row.try_get(3)?;
+            let name: &str = row.try_get(4)?;
+            let arguments: &str = row.try_get(5)?;
+            if waiting.contains(&(entity_type, key)) {
+                continue;
+            }
+            let mut commands = self.inbox.commands.iter();
+            let converted = match commands.find(|known| known.matches(entity_type, name)) {
+                Some(exposed) => exposed.message(key, arguments),
+                None => Err("the command is not exposed".into()),
+            };
+            let (receiver, command) = match converted {
+                Ok(converted) => converted,
+                Err(error) => {
+                    let is_typed = encoded_digits(arguments).is_some();
+                    if self
+                        .set_aside(transaction, id, is_typed, error.to_string())
+                        .await?
+                    {
+                        waiting.push((entity_type, key));
+                    }
+                    continue;
+                }
+            };
+            let flow = flow(&receiver, &command);
+            let sending = Sending {
+                sender: SENDER,
+                receiver: &receiver,
+                flow,
+                relays: None,
+            };
+            match backlog.admit(sending, Instant::now().into_std()) {
+                Ok(()) => {}
+                Err(_) if !messages.is_empty() => break,
+                Err(_) => return Err(Failure::msg("too many messages wait; see backlog_max")),
+            }
+            let cause = u128::from(sent_us.cast_unsigned()) << 64 | u128::from(id.cast_unsigned());
+            let message = Message {
+                from: SENDER.into(),
+                command: command.into(),
+                trace: None,
+                cause: Some(CauseId::of_key(cause)),
+            };
+            let key = Lineage::default().key(flow);
+            messages.push(message.queued_with(key, &receiver, receipt.at_ms));
+            receipt.ids.push(id);
+            receipt.sent_us.push(sent_us);
+        }
+        Ok((receipt, messages))
+    }
+
+    /// Makes a row wait if a process of another release may understand it, and returns `true`.
+    /// Otherwise it becomes a dead letter. A typed call was valid in the release that has sent it.
+    async fn set_aside(
+        &self,
+        transaction: &Transaction<'_>,
+        id: i64,
+        is_typed: bool,
+        mut error: String,
+    ) -> Result<bool, Failure> {
+        error.truncate(error.floor_char_boundary(ERROR_BYTES_MAX));
+        let error = error.replace('\0', "\\0");
+        let schema = &self.inbox.schema;
+        let wait = format!(
+            "UPDATE {schema}.inbox SET error = $2, retry_at = now() + interval '3 seconds'
+            WHERE id = $1 AND EXISTS (
+                SELECT FROM {schema}.inbox_command AS other
+                WHERE (entity_type, command) = (inbox.entity_type, inbox.command)
+                AND process <> $3 AND expires_at > now()
+                AND ($4 AND inbox.sent_at > now() - interval '1 hour' OR NOT EXISTS (
+                    SELECT FROM {schema}.inbox_command
+                    WHERE (entity_type, command, process) = (other.entity_type, other.command, $3)
+                    AND arguments IS NOT DISTINCT FROM other.arguments
+                ))
+            )"
+        );
+        let values = [
+            (&id as _, Type::INT8),
+            (&error as _, Type::TEXT),
+            (&self.inbox.process as _, Type::INT8),
+            (&is_typed as _, Type::BOOL),
+        ];
+        if transaction.execute_typed(&wait, &values).await? > 0 {
+            return Ok(true);
+        }
+        let bury = format!(
+            "WITH dead AS (DELETE FROM {schema}.inbox WHERE id = $1 RETURNING *)
+            INSERT INTO {schema}.inbox_dead
+            SELECT id, sent_at, entity_type, key, command, arguments::jsonb, sent_by, $2 FROM dead
+            ON CONFLICT DO NOTHING"
+        );
+        transaction.execute_typed(&bury, &values[..2]).await?;
+        Ok(false)
+    }
+
+    /// Adds the messages to the queue, unless another transfer has followed the receipt `confirmed`.
+    async fn commit(
+        &self,
+        confirmed: u64,
+        receipt: &Receipt,
+        messages: &[Vec<u8>],
+    ) -> Result<(), Failure> {
+        let gate = self.shared.write_gate.check(&self.state.range.key());
+        gate.map_err(|refusal| Failure::msg(refusal.cause))?;
+        let queue = &self.state.messages;
+        let events = messages.iter();
+        let events: Vec<_> = events
+            .map(|queued| NewEvent::new(QUEUED, VERSION, queued))
+            .collect();
+        let receipt = receipt.encode();
+        let receipt = [NewEvent::new(Receipt::NAME, 1, &receipt)];
+        // The mark wakes the dispatcher, even if this future is dropped.
+        let mut writing = queue.mark(u32::MAX, None);
+        let transaction = self.state.store.transaction();
+        let transaction = transaction.append(&self.receipts, Expected::At(confirmed), &receipt);
+        let transaction = transaction.append(&queue.journal, Expected::Any, &events);
+        transaction.commit().await?;
+        writing.is_durable();
+        let received = &self.inbox.monitor.received;
+        received.fetch_add(messages.len() as u64, Ordering::Relaxed);
+        Ok(())
+    }
+
+    async fn delete(
+        &self,
+        transaction: &Transaction<'_>,
+        sequence: u64,
+        receipt: &Receipt,
+    ) -> Result<(), Failure> {
+        let schema = &self.inbox.schema;
+        let delete = format!(
+            "WITH deleted AS (
+                DELETE FROM {schema}.inbox USING unnest($3, $4) AS received (id, sent_us)
+                WHERE inbox.id = received.id AND {SENT_US} = sent_us
+            )
+            UPDATE {schema}.inbox_lane SET receipt = $2 WHERE lane = $1"
+        );
+        let sequence = sequence.cast_signed();
+        let values = [
+            (&self.lane as _, Type::INT2),
+            (&sequence as _, Type::INT8),
+            (&receipt.ids as _, Type::INT8_ARRAY),
+            (&receipt.sent_us as _, Type::INT8_ARRAY),
+        ];
+        transaction.execute_typed(&delete, &values).await?;
+        Ok(())
+    }
+}

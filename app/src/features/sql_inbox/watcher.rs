@@ -1,0 +1,174 @@
+//! Watches the table for the whole app, and asks the owner of each lane with rows to transfer them.
+//!
+//! Notifications only shorten the delay. A poll finds every row that is due.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout};
+use tokio_postgres::Client;
+use treewarden_base::backoff::grown;
+use treewarden_base::join::join_all;
+use treewarden_runtime::Failure;
+
+use super::monitor::{Polled, Task};
+use super::schema::{Inbox, LANES, TIMEOUT};
+use super::transfer::{Request, SERVICE, Transferred, range_of};
+use crate::node::Shared;
+
+/// The pause between two polls with notifications, without them, and at least.
+const POLL_LISTENING: Duration = Duration::from_secs(2);
+const POLL_POOLED: Duration = Duration::from_millis(1250);
+const POLL_MIN: Duration = Duration::from_millis(50);
+/// How often a full lane checks its queue, and how often it searches for other receivers.
+const FULL_PAUSE: Duration = Duration::from_millis(20);
+const SKIP_EVERY: Duration = Duration::from_secs(1);
+const RETRY: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(2));
+/// Counting more dead letters in each poll would take too long.
+const DEAD_MAX: usize = 10_000;
+
+#[derive(Default)]
+struct Signals {
+    lanes: [Notify; LANES as usize],
+    /// A message with a delay was sent.
+    later: Notify,
+}
+
+impl Signals {
+    fn notify(&self, payload: &str) {
+        let lane = payload
+            .parse()
+            .ok()
+            .and_then(|lane: usize| self.lanes.get(lane));
+        lane.unwrap_or(&self.later).notify_one();
+    }
+}
+
+/// Runs until it is dropped.
+pub(super) async fn run(shared: &Shared, inbox: &Inbox) {
+    let _watching = inbox.monitor.watching();
+    let signals = Arc::<Signals>::default();
+    let lanes = (0..LANES).zip(&signals.lanes);
+    let lanes = join_all(lanes.map(|(lane, wake)| drive(shared, inbox, lane, wake)));
+    let polls = async {
+        let mut failures = 0;
+        loop {
+            let Err(error) = watch(inbox, &signals, &mut failures).await;
+            inbox.monitor.note(Task::Poll, Some(&error));
+            failures += 1;
+            sleep(grown(RETRY.0, RETRY.1, 2.0, failures)).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = polls => {}
+        _ = lanes => {}
+    }
+}
+
+/// Transfers the rows of a lane whenever it is woken.
+async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
+    loop {
+        wake.notified().await;
+        let mut full_until = None;
+        let mut failures = 0;
+        loop {
+            let may_skip = full_until.is_none();
+            let request = Request { lane, may_skip };
+            let transferred = shared.query_range(range_of(lane), SERVICE, &request).await;
+            inbox
+                .monitor
+                .note(Task::Lane(lane), transferred.as_ref().err());
+            match transferred {
+                Ok(Transferred::Nothing) => break,
+                Ok(Transferred::Some) if may_skip => failures = 0,
+                // A lane that is full but makes progress does not wait for the next poll.
+                Ok(Transferred::Some) => wake.notify_one(),
+                Ok(Transferred::Full) => {
+                    if *full_until.get_or_insert(Instant::now() + SKIP_EVERY) <= Instant::now() {
+                        break;
+                    }
+                    sleep(FULL_PAUSE).await;
+                }
+                Err(_) => {
+                    failures += 1;
+                    sleep(grown(RETRY.0, RETRY.1, 2.0, failures)).await;
+                }
+            }
+        }
+    }
+}
+
+/// Polls on one connection until that fails.
+async fn watch(
+    inbox: &Inbox,
+    signals: &Arc<Signals>,
+    failures: &mut u32,
+) -> Result<std::convert::Infallible, Failure> {
+    // The database may have been restored to a time before the tables.
+    inbox.register().await?;
+    let (client, interval) = timeout(TIMEOUT, connect(inbox, signals.clone())).await??;
+    loop {
+        let next = timeout(TIMEOUT, poll(inbox, &client, signals)).await??;
+        inbox.monitor.note(Task::Poll, None);
+        *failures = 0;
+        sleep(POLL_MIN).await;
+        let pause = next.min(interval).saturating_sub(POLL_MIN);
+        let _ = timeout(pause, signals.later.notified()).await;
+    }
+}
+
+/// Returns a connection, and the pause between its polls.
+async fn connect(inbox: &Inbox, signals: Arc<Signals>) -> Result<(Client, Duration), Failure> {
+    let listener = Arc::new(move |payload: &str| signals.notify(payload));
+    let client = inbox.pool.address().connect_with(Some(listener)).await?;
+    // Behind a pooler, `LISTEN` would stay on a connection that others use. The server then has not
+    // received this setting in the startup message.
+    let source = "SELECT source = 'client' FROM pg_settings WHERE name = 'client_encoding'";
+    if !client
+        .query_typed_one(source, &[])
+        .await?
+        .try_get::<_, bool>(0)?
+    {
+        return Ok((client, POLL_POOLED));
+    }
+    // The channel has the name of the schema, including its quotes.
+    let channel = inbox.schema.replace('"', "\"\"");
+    client
+        .batch_execute(&format!("LISTEN \"{channel}\""))
+        .await?;
+    Ok((client, POLL_LISTENING))
+}
+
+/// Wakes the lanes that have rows, and returns the time until the next row is due.
+async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Duration, Failure> {
+    let schema = &inbox.schema;
+    let select = format!(
+        "SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead LIMIT {DEAD_MAX}) AS dead),
+            lanes.lane::text, due_at <= now(),
+            extract(epoch FROM greatest(due_at, sent_at) - now())::float8, error
+        FROM generate_series(0, {LANES} - 1) AS lanes (lane) LEFT JOIN LATERAL (
+            SELECT due_at, sent_at, error FROM {schema}.inbox
+            WHERE lane = lanes.lane ORDER BY due_at, id LIMIT 1
+        ) AS oldest ON true"
+    );
+    let mut polled = Polled::default();
+    let mut next = Duration::MAX;
+    for row in client.query_typed(&select, &[]).await? {
+        polled.dead_letters = row.try_get(0)?;
+        let Some(is_due) = row.try_get::<_, Option<bool>>(2)? else {
+            continue;
+        };
+        let seconds: f64 = row.try_get(3)?;
+        if is_due {
+            signals.notify(row.try_get(1)?);
+            polled.oldest_seconds = polled.oldest_seconds.max(-seconds);
+            polled.waiting = polled.waiting.or(row.try_get(4)?);
+        } else {
+            next = next.min(Duration::try_from_secs_f64(seconds).unwrap_or_default());
+        }
+    }
+    inbox.monitor.set(polled);
+    Ok(next)
+}

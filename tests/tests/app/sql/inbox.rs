@@ -1,0 +1,448 @@
+//! Messages from the user's own transactions.
+
+use std::time::{Duration, SystemTime};
+
+use serde::{Deserialize, Serialize};
+use tokio_postgres::Client;
+use treewarden::app::{App, AppConfig, Entities, PostgresTarget, SqlInbox, SqlSender, Stored};
+use treewarden::runtime::Failure;
+use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden_test_support::postgres::Server;
+use treewarden_test_support::{until, until_async};
+
+use super::{health, metric, until_reported, until_sql};
+use crate::app::fixtures::accounts::retry;
+use crate::pooler::Pooler;
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "list", version = 1)]
+struct List(Vec<u128>);
+
+#[treewarden::entity(name = "lists", key = u64)]
+impl List {
+    pub fn push(&mut self, number: u128) {
+        self.0.push(number);
+    }
+
+    pub fn push_length(&mut self, text: String) {
+        self.0.push(text.len() as u128);
+    }
+
+    pub fn fail(&self) {
+        panic!("this command always fails");
+    }
+
+    pub fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    pub fn get(&self) -> Vec<u128> {
+        self.0.clone()
+    }
+}
+
+type Lists = (Entities<List>, SqlSender);
+const EXPOSED: &[&str] = &["push", "push_length", "fail"];
+
+fn lists(
+    url: &str,
+    exposed: &'static [&str],
+) -> impl Fn(&mut App) -> Result<Lists, Failure> + use<> {
+    let url = url.to_owned();
+    move |app| {
+        let lists = app.entities::<List>()?;
+        let mut inbox = SqlInbox::new(&PostgresTarget::new(&url)?);
+        for command in exposed {
+            inbox = inbox.expose(&lists, command);
+        }
+        Ok((lists, app.sql_inbox(inbox)?))
+    }
+}
+
+async fn start(server: &Server) -> TestCluster<Lists> {
+    let app = TestCluster::start(1, lists(&server.url(), EXPOSED)).await;
+    until_sql(server, "SELECT to_regproc('treewarden.send') IS NULL", "f").await;
+    app.unwrap()
+}
+
+async fn connect(url: &str) -> Client {
+    let address = treewarden_postgres::Address::parse(url).unwrap();
+    address.connect().await.unwrap()
+}
+
+/// Returns a statement that sends each number of a range to the list `key`, an SQL expression.
+fn push(key: &str, numbers: std::ops::Range<u32>) -> String {
+    format!(
+        "SELECT treewarden.send('lists', ({key})::text, 'push', jsonb_build_object('number', n))
+        FROM generate_series({}, {} - 1) AS n;",
+        numbers.start, numbers.end
+    )
+}
+
+/// Waits until a list has as many numbers as expected, and compares them.
+async fn expect((lists, _): &Lists, key: u64, numbers: impl IntoIterator<Item = u128>) {
+    let expected: Vec<_> = numbers.into_iter().collect();
+    let get = || retry(|| lists.of(key).get());
+    until_async("all numbers arrive", async || {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        get().await.len() >= expected.len()
+    })
+    .await;
+    assert_eq!(get().await, expected);
+}
+
+const PENDING: &str = "SELECT count(*) FROM treewarden.inbox";
+
+#[tokio::test]
+async fn only_committed_messages_arrive_whatever_the_order_of_commits() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    let open = connect(&server.url()).await;
+    open.batch_execute(&format!("BEGIN; {}", push("1", 300..302)))
+        .await
+        .unwrap();
+    server.sql(&format!("BEGIN; {} ROLLBACK", push("1", 900..903)));
+    server.sql(&format!(
+        "BEGIN; {} SAVEPOINT own; {} ROLLBACK TO own; COMMIT",
+        push("1", 0..300),
+        push("1", 900..903)
+    ));
+    expect(app.node(0), 1, 0..300).await;
+    open.batch_execute("COMMIT").await.unwrap();
+    expect(app.node(0), 1, 0..302).await;
+    until_sql(&server, PENDING, "0").await;
+    assert_eq!(metric(app.system(0), "app_sql_inbox_received_total"), 302.0);
+}
+
+#[tokio::test]
+async fn typed_calls_carry_any_value_and_can_be_delayed() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    let (lists, sender) = app.node(0);
+    let due = SystemTime::now() + Duration::from_millis(1500);
+    let mut client = connect(&server.url()).await;
+    let transaction = client.transaction().await.unwrap();
+    for message in [
+        sender.message(lists.of(1).push(7)).unwrap().at(due),
+        sender.message(lists.of(1).push(u128::MAX)).unwrap(),
+        sender
+            .message(lists.of(1).push_length("a\0b".into()))
+            .unwrap(),
+    ] {
+        let sending = transaction.execute_raw(message.statement(), message.parameters());
+        sending.await.unwrap();
+    }
+    transaction.commit().await.unwrap();
+    expect(app.node(0), 1, [u128::MAX, 3, 7]).await;
+    assert!(SystemTime::now() >= due);
+
+    assert!(sender.message(lists.delete(1)).is_err());
+    let hidden = sender.message(lists.of(1).clear()).unwrap();
+    let refused = client
+        .execute_raw(hidden.statement(), hidden.parameters())
+        .await;
+    assert!(
+        format!("{refused:?}").contains("does not expose"),
+        "{refused:?}"
+    );
+}
+
+#[tokio::test]
+async fn invalid_messages_are_refused_or_dead_and_block_nothing() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    let client = connect(&server.url()).await;
+    for (arguments, cause) in [
+        ("'lists', '1', 'clear'", "does not expose"),
+        ("'other', '1', 'push'", "does not expose"),
+        ("'lists', NULL, 'push'", "can be null"),
+        ("'lists', '1', 'push', '{}', 'infinity'", "must be finite"),
+        (
+            "'lists', '1', 'push', '{\"n\": 1}'",
+            "lacks one of the arguments {n}",
+        ),
+        ("'lists', repeat('1', 1020), 'push'", "1023 bytes"),
+        (
+            "'lists', '1', 'push', to_jsonb(repeat('x', 1 << 20))",
+            "1048576 bytes",
+        ),
+    ] {
+        let send = format!("SELECT treewarden.send({arguments})");
+        let refused = format!("{:?}", client.batch_execute(&send).await);
+        assert!(refused.contains(cause), "{arguments}: {refused}");
+    }
+    let (lists, sender) = app.node(0);
+    let clear = sender.message(lists.of(1).clear()).unwrap();
+    server.sql(&format!(
+        r#"{} SELECT treewarden.send('lists', key, 'push', arguments::jsonb) FROM (VALUES
+            ('1', '{{"number": "one"}}'), ('1', '{{}}'), ('one', '{{"number": 1}}'),
+            ('1', '{{"$cbor": "é"}}'), ('1', '{}'), ('1', repeat('[', 999) || repeat(']', 999))
+        ) AS invalid (key, arguments); {}"#,
+        push("1", 0..1),
+        clear.parameters()[3],
+        push("1", 1..2)
+    ));
+    expect(app.node(0), 1, 0..2).await;
+    until_sql(&server, "SELECT count(*) FROM treewarden.inbox_dead", "6").await;
+    until_reported(app.system(0), "has dead letters").await;
+    assert_eq!(metric(app.system(0), "app_sql_inbox_dead_letters"), 6.0);
+    server.sql(
+        "WITH dead AS (DELETE FROM treewarden.inbox_dead RETURNING *)
+        SELECT treewarden.send(entity_type, '01', command, '{\"number\": 2}') FROM dead WHERE key = 'one'",
+    );
+    expect(app.node(0), 1, 0..3).await;
+    until("the health recovers", || {
+        !health(app.system(0)).contains("inbox")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn stuck_receiver_stays_in_the_table_and_others_pass() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    let neighbor = server.sql(
+        "SELECT min(n) FROM generate_series(2, 999) AS n
+        WHERE hashtext(n::text) & 15 = hashtext('1') & 15",
+    );
+    server.sql(&format!(
+        "SELECT treewarden.send('lists', '1', 'fail'); {} {}",
+        push("1", 0..3000),
+        push(&neighbor, 0..3)
+    ));
+    expect(app.node(0), neighbor.parse().unwrap(), 0..3).await;
+    until_sql(&server, PENDING, &(3001 - 1024).to_string()).await;
+}
+
+#[tokio::test]
+async fn one_grant_lets_a_role_send_through_a_pooler_and_nothing_else() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql(
+        "CREATE ROLE service LOGIN; CREATE SCHEMA treewarden AUTHORIZATION service;
+        CREATE ROLE web LOGIN; CREATE SCHEMA web AUTHORIZATION web;
+        ALTER ROLE ALL SET default_transaction_isolation = serializable",
+    );
+    let Some(pooler) = Pooler::start(&server, "service") else {
+        return;
+    };
+    let build = lists(&server.url_at(pooler.port), EXPOSED);
+    let app = TestCluster::start(1, build).await.unwrap();
+    until_sql(&server, "SELECT to_regproc('treewarden.send') IS NULL", "f").await;
+    let web = connect(&server.url().replace("app@", "web@")).await;
+    let is_denied = async |statement: &str| {
+        format!("{:?}", web.batch_execute(statement).await).contains("permission denied")
+    };
+    assert!(is_denied(&push("1", 0..1)).await);
+    server.sql("GRANT EXECUTE ON FUNCTION treewarden.send TO web");
+    // The function must not find the objects of its caller.
+    let own = "SET search_path = web, pg_catalog; CREATE TEMP TABLE inbox ();
+        CREATE FUNCTION clock_timestamp() RETURNS timestamptz LANGUAGE sql
+        AS 'SELECT (now() || $$invalid$$)::timestamptz'";
+    web.batch_execute(own).await.unwrap();
+    web.batch_execute(&push("n % 20", 0..100)).await.unwrap();
+    for table in ["inbox", "inbox_dead", "inbox_lane", "inbox_command"] {
+        assert!(is_denied(&format!("TABLE treewarden.{table}")).await);
+    }
+    for key in 0..20 {
+        expect(app.node(0), key, (u128::from(key)..100).step_by(20)).await;
+    }
+    let channels = "SELECT * FROM pg_listening_channels()";
+    let pooled = connect(&server.url_at(pooler.port)).await;
+    assert!(pooled.query_typed(channels, &[]).await.unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn idle_inbox_is_quiet_and_a_commit_wakes_it() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    let client = connect(&server.url()).await;
+    let polls = "SELECT max(query_start) FROM pg_stat_activity
+        WHERE pid <> pg_backend_pid() AND query ~ 'inbox_dead LIMIT'";
+    let last_poll = async || client.query_one(polls, &[]).await.unwrap().get(0);
+    let mut previous: Option<SystemTime> = None;
+    until_async("the watcher polls", async || {
+        previous = last_poll().await;
+        previous.is_some()
+    })
+    .await;
+    let mut next = previous;
+    until_async("the watcher polls again", async || {
+        next = last_poll().await;
+        next != previous
+    })
+    .await;
+    assert!(next.unwrap() >= previous.unwrap() + Duration::from_secs(1));
+
+    // No poll ends while this lock is held, so only a notification can start the transfer.
+    client
+        .batch_execute("BEGIN; LOCK treewarden.inbox_dead")
+        .await
+        .unwrap();
+    server.sql(&push("1", 0..1));
+    expect(app.node(0), 1, 0..1).await;
+}
+
+#[tokio::test]
+async fn database_that_loses_deletions_and_reuses_ids_repeats_nothing() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = start(&server).await;
+    app.stop(0).await;
+    server.sql(&push("n % 2", 0..600));
+    server.take_copy();
+    server.sql(&push("0", 600..601));
+    app.restart(0).await.unwrap();
+    expect(app.node(0), 0, (0..601).step_by(2)).await;
+    expect(app.node(0), 1, (1..601).step_by(2)).await;
+    until_sql(&server, PENDING, "0").await;
+
+    app.kill(0);
+    server.fail_over_to_copy();
+    server.sql("SELECT setval('treewarden.inbox_id_seq', 600)");
+    server.sql(&push("0", 602..603));
+    server.sql(&push("1", 601..602));
+    app.restart(0).await.unwrap();
+    expect(app.node(0), 0, (0..603).step_by(2)).await;
+    expect(app.node(0), 1, (1..603).step_by(2)).await;
+    until_sql(&server, PENDING, "0").await;
+
+    // The stores of this app know none of the receipts that the database has confirmed.
+    app.stop(0).await;
+    let new = start(&server).await;
+    server.sql(&push("0", 0..2));
+    expect(new.node(0), 0, 0..2).await;
+}
+
+#[tokio::test]
+async fn transfer_that_fails_after_its_commit_is_not_repeated() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = start(&server).await;
+    server.sql("ALTER TABLE treewarden.inbox_lane ADD CONSTRAINT frozen CHECK (receipt = 0)");
+    server.sql(&push("1", 0..5));
+    expect(app.node(0), 1, 0..5).await;
+    until_reported(app.system(0), "the SQL inbox is failing").await;
+    app.kill(0);
+    assert_eq!(server.sql(PENDING), "5");
+    server.sql("ALTER TABLE treewarden.inbox_lane DROP CONSTRAINT frozen");
+    server.sql(&push("1", 5..6));
+    app.restart(0).await.unwrap();
+    expect(app.node(0), 1, 0..6).await;
+}
+
+#[tokio::test]
+async fn app_in_the_same_database_outlasts_a_lossy_failover() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.url();
+    let build = lists(&url, EXPOSED);
+    let single = TestClusterBuilder::new(1).configure(move |config| config.database_url(&url));
+    let app = single.start(build).await.unwrap();
+    until_sql(&server, "SELECT to_regproc('treewarden.send') IS NULL", "f").await;
+    // The copy has these rows, but not their transfer.
+    let blocker = connect(&server.url()).await;
+    blocker
+        .batch_execute("BEGIN; LOCK treewarden.inbox_lane")
+        .await
+        .unwrap();
+    server.sql(&push("1", 0..5));
+    server.take_copy();
+    blocker.batch_execute("COMMIT").await.unwrap();
+    server.sql(&push("1", 900..901));
+    expect(app.node(0), 1, (0..5).chain([900])).await;
+    server.fail_over_to_copy();
+    server.sql(&push("1", 5..7));
+    expect(app.node(0), 1, 0..7).await;
+}
+
+#[tokio::test]
+async fn new_command_waits_in_order_for_the_release_that_exposes_it() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.trusted_url_at(server.port);
+    let replicas = TestClusterBuilder::new(2).cluster_on_postgres(&url);
+    let mut app = replicas.start(lists(&url, &["push_length"])).await.unwrap();
+    app.stop(1).await;
+    app.restart_with(1, lists(&url, EXPOSED)).await.unwrap();
+    let exposed = "SELECT count(*) FROM treewarden.inbox_command WHERE command = 'push'";
+    until_sql(&server, exposed, "1").await;
+    server.sql(&format!(
+        r#"{} SELECT treewarden.send('lists', n::text, 'push_length', '{{"text": "a"}}')
+        FROM generate_series(0, 63) AS n"#,
+        push("n % 64", 100..164)
+    ));
+    let waits = "SELECT count(*) > 0 FROM treewarden.inbox WHERE error ~ 'not exposed'";
+    until_sql(&server, waits, "t").await;
+    app.stop(0).await;
+    for number in 100..164 {
+        expect(app.node(1), number % 64, [number.into(), 1]).await;
+    }
+    assert_eq!(
+        server.sql("SELECT count(*) FROM treewarden.inbox_dead"),
+        "0"
+    );
+}
+
+#[tokio::test]
+async fn removed_command_is_refused_and_a_second_app_needs_its_own_schema() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = start(&server).await;
+    app.stop(0).await;
+    server.sql("SELECT treewarden.send('lists', '1', 'fail')");
+    app.restart_with(0, lists(&server.url(), &["push"]))
+        .await
+        .unwrap();
+    let dead = "SELECT error FROM treewarden.inbox_dead";
+    until_sql(&server, dead, "the command is not exposed").await;
+    assert_eq!(
+        server.sql("SELECT command FROM treewarden.inbox_command"),
+        "push"
+    );
+
+    let start_other = async |schema: &'static str| {
+        let dir = treewarden_test_support::temp_dir();
+        let system = treewarden::runtime::System::new("other");
+        let config = AppConfig::new("other").data_dir(dir.path());
+        let mut other = App::open(&system, config).await.unwrap();
+        let lists = other.entities::<List>().unwrap();
+        let inbox = || SqlInbox::new(&PostgresTarget::new(&server.url()).unwrap()).schema(schema);
+        assert!(other.sql_inbox(inbox().expose(&lists, "missing")).is_err());
+        assert!(other.sql_inbox(inbox().schema("a\"b")).is_err());
+        let sender = other.sql_inbox(inbox().expose(&lists, "push")).unwrap();
+        assert!(other.sql_inbox(inbox()).is_err());
+        let tree = treewarden::prelude::Supervisor::one_for_one("other").child(other.child());
+        let tree = tree.start(&system).await.unwrap();
+        (system, (lists, sender), tree, dir)
+    };
+    let (system, _, _tree, _dir) = start_other("treewarden").await;
+    until_reported(&system, "has the inbox of the app test").await;
+    let (_system, other, _tree, _dir) = start_other("other-app").await;
+    until_sql(
+        &server,
+        "SELECT to_regproc('\"other-app\".send') IS NULL",
+        "f",
+    )
+    .await;
+    server.sql(&push("1", 0..2));
+    server.sql(&push("1", 5..6).replace("treewarden", "\"other-app\""));
+    expect(app.node(0), 1, 0..2).await;
+    expect(&other, 1, 5..6).await;
+}
