@@ -4,7 +4,9 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::join_all;
 use treewarden_persistence::storage::{AsyncStorage, Epoch, Postgres};
-use treewarden_persistence::{AppendError, Appending, Expected, NewEvent, Store, StoreOptions};
+use treewarden_persistence::{
+    AppendError, Appending, Expected, Journal, NewEvent, Store, StoreOptions,
+};
 use treewarden_test_support::{soon, until};
 
 use super::proxy::{Cut, Proxy};
@@ -25,6 +27,15 @@ async fn ranges(process: &Process, count: usize, connections: usize) -> Vec<Stor
         stores.push(open(storage.store(format!("ranges/{range}"))).await);
     }
     stores
+}
+
+/// Keeps the journals in memory, so that a write needs no read, which would be fenced first.
+async fn held(stores: &[Store]) -> Vec<Journal> {
+    let journals: Vec<_> = stores.iter().map(|store| store.journal("a")).collect();
+    for journal in &journals {
+        journal.load().await.unwrap();
+    }
+    journals
 }
 
 fn write(store: &Store, payload: &[u8]) -> Appending {
@@ -100,7 +111,7 @@ async fn commit_changes_two_rows_and_is_not_planned_again() {
     let url = server.trusted_url_at(proxy.port);
     let process = Process::new(url.replace("=disable", "=prefer"), "commit_cost");
     let stores = ranges(&process, 8, 1).await;
-    let journals: Vec<_> = stores.iter().map(|store| store.journal("a")).collect();
+    let journals = held(&stores).await;
     let round = || write_all(stores.iter().map(|store| write(store, b"")));
     round().await;
     round().await;
@@ -128,10 +139,7 @@ async fn up_to_four_statements_are_in_flight_and_reads_keep_a_connection() {
     };
     for (schema, connections, slots) in [("commit_four", 10, 4), ("commit_two", 3, 2)] {
         let stores = ranges(&Stall::process(server, schema), 10, connections).await;
-        let journals: Vec<_> = stores.iter().map(|store| store.journal("a")).collect();
-        for journal in &journals {
-            journal.load().await.unwrap();
-        }
+        let _journals = held(&stores).await;
         let stall = Stall::before_commit(server, schema);
         let mut writes = Vec::new();
         for store in &stores {
@@ -155,7 +163,7 @@ async fn claim_or_the_end_of_a_timeline_stops_commits_at_once() {
         return;
     };
     let stores = ranges(&Process::new(server.url(), "commit_claimed"), 3, 1).await;
-    let _journals: Vec<_> = stores.iter().map(|store| store.journal("a")).collect();
+    let _journals = held(&stores).await;
     write_all(stores.iter().map(|store| write(store, b"kept"))).await;
     let successor = Postgres::at(server.url()).schema("commit_claimed");
     let mut successor = successor.store("ranges/0");
@@ -239,7 +247,7 @@ async fn rejected_or_locked_store_does_not_affect_its_statement() {
     let proxy = Proxy::to(server.port);
     let process = Process::new(server.trusted_url_at(proxy.port), "commit_mixed");
     let stores = ranges(&process, 5, 1).await;
-    let _journals: Vec<_> = stores.iter().map(|store| store.journal("a")).collect();
+    let _journals = held(&stores).await;
     write_all(stores.iter().map(|store| write(store, b"first"))).await;
     server.sql(
         "SET search_path = commit_mixed;
@@ -280,6 +288,7 @@ async fn prepared_commit_whose_connection_breaks_is_written_once() {
     let process = Process::new(server.trusted_url_at(proxy.port), "commit_cuts");
     let store = ranges(&process, 1, 1).await.remove(0);
     let journal = store.journal("a");
+    journal.load().await.unwrap();
     for cut in [Cut::After, Cut::Before] {
         for _ in 0..3 {
             write(&store, b"").await.unwrap();
@@ -299,6 +308,7 @@ async fn commits_continue_if_the_session_loses_its_statements() {
     let process = Stall::process(server, "commit_forgetful");
     let store = ranges(&process, 1, 1).await.remove(0);
     let journal = store.journal("a");
+    journal.load().await.unwrap();
     server.sql(
         "SET search_path = commit_forgetful;
          CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql
