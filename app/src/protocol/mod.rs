@@ -48,6 +48,8 @@ mod request;
 mod selection;
 mod senders;
 mod service;
+#[cfg(feature = "postgres")]
+pub(crate) mod sql_inbox;
 pub(crate) mod subscriptions;
 mod suspect;
 #[cfg(test)]

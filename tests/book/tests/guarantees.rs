@@ -133,7 +133,14 @@ fn only_end_to_end_tests_can_be_skipped() {
         .split('"')
         .skip(1)
         .step_by(2);
-    let exempt = ["examples/gamedays", "tests", "tests/book", "tests/support"];
+    // The test of `loyalty` needs a feature, so it is in no tier that needs only Rust.
+    let exempt = [
+        "examples/gamedays",
+        "examples/loyalty",
+        "tests",
+        "tests/book",
+        "tests/support",
+    ];
     for member in
         members.filter(|member| !exempt.contains(member) && !member.starts_with("benches"))
     {

@@ -26,6 +26,7 @@ use self::schema::Inbox;
 use crate::base::{AppError, Range};
 use crate::deployment::{StartOrder, Wiring};
 use crate::features::read_models::postgres::Pool;
+use crate::protocol::sql_inbox::SERVICE;
 
 /// The connections of a process, apart from the watcher's. Read models cannot take them.
 const CONNECTIONS: usize = 4;
@@ -53,7 +54,7 @@ pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSend
     let served = inbox.clone();
     let serve =
         move |_, store, request| transfer::run(shared.clone(), served.clone(), store, request);
-    wiring.services.add(transfer::SERVICE, serve);
+    wiring.services.add(SERVICE, serve);
 
     let shared = wiring.shared.clone();
     let watched = inbox.clone();

@@ -1,35 +1,22 @@
-//! [`Receipt`]: the rows of the inbox that one commit has added to a queue of messages.
+//! Reads and expires [`Receipt`]s.
 //!
 //! The receipts of a lane are a journal of its range. They are read only if the database has not
 //! recorded the deletion of their rows: after a kill, a failover or a restore.
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use treewarden_persistence::Journal;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::Failure;
 
 use crate::base::read_failure;
 use crate::protocol::Record;
+use crate::protocol::sql_inbox::Receipt;
 use crate::tables::maintenance::delete_to;
 
 /// The number of receipts that are read together, and the number between two expiries.
 const PAGE: u64 = 128;
 pub(super) const EXPIRE_EVERY: u64 = 32;
-
-/// The rows are stored by column.
-#[derive(Default, Serialize, Deserialize)]
-pub(super) struct Receipt {
-    pub(super) at_ms: u64,
-    pub(super) ids: Vec<i64>,
-    /// The column `sent_at`, in Unix microseconds.
-    pub(super) sent_us: Vec<i64>,
-}
-
-impl Record for Receipt {
-    const NAME: &str = "sql-received";
-}
 
 /// Returns the first receipts that remain after a sequence number, each with its own.
 pub(super) async fn after(

@@ -11,7 +11,6 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Row, Transaction};
@@ -20,16 +19,16 @@ use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
 
 use super::commands::encoded_digits;
-use super::receipts::{self, EXPIRE_EVERY, Receipt};
+use super::receipts::{self, EXPIRE_EVERY};
 use super::schema::{Inbox, LANES};
 use crate::base::{Range, range_count};
 use crate::node::Shared;
 use crate::protocol::inspection::Stage;
+use crate::protocol::sql_inbox::{Receipt, Request, Transferred};
 use crate::protocol::{CauseId, Lineage, Message, Record, flow};
 use crate::scheduler::{Scheduler, Sending};
 use crate::tables::{Messaging, RangeState};
 
-pub(super) const SERVICE: &str = "sql-inbox/transfer";
 /// The sender of the messages, for operators.
 const SENDER: &str = "sql";
 
@@ -41,22 +40,6 @@ const PENDING_MAX: usize = 1024;
 const PENDING_EACH: usize = 64;
 const ERROR_BYTES_MAX: usize = 1024;
 const SENT_US: &str = "(extract(epoch FROM sent_at) * 1000000)::bigint";
-
-#[derive(Serialize, Deserialize)]
-pub(super) struct Request {
-    pub(super) lane: u16,
-    /// Whether to search behind the rows of receivers that do not keep up, which can take long.
-    pub(super) may_skip: bool,
-}
-
-#[derive(Serialize, Deserialize)]
-pub(super) enum Transferred {
-    /// The lane has no rows that are due.
-    Nothing,
-    Some,
-    /// The queue has no capacity for the next rows.
-    Full,
-}
 
 pub(super) fn range_of(lane: u16) -> Range {
     Range(lane * range_count() / LANES)

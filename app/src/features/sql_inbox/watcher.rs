@@ -14,8 +14,9 @@ use treewarden_runtime::Failure;
 
 use super::monitor::{Polled, Task};
 use super::schema::{Inbox, LANES, TIMEOUT};
-use super::transfer::{Request, SERVICE, Transferred, range_of};
+use super::transfer::range_of;
 use crate::node::Shared;
+use crate::protocol::sql_inbox::{Request, SERVICE, Transferred};
 
 /// The pause between two polls with notifications, without them, and at least.
 const POLL_LISTENING: Duration = Duration::from_secs(2);
@@ -135,9 +136,10 @@ async fn connect(inbox: &Inbox, signals: Arc<Signals>) -> Result<(Client, Durati
     }
     // The channel has the name of the schema, including its quotes.
     let channel = inbox.schema.replace('"', "\"\"");
-    client
-        .batch_execute(&format!("LISTEN \"{channel}\""))
-        .await?;
+    // A serializable poll could make the transactions of senders fail.
+    let listen =
+        format!("LISTEN \"{channel}\"; SET default_transaction_isolation = 'read committed'");
+    client.batch_execute(&listen).await?;
     Ok((client, POLL_LISTENING))
 }
 
