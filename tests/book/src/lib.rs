@@ -43,6 +43,7 @@ pages! {
     schedules: "concepts/schedules.md",
     schema_evolution: "guides/schema-evolution.md",
     sharding: "concepts/sharding.md",
+    sql: "guides/sql.md",
     standby: "concepts/standby.md",
     subscriptions: "guides/subscriptions.md",
     supervision: "concepts/supervision.md",
