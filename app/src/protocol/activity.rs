@@ -49,7 +49,7 @@ impl Record for Started {
 
     fn of_envelope(record: &Envelope<'_>) -> Result<Self, CodecError> {
         match (record.name, record.version) {
-            (Self::NAME, COMPACT) => Self::of_compact(record),
+            ("", COMPACT) => Self::of_compact(record),
             (name, version) => Self::decode(name, version, record.payload),
         }
     }

@@ -1,16 +1,15 @@
 //! Version 2 of the records of an activity, which format level 3 writes.
 //!
-//! Both records have the activity's key in their envelope. They start with the entity, the function
-//! and the name, each after its length, and the name of the timer follows from those. The input or
-//! a [`Rest`] comes last.
+//! Both records have the activity's key in their envelope, and no name. They consist of the entity,
+//! the function, the activity's name and a body, each after its length, and then the trace if there
+//! is one. The name of the timer follows from those parts. The body is the input, or a [`Rest`].
 
 use bytes::Bytes;
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::plumbing::{numbers, take_number};
 
 use super::{
-    ActivityStage, ActivityTimer, Awaited, CauseId, Envelope, Record, Saved, Started, TimerSet,
-    Trace,
+    ActivityStage, ActivityTimer, Awaited, CauseId, Envelope, Saved, Started, TimerSet, Trace,
 };
 
 pub(crate) const COMPACT: u32 = 2;
@@ -18,7 +17,7 @@ pub(crate) const COMPACT: u32 = 2;
 /// The journal of a range that has records of level 3. Its suffix gives a backup that level.
 pub(crate) const LEVEL_3: &str = "level@3";
 
-/// A timer's stage, delay, command, place of the outcome, progress, repliers, trace and cause, and
+/// A timer's stage, delay, command, place of the outcome, progress, repliers and cause, and
 /// whether it replaces another.
 type Rest = (
     usize,
@@ -27,10 +26,12 @@ type Rest = (
     (usize, usize),
     Option<Saved>,
     Vec<u16>,
-    Option<Trace>,
     Option<CauseId>,
     bool,
 );
+
+/// Stands for a name that equals that of the function. No text has this byte.
+const SAME_NAME: &[u8] = b"\xff";
 
 const STAGES: [ActivityStage; 5] = [
     ActivityStage::Done,
@@ -55,61 +56,87 @@ pub(crate) fn take_sized<'a>(from: &mut &'a [u8]) -> Result<&'a [u8], CodecError
     bytes.ok_or_else(|| "the record is truncated".into())
 }
 
-/// Returns the start of a `queued` event, up to the end of the names.
-fn begin(record: &str, entity: &str, timer: ActivityTimer<'_>, queued_ms: u64) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(160);
+/// Returns the payload of a `queued` event, without its trace.
+fn join(entity: &str, timer: ActivityTimer<'_>, body: &[u8], queued_ms: u64) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(128 + body.len());
     let envelope = Envelope {
         id: 0,
         key: timer.key,
         queued_ms,
         attempts: 0,
         order: "",
-        name: record,
+        name: "",
         version: COMPACT,
         payload: &[],
     };
     envelope.put(&mut bytes);
-    for text in [entity, timer.function, timer.name] {
-        put_sized(&mut bytes, text.as_bytes());
+    let is_same = timer.name == timer.function;
+    let name = if is_same {
+        SAME_NAME
+    } else {
+        timer.name.as_bytes()
+    };
+    for part in [entity.as_bytes(), timer.function.as_bytes(), name, body] {
+        put_sized(&mut bytes, part);
     }
     bytes
 }
 
-/// Returns the entity, the timer of the running activity, and the rest of a compact record.
-pub(crate) fn split_compact<'a>(
-    record: &Envelope<'a>,
-) -> Result<(&'a str, ActivityTimer<'a>, &'a [u8]), CodecError> {
-    let mut rest = record.payload;
-    let mut text = || Ok::<_, CodecError>(str::from_utf8(take_sized(&mut rest)?)?);
-    let entity = text()?;
-    let timer = ActivityTimer {
-        stage: ActivityStage::Running,
-        function: text()?,
-        key: record.key,
-        name: text()?,
-    };
-    Ok((entity, timer, rest))
+/// The parts of a compact record.
+pub(crate) struct Compact<'a> {
+    pub(crate) entity: &'a str,
+    /// The timer of the running activity.
+    timer: ActivityTimer<'a>,
+    body: &'a [u8],
+    pub(crate) trace: Option<Trace>,
+}
+
+impl<'a> Compact<'a> {
+    pub(crate) fn of(record: &Envelope<'a>) -> Result<Self, CodecError> {
+        let mut rest = record.payload;
+        let entity = str::from_utf8(take_sized(&mut rest)?)?;
+        let function = str::from_utf8(take_sized(&mut rest)?)?;
+        let name = match take_sized(&mut rest)? {
+            SAME_NAME => function,
+            name => str::from_utf8(name)?,
+        };
+        let body = take_sized(&mut rest)?;
+        let trace = match rest {
+            [] => None,
+            trace => Some(Trace::of_bytes(trace).ok_or("the trace is malformed")?),
+        };
+        let timer = ActivityTimer {
+            stage: ActivityStage::Running,
+            function,
+            key: record.key,
+            name,
+        };
+        Ok(Self {
+            entity,
+            timer,
+            body,
+            trace,
+        })
+    }
 }
 
 impl Started {
-    /// Returns the payload of a `queued` event.
+    /// Returns the payload of a `queued` event, to which a [trace](Trace::put) can be added.
     pub(crate) fn compact(
         entity: &str,
         timer: ActivityTimer<'_>,
         input: &[u8],
         queued_ms: u64,
     ) -> Vec<u8> {
-        let mut bytes = begin(Self::NAME, entity, timer, queued_ms);
-        bytes.extend_from_slice(input);
-        bytes
+        join(entity, timer, input, queued_ms)
     }
 
     pub(super) fn of_compact(record: &Envelope<'_>) -> Result<Self, CodecError> {
-        let (entity, timer, input) = split_compact(record)?;
+        let parts = Compact::of(record)?;
         Ok(Self {
-            entity: entity.into(),
-            timer: timer.to_string(),
-            input: Bytes::copy_from_slice(input),
+            entity: parts.entity.into(),
+            timer: parts.timer.to_string(),
+            input: Bytes::copy_from_slice(parts.body),
         })
     }
 }
@@ -126,26 +153,33 @@ impl TimerSet {
             awaited.outcome,
             awaited.progress,
             awaited.repliers,
-            self.trace,
             self.cause,
             self.replaces,
         );
-        let mut bytes = begin(Self::NAME, &self.entity, timer, due_ms);
-        cbor::encode(&rest, &mut bytes).expect("plain data can be encoded");
+        let mut body = Vec::with_capacity(32 + self.command.len());
+        cbor::encode(&rest, &mut body).expect("plain data can be encoded");
+        let mut bytes = join(&self.entity, timer, &body, due_ms);
+        if let Some(trace) = self.trace {
+            trace.put(&mut bytes);
+        }
         Some(bytes)
     }
 
     pub(super) fn of_compact(record: &Envelope<'_>) -> Result<Self, CodecError> {
-        let (entity, timer, rest) = split_compact(record)?;
-        let (stage, delay_ms, command, outcome, progress, repliers, trace, cause, replaces): Rest =
-            cbor::decode(rest)?;
+        let parts = Compact::of(record)?;
+        let (stage, delay_ms, command, outcome, progress, repliers, cause, replaces): Rest =
+            cbor::decode(parts.body)?;
         let stage = *STAGES.get(stage).ok_or("the stage is unknown")?;
         Ok(Self {
-            entity: entity.into(),
-            name: ActivityTimer { stage, ..timer }.to_string(),
+            entity: parts.entity.into(),
+            name: ActivityTimer {
+                stage,
+                ..parts.timer
+            }
+            .to_string(),
             delay_ms,
             command,
-            trace,
+            trace: parts.trace,
             activity: Some(Awaited {
                 outcome,
                 progress,

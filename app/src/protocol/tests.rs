@@ -194,10 +194,7 @@ fn compact_records_keep_their_format_and_equal_the_long_ones() {
         name: "a/b",
     };
     let queued = Started::compact("t/1", name, b"in", 9);
-    assert_eq!(
-        queued[16..],
-        *b"\0\x09\0\0\x08activity\x02\x03t/1\x01f\x03a/bin"
-    );
+    assert_eq!(queued[16..], *b"\0\x09\0\0\0\x02\x03t/1\x01f\x03a/b\x02in");
     let started = Started::of_envelope(&envelope(&queued).unwrap()).unwrap();
     assert_eq!(started.timer, name.to_string());
     assert_eq!(started.input, "in");
@@ -211,7 +208,8 @@ fn compact_records_keep_their_format_and_equal_the_long_ones() {
             .clone()
             .queued("t/1".into(), started.timer.clone(), true, 4, is_compact)
     });
-    let expected = b"\0\x09\0\0\x05timer\x02\x03t/1\x01f\x03a/b\x89\x04\x05\x43cmd\x82\x01\x02\xf6\x80\xf6\xf6\xf5";
+    let expected =
+        b"\0\x09\0\0\0\x02\x03t/1\x01f\x03a/b\x0e\x88\x04\x05\x43cmd\x82\x01\x02\xf6\x80\xf6\xf5";
     assert_eq!(compact[16..], *expected);
     let decode = |queued| TimerSet::of_envelope(&envelope(queued)?).map(|set| set.encode());
     assert_eq!(decode(&compact).unwrap(), decode(&long).unwrap());

@@ -37,6 +37,33 @@ impl Trace {
         (request.is_some() || parent.is_some()).then_some(Self(request, parent, depth + 1))
     }
 
+    /// Appends the form that ends a compact record. Its length shows which parts it has.
+    pub(crate) fn put(self, into: &mut Vec<u8>) {
+        let Self(request, parent, depth) = self;
+        let is_sampled = parent.is_some_and(|parent| parent.3);
+        into.push(depth << 1 | u8::from(is_sampled));
+        let parent = parent
+            .into_iter()
+            .flat_map(|(high, low, span, _)| [high, low, span]);
+        let numbers = request.map(NonZeroU64::get).into_iter().chain(parent);
+        into.extend(numbers.flat_map(u64::to_le_bytes));
+    }
+
+    pub(super) fn of_bytes(bytes: &[u8]) -> Option<Self> {
+        let (first, rest) = bytes.split_first()?;
+        let number = |bytes: &[u8; 8]| u64::from_le_bytes(*bytes);
+        let (request, parent) = match rest.as_chunks() {
+            ([request], []) => (Some(request), None),
+            ([high, low, span], []) => (None, Some([high, low, span])),
+            ([request, high, low, span], []) => (Some(request), Some([high, low, span])),
+            _ => return None,
+        };
+        let request = request.map(number).and_then(NonZeroU64::new);
+        let parent = parent.map(|parent| parent.map(number));
+        let parent = parent.map(|[high, low, span]| (high, low, span, first & 1 == 1));
+        Some(Self(request, parent, first >> 1))
+    }
+
     pub(crate) fn parent(self) -> Option<TraceContext> {
         let (high, low, span_id, is_sampled) = self.1?;
         Some(TraceContext {
@@ -55,6 +82,25 @@ impl Trace {
         match self.parent() {
             Some(parent) => context.with_trace_parent(parent.to_string()),
             None => context,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn compact_form_keeps_each_part() {
+        let request = NonZeroU64::new(9);
+        for trace in [
+            Trace(request, None, 1),
+            Trace(None, Some((1, 2, 3, true)), DEPTH_MAX),
+            Trace(request, Some((1, 2, 3, false)), 2),
+        ] {
+            let mut bytes = Vec::new();
+            trace.put(&mut bytes);
+            assert_eq!(Trace::of_bytes(&bytes), Some(trace));
         }
     }
 }

@@ -336,13 +336,16 @@ impl Recorder {
                     .queued_with(lineage.key(flow), &receiver, now_ms);
                     writes.add(&state.messages, writer, None, QUEUED, queued);
                 }
-                Effect::Deliver(outbox, queued) => {
+                Effect::Deliver(outbox, mut queued) => {
                     let record = Envelope::take(&queued);
-                    // The compact record of an activity names its entity.
-                    let is_known = record.is_some_and(|record| record.version == COMPACT)
+                    let tag = record.map(|record| record.key as u64);
+                    // The compact record of an activity has its entity and its trace.
+                    let is_compact = record.is_some_and(|record| record.version == COMPACT)
                         && QueueKind::Activity.has(&outbox);
-                    if !is_known || trace.is_some() || has_tenant {
-                        let tag = record.map(|record| record.key as u64);
+                    if let Some(trace) = trace.filter(|_| is_compact) {
+                        trace.put(&mut queued);
+                    }
+                    if !is_compact || has_tenant {
                         tags.entry(outbox.clone()).or_default().extend(tag);
                     }
                     let outbox = state.added_queue(messaging, &outbox);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use treewarden::app::prelude::*;
 use treewarden::app::{Admin, App, Entities, EntityOptions};
-use treewarden::runtime::Failure;
+use treewarden::runtime::{ActionOrder, Failure, MessageContext};
 use treewarden::testkit::{NodeFault, TestCluster, TestClusterBuilder};
 use treewarden_test_support::temp_dir;
 
@@ -16,6 +16,7 @@ use crate::app::simulate_small;
 
 const SECOND: Duration = Duration::from_secs(1);
 const URL: &str = "postgres://simulated";
+const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 /// The number of requests in a measurement.
 const COUNT: u64 = 100;
 
@@ -60,9 +61,16 @@ impl Job {
     }
 }
 
+/// Returns its input, plus one if it runs in [`TRACE`].
 async fn work(_: ActivityContext, seconds: u32) -> Result<u32, ActivityError> {
     sleep(seconds * SECOND).await;
-    Ok(seconds)
+    let context = MessageContext::inherited();
+    let is_traced = context.is_some_and(|context| {
+        context
+            .trace_parent()
+            .is_some_and(|parent| parent.contains(TRACE))
+    });
+    Ok(seconds + u32::from(is_traced))
 }
 
 #[derive(Serialize, Deserialize, Stored)]
@@ -151,9 +159,13 @@ async fn outcomes(service: &Service, key: u64) -> Vec<Outcome<u32>> {
     finished.unwrap().outcomes
 }
 
+/// Runs a job in a trace, as an HTTP request does.
 async fn run_job(service: &Service, key: u64) {
-    service.jobs.of(key).start(0).await.unwrap();
-    assert_eq!(outcomes(service, key).await, [Outcome::Done(0)]);
+    let context =
+        MessageContext::new().with_trace_parent(format!("00-{TRACE}-00f067aa0ba902b7-01"));
+    let starting = context.scope(async { service.jobs.of(key).start(0).await });
+    starting.await.unwrap();
+    assert_eq!(outcomes(service, key).await, [Outcome::Done(1)]);
 }
 
 fn pending(cluster: &Cluster) -> f64 {
@@ -211,7 +223,7 @@ fn job_takes_two_commits_and_five_rows() {
         let cluster = single().await;
         let run = async |key| run_job(cluster.node(0), key).await;
         join_all((0..COUNT).map(&run)).await;
-        check_cost(&cluster, COUNT, [0.3, 2.2, 5.0, 230.0], run).await;
+        check_cost(&cluster, COUNT, [0.3, 2.2, 5.0, 240.0], run).await;
     });
 }
 
@@ -237,7 +249,7 @@ fn finished_activity_stays_finished_although_its_queue_has_no_event_for_that() {
         let mut actions = cluster.system(0).actions().all().into_iter();
         let pause =
             actions.find(|action| action.path.ends_with("/deliveries") && action.verb == "pause");
-        let order = treewarden::runtime::ActionOrder::by("test").value("activity/work");
+        let order = ActionOrder::by("test").value("activity/work");
         pause.unwrap().act(order).await.unwrap();
         cluster.node(0).jobs.of(1).start(0).await.unwrap();
         cluster.kill(0);

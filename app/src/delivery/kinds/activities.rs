@@ -15,8 +15,8 @@ use crate::entity::Run;
 use crate::node::Shared;
 use crate::protocol::inspection::{Listed, Stage};
 use crate::protocol::{
-    ActivityTimer, COMPACT, Cause, Ended, Envelope, IS_PENDING, QueueKind, RENEW, Record, Renewal,
-    Sender, Started, envelope, failure, name_of, split_compact,
+    ActivityTimer, COMPACT, Cause, Compact, Ended, Envelope, IS_PENDING, QueueKind, RENEW, Record,
+    Renewal, Sender, Started, envelope, failure, name_of,
 };
 use crate::scheduler::{Applied, Pending, Policy, QueueEvent, Terms};
 use crate::tables::{Queue, RangeState, serve_range};
@@ -91,10 +91,11 @@ impl Policy for Activities {
             pending.senders.add(tag);
         }
         if record.version == COMPACT {
-            // A note follows only if there is more to know.
+            // A note follows only if it has a tenant.
+            let Compact { entity, trace, .. } = Compact::of(&record)?;
             let sender = Sender {
-                from: name_of(split_compact(&record)?.0),
-                trace: None,
+                from: name_of(entity),
+                trace,
                 tenant: None,
             };
             pending.senders.expect(tag, sender);
