@@ -78,11 +78,13 @@ where
             None
         }
     };
+    if let Some(Ok(Ok(reply))) = ended {
+        return Ok(reply);
+    }
     let mut pending = FuturesUnordered::new();
     let mut is_in_doubt = false;
     let mut is_refused = false;
     match ended {
-        Some(Ok(Ok(reply))) => return Ok(reply),
         Some(ended) => pending.push(ready(ended).left_future().left_future()),
         None if has_key => pending.extend(
             first

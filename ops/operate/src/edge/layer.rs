@@ -93,7 +93,7 @@ where
         let arrived = request.headers().get(TRACE_PARENT);
         let arrived = arrived.and_then(|parent| parent.to_str().ok());
         let arrived = arrived.and_then(|parent| parent.parse::<TraceContext>().ok());
-        let arrived = arrived.map(|parent| parent.to_string());
+        let arrived = arrived.map(TraceContext::to_shared);
         let (span, own) = announced(|| span(&request, id, arrived.as_deref()));
         let mut context = MessageContext::new().with_request_id(id);
         // W3C Trace Context discards the state if the parent is missing or invalid.
@@ -102,7 +102,7 @@ where
             context = context.with_trace_state(states.filter_map(|state| state.to_str().ok()));
         }
         // Without the `Traces` layer, the caller's trace is propagated unchanged.
-        if let Some(parent) = own.or_else(|| arrived.map(Into::into)) {
+        if let Some(parent) = own.or(arrived) {
             context = context.with_trace_parent(parent);
         }
         let answer = Answer {
@@ -126,15 +126,12 @@ fn span(request: &Request, id: NonZeroU64, parent: Option<&str>) -> Span {
     let method = request.method().as_str();
     let route = request.extensions().get::<MatchedPath>();
     let route = route.map(MatchedPath::as_str);
-    let name = match route {
-        Some(route) => format!("{method} {route}"),
-        None => method.to_owned(),
-    };
+    let separator = if route.is_some() { " " } else { "" };
     tracing::info_span!(
         target: "treewarden::request",
         parent: None,
         "request",
-        otel.name = name,
+        otel.name = %format_args!("{method}{separator}{}", route.unwrap_or_default()),
         otel.kind = "server",
         otel.status_code = Empty,
         trace_parent = parent,
@@ -167,9 +164,9 @@ impl Answer {
         self.measured.end(status.as_u16());
         let headers = response.headers_mut();
         // The handler may have set its own ID.
-        if let Ok(id) = HeaderValue::from_str(&self.id.to_string()) {
-            headers.entry(REQUEST_ID).or_insert(id);
-        }
+        headers
+            .entry(REQUEST_ID)
+            .or_insert_with(|| self.id.get().into());
         // HTTP/2 has no such header. The server closes those connections after the shutdown.
         // A WebSocket handshake needs its own value.
         let is_upgrade = status == StatusCode::SWITCHING_PROTOCOLS;

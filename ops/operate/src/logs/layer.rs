@@ -25,6 +25,7 @@ use super::{
     ChangeError, LevelChange, LogCounts, Scope,
     levels::{Enabled, Levels},
     line::{Entry, Service},
+    span_fields::SpanFields,
     writer::Writer,
 };
 use crate::traces::{Attributes, Value, trace_of};
@@ -283,8 +284,8 @@ where
             let span = cx.event_span(event)?;
             span.scope().find_map(|span| {
                 let extensions = span.extensions();
-                match extensions.get::<SpanFields>()?.0.get("path")? {
-                    Value::Text(path) => Some(path.clone()),
+                match extensions.get::<SpanFields>()?.get("path")? {
+                    Value::Text(path) => Some(path),
                     _ => None,
                 }
             })
@@ -317,28 +318,21 @@ impl Visit for Path {
 
 struct Ecs(Arc<Shared>);
 
-/// The fields of a span, which are stored in its extensions.
-struct SpanFields(Attributes);
-
 impl<S> Layer<S> for Ecs
 where
     S: Subscriber + for<'l> LookupSpan<'l>,
 {
     fn on_new_span(&self, attributes: &SpanAttributes<'_>, id: &Id, cx: Context<'_, S>) {
         if let Some(span) = cx.span(id) {
-            let mut fields = Attributes::default();
-            attributes.record(&mut fields);
-            // A span's field `message` is a message label, and would collide with an event's text.
-            fields.take("message");
-            span.extensions_mut().insert(SpanFields(fields));
+            span.extensions_mut().insert(SpanFields::of(attributes));
         }
     }
 
     fn on_record(&self, id: &Id, values: &Record<'_>, cx: Context<'_, S>) {
         if let Some(span) = cx.span(id)
-            && let Some(SpanFields(fields)) = span.extensions_mut().get_mut()
+            && let Some(fields) = span.extensions_mut().get_mut::<SpanFields>()
         {
-            values.record(fields);
+            fields.record(values);
         }
     }
 
@@ -346,8 +340,8 @@ where
         let span = cx.event_span(event);
         let mut fields = Attributes::default();
         for span in span.iter().flat_map(|span| span.scope().from_root()) {
-            if let Some(SpanFields(outer)) = span.extensions().get() {
-                fields.extend(outer);
+            if let Some(outer) = span.extensions().get::<SpanFields>() {
+                outer.add_to(&mut fields);
             }
         }
         event.record(&mut fields);

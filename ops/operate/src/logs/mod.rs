@@ -36,6 +36,7 @@ mod layer;
 mod levels;
 mod line;
 mod offer;
+mod span_fields;
 mod writer;
 
 pub use install::InstalledLogs;

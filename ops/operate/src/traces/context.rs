@@ -1,8 +1,12 @@
 //! The `traceparent` header of W3C Trace Context, level 1.
 
-use std::{fmt, str::FromStr, sync::LazyLock};
+use std::io::Write;
+use std::sync::{Arc, LazyLock};
+use std::{fmt, str::FromStr};
 
 use treewarden_base::random::{SharedRandom, fresh_seed};
+
+const HEADER_BYTES: usize = 55;
 
 /// The identity of a span, and its trace's sampling decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -56,6 +60,13 @@ impl TraceContext {
             span_id: id(),
             ..self
         }
+    }
+
+    /// Returns the `traceparent` with one allocation.
+    pub(crate) fn to_shared(self) -> Arc<str> {
+        let mut header = [0; HEADER_BYTES];
+        write!(&mut header[..], "{self}").expect("the header has a fixed length");
+        str::from_utf8(&header).expect("it is ASCII").into()
     }
 }
 

@@ -173,7 +173,7 @@ where
             }
             (None, None) => return,
         };
-        announce(|| context.to_string().into());
+        announce(|| context.to_shared());
         let recording = (context.is_sampled && self.keep.is_some()).then(|| {
             let mut kept = Attributes::default();
             attributes.record(&mut kept);

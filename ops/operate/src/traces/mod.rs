@@ -25,6 +25,7 @@ pub use context::{NoTraceParent, TraceContext};
 pub use layer::Traces;
 #[cfg(feature = "otlp")]
 pub use otlp::{Otlp, OtlpBuilder, OtlpCounts, OtlpError};
+pub(crate) use span::error_chain;
 pub use span::{
     ATTRIBUTES_MAX, Attributes, EVENTS_MAX, FinishedSpan, SpanEvent, SpanKind, TEXT_BYTES_MAX,
     Value,

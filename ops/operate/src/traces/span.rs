@@ -144,13 +144,6 @@ impl Attributes {
         }
     }
 
-    /// Copies all attributes from `others`, replacing those with the same name.
-    pub(crate) fn extend(&mut self, others: &Self) {
-        for (name, value) in &others.pairs {
-            self.set(name.clone(), value.clone());
-        }
-    }
-
     pub(crate) fn take(&mut self, name: &str) -> Option<Value> {
         let at = self.pairs.iter().position(|(other, _)| other == name)?;
         Some(self.pairs.remove(at).1)
@@ -202,16 +195,21 @@ impl Visit for Attributes {
     }
 
     fn record_error(&mut self, field: &Field, value: &(dyn std::error::Error + 'static)) {
-        let mut text = value.to_string();
-        let mut cause = value.source();
-        while let Some(error) = cause {
-            text += &format!(": {error}");
-            cause = error.source();
-        }
-        self.set(field.name(), &*text);
+        self.set(field.name(), &*error_chain(value));
     }
 
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
         self.set(field.name(), &*format!("{value:?}"));
     }
+}
+
+/// Returns the message of an error, followed by those of its sources.
+pub(crate) fn error_chain(value: &dyn std::error::Error) -> String {
+    let mut text = value.to_string();
+    let mut cause = value.source();
+    while let Some(error) = cause {
+        text += &format!(": {error}");
+        cause = error.source();
+    }
+    text
 }
