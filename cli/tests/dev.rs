@@ -167,19 +167,9 @@ fn database_of_the_shell_is_never_used() {
         let mut dev = dev(&dir, "env | grep ^TREEWARDEN__");
         said(&dev.envs(variables.iter().copied()).output().unwrap())
     };
-    let (text, _) = run(&[
-        ("TREEWARDEN__DATABASE_URL", "postgres://production"),
-        ("TREEWARDEN__CLUSTER", "postgres"),
-        ("TREEWARDEN__BACKUP_DIR", "production"),
-        ("TREEWARDEN__LOG", "debug"),
-    ]);
-    assert!(
-        !text.contains("production") && !text.contains("CLUSTER="),
-        "{text}"
-    );
-    for expected in ["ignoring", "NODE_FILE=", "LOG=debug"] {
-        assert!(text.contains(expected), "{text}");
-    }
+    let (text, code) = run(&[("TREEWARDEN__DATABASE_URL", "postgres://production")]);
+    assert!(text.contains("--database-url") && code == Some(2), "{text}");
+    assert!(!text.contains("production"), "{text}");
 
     let file = path_in(&dir, "shop.toml");
     std::fs::write(&file, "database_url = 'postgres://production'").unwrap();

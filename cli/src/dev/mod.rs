@@ -78,6 +78,11 @@ pub(crate) enum DevError {
     TooFewNodes,
     #[error("{} sets database_url; pass --database-url, or unset TREEWARDEN_CONFIG", .0.display())]
     DatabaseInFile(PathBuf),
+    #[error(
+        "TREEWARDEN__DATABASE_URL is set, so this shell may have the settings of a deployment; \
+         unset them, or pass that URL as --database-url"
+    )]
+    DatabaseInShell,
     #[error("all nodes have exited; their last lines are above")]
     AllExited,
     #[error(transparent)]
@@ -88,7 +93,10 @@ impl DevError {
     pub(crate) fn is_of_input(&self) -> bool {
         matches!(
             self,
-            Self::Spawn { .. } | Self::TooFewNodes | Self::DatabaseInFile(_)
+            Self::Spawn { .. }
+                | Self::TooFewNodes
+                | Self::DatabaseInFile(_)
+                | Self::DatabaseInShell
         )
     }
 }
@@ -121,14 +129,7 @@ async fn run(args: &Args) -> Result<(), DevError> {
     if replicas_url.is_none() && args.nodes < 3 {
         return Err(DevError::TooFewNodes);
     }
-    let withheld = inherited::withheld(replicas_url.as_deref())?;
-    if !withheld.is_empty() {
-        let names = withheld.join(", ");
-        writeln!(
-            io::stdout(),
-            "dev | ignoring {names}; only --database-url selects a database"
-        )?;
-    }
+    inherited::check(replicas_url.as_deref())?;
     let mut layout = Layout::open(&args.dir, args.port, replicas_url)?;
     let nodes = usize::from(args.nodes).max(layout.earlier_nodes());
     layout.grow_to(nodes)?;
@@ -141,7 +142,7 @@ async fn run(args: &Args) -> Result<(), DevError> {
             let text = match command {
                 Command::Start(node) => {
                     layout.grow_to(node)?;
-                    let process = Process::start(&args.program, &layout, &withheld, node, &events)?;
+                    let process = Process::start(&args.program, &layout, node, &events)?;
                     processes.insert(node, process);
                     continue;
                 }

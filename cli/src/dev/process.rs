@@ -45,15 +45,10 @@ impl Process {
     pub(super) fn start(
         program: &[OsString],
         layout: &Layout,
-        withheld: &[String],
         node: usize,
         events: &Sender<Event>,
     ) -> Result<Self, DevError> {
-        let mut command = Command::new(&program[0]);
-        for name in withheld {
-            command.env_remove(name);
-        }
-        let mut child = command
+        let mut child = Command::new(&program[0])
             .args(&program[1..])
             .envs(layout.variables(node))
             .process_group(0)
