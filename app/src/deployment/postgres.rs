@@ -86,6 +86,11 @@ impl Schema for PostgresSchema {
     }
 
     #[cfg(feature = "cluster")]
+    fn register_boots(&self, boots: Vec<(String, u64)>) -> StorageFuture<'_, Vec<(String, u64)>> {
+        Box::pin(self.service.register_boots(boots))
+    }
+
+    #[cfg(feature = "cluster")]
     fn open_cluster_table(&self) -> StorageFuture<'_, ()> {
         Box::pin(self.service.open_cluster_table(&self.url))
     }

@@ -28,6 +28,9 @@ pub(crate) trait Schema: Send + Sync {
     fn status(&self) -> SchemaStatus;
 
     #[cfg(feature = "cluster")]
+    fn register_boots(&self, boots: Vec<(String, u64)>) -> StorageFuture<'_, Vec<(String, u64)>>;
+
+    #[cfg(feature = "cluster")]
     fn open_cluster_table(&self) -> StorageFuture<'_, ()>;
 
     #[cfg(feature = "cluster")]

@@ -49,7 +49,7 @@ impl<T: Send + 'static> TestCluster<T> {
         Simulation::forbid_panics();
         let started = Instant::now();
         let nodes = self.running();
-        let mut serving = Vec::new();
+        let mut serving = nodes.clone();
         while started.elapsed() < duration {
             self.harsh_step(&nodes).await;
             let before = std::mem::take(&mut serving);

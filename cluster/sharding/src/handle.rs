@@ -237,22 +237,6 @@ impl Sharding {
         })
     }
 
-    /// Returns the other owners of ranges if this node has a link to none of them. Not part of the
-    /// public API.
-    #[doc(hidden)]
-    pub fn isolated_from(&self) -> Vec<String> {
-        let state = &self.shared.state;
-        let unreachable = state.peers.unreachable(&state.node);
-        let owners = state.table().nodes();
-        let others = owners.iter().filter(|owner| owner.name != state.name);
-        let names = others.map(|other| {
-            unreachable
-                .contains(&other.name)
-                .then(|| other.name.to_string())
-        });
-        names.collect::<Option<_>>().unwrap_or_default()
-    }
-
     /// Returns the assignment and the state of this node.
     pub fn report(&self) -> Report {
         report::report(&self.shared)

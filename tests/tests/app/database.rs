@@ -432,12 +432,17 @@ async fn node_that_starts_on_a_fresh_copy_opens_no_store() {
 
     *url.lock().unwrap() = copy.clone();
     bank.add().await.unwrap();
-    assert!(!is_ready_with(bank.system(3), "another copy").await);
-    // The coordinator may offer ranges to the node, which must not open them.
-    let is_offered = until("an offer", || {
-        (0..256).any(|key| bank.owner(key) == Some(3))
-    });
-    let _ = tokio::time::timeout(Duration::from_secs(5), is_offered).await;
+    let has_refused = async || {
+        let mut problems = (0..3).flat_map(|node| bank.system(node).health().read());
+        problems.find(|problem| {
+            problem
+                .to_string()
+                .contains("not registered in its database")
+        })
+    };
+    assert!(!until_some("a refusal", has_refused).await.blocks_readiness);
+    let problems = bank.system(3).health().read();
+    assert!(problems.iter().any(|problem| problem.blocks_readiness));
     bank.kill(3);
     assert_eq!(on_copy(claims), before);
 

@@ -1,5 +1,6 @@
 //! A node of a cluster, with one store for each range on volumes or in PostgreSQL.
 
+mod boots;
 mod capacity;
 mod clocks;
 mod database_access;
@@ -22,6 +23,7 @@ use treewarden_sharding::{Authority, Sharding, ShardingConfig, Stores};
 use treewarden_supervisor::{Child, Supervisor};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
+use self::boots::Boots;
 use self::peers::{ClusterAgreement, Peers};
 use super::database::{Database, store_name};
 use super::database_monitor::DatabaseMonitor;
@@ -116,7 +118,7 @@ impl Foundation {
     async fn with_voters(
         system: &System,
         config: &mut AppConfig,
-        node: NodeConfig,
+        mut node: NodeConfig,
     ) -> Result<Self, AppError> {
         let voters = voter_count(&node)?;
         let name = &*config.name;
@@ -128,16 +130,24 @@ impl Foundation {
         let database = Database::of(config, Some(node.cluster_identity().0))?;
         let membership = Membership::of(&node);
         let mut has_data = false;
+        let mut boots = None;
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
             has_data = !database.store_names().await?.is_empty();
+            let admission = Boots::read(&*database.service).await?;
+            node = node.admission(admission.clone());
+            boots = Some((admission, database.service.clone()));
         }
         let node = Arc::new(Node::start(system, node).await?);
         dir.record().await?;
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
-        let mut children = vec![consensus.child()];
+        let mut children = Vec::new();
+        if let Some((boots, schema)) = boots {
+            children.push(boots.child(name, node.clone(), schema, config.formats.clone()));
+        }
+        children.push(consensus.child());
         let monitor = database
             .as_ref()
             .map(|database| DatabaseMonitor::register(system, name, database, true));

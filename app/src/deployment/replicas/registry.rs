@@ -10,7 +10,6 @@ use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
-use treewarden_cluster::node::Admission;
 use treewarden_cluster::partition::{PartitionPolicy, Verdict, View};
 use treewarden_persistence::storage::cluster_table::{Request, Verb};
 use treewarden_runtime::{Failure, HealthProblem};
@@ -61,10 +60,6 @@ impl PartitionPolicy for ByDatabase {
 
     fn is_advisory(&self) -> bool {
         true
-    }
-
-    fn admits(&self, sender: &NodeId) -> bool {
-        self.trust.admits(sender)
     }
 }
 

@@ -43,7 +43,12 @@ pub(super) type Stores = BTreeMap<String, Stored>;
 
 /// The data of a server: its schemas by URL and name.
 #[derive(Clone, Default)]
-pub(crate) struct Contents(BTreeMap<String, Stores>, BTreeMap<String, ClusterTable>);
+pub(crate) struct Contents {
+    stores: BTreeMap<String, Stores>,
+    tables: BTreeMap<String, ClusterTable>,
+    /// The schema, the name and the boot of each node of a cluster with voters.
+    boots: Vec<(String, String, u64)>,
+}
 
 #[derive(Default)]
 pub(crate) struct Database {
@@ -78,7 +83,7 @@ pub(super) enum Via {
 
 impl Database {
     pub(crate) fn is_used(&self) -> bool {
-        !self.contents.0.is_empty()
+        !self.contents.stores.is_empty()
     }
 
     pub(crate) fn set_route(&mut self, machine: &str, route: DatabaseRoute) {
@@ -101,13 +106,17 @@ impl Database {
     }
 
     pub(crate) fn rows(&mut self) -> impl Iterator<Item = &mut MemoryRows> {
-        let stores = self.contents.0.values_mut().flat_map(Stores::values_mut);
+        let stores = self
+            .contents
+            .stores
+            .values_mut()
+            .flat_map(Stores::values_mut);
         stores.map(|store| &mut store.rows)
     }
 
     /// Copies the replicas' schemas of a URL like a dump, and returns the URL of the copy.
     pub(crate) fn copy(&mut self, url: &str) -> String {
-        let Contents(stores, tables) = &mut self.contents;
+        let Contents { stores, tables, .. } = &mut self.contents;
         let copy = format!("{url}/copy-{}", stores.len());
         let prefix = format!("{url} ");
         for (schema, table) in tables.clone() {
@@ -194,7 +203,11 @@ impl Connection {
             return Err(outage("the connection was closed"));
         }
         server.requests += 1;
-        let stores = server.contents.0.entry(self.schema.clone()).or_default();
+        let stores = server
+            .contents
+            .stores
+            .entry(self.schema.clone())
+            .or_default();
         let (timeline, status) = &mut *self.known.locked();
         let previous = status.timeline.replace(server.timeline);
         if previous.is_some_and(|previous| previous != server.timeline) {
@@ -245,6 +258,19 @@ impl Schema for Connection {
         self.request(|stores, timeline| forget_tokens(stores, timeline.number))
     }
 
+    fn register_boots(&self, boots: Vec<(String, u64)>) -> StorageFuture<'_, Vec<(String, u64)>> {
+        Box::pin(async move {
+            self.check().await?;
+            let all = &mut self.world.database.locked().contents.boots;
+            for (name, boot) in boots {
+                all.retain(|entry| entry.0 != self.schema || entry.1 != name);
+                all.push((self.schema.clone(), name, boot));
+            }
+            let own = all.iter().filter(|entry| entry.0 == self.schema);
+            Ok(own.map(|entry| (entry.1.clone(), entry.2)).collect())
+        })
+    }
+
     fn open_cluster_table(&self) -> StorageFuture<'_, ()> {
         self.check()
     }
@@ -256,7 +282,11 @@ impl Schema for Connection {
             let execute = |request| {
                 let mut server = self.world.database.locked();
                 let time = server.time();
-                let table = server.contents.1.entry(self.schema.clone()).or_default();
+                let table = server
+                    .contents
+                    .tables
+                    .entry(self.schema.clone())
+                    .or_default();
                 table.execute(time, request, timeline, highest)
             };
             let replies = requests.into_iter().map(execute).collect();

@@ -5,12 +5,12 @@ use std::{fmt, io, net::SocketAddr, sync::Arc};
 use treewarden_base::lease;
 
 use super::ConsensusSettings;
-
+use super::admission::{Admission, Admitting};
 use super::secrets::KeyFile;
 use crate::{
     agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Security, Seed},
     datagram::{Key, KeyFileError, Keyring},
-    membership::{Config, Metadata, NodeId, NodeName, canonical},
+    membership::{Config, Metadata, NodeName, canonical},
     partition::{Advisory, Dispensable, Lease, LeaseMajority, PartitionPolicy, SideLease},
     remote::{LinkConfig, LinkConfigError},
     transport::{Credentials, Gate, Identity},
@@ -53,13 +53,6 @@ pub struct NodeConfig {
     /// The file that this configuration was read from.
     #[cfg(feature = "file")]
     pub(super) file: super::file::Origin,
-}
-
-/// Decides which holders of the cluster key are peers. Not part of the public API.
-#[doc(hidden)]
-pub trait Admission: fmt::Debug + Send + Sync {
-    /// Returns whether this boot belongs to the cluster. It must not block.
-    fn admits(&self, node: &NodeId) -> bool;
 }
 
 /// The protection of a node's links.
@@ -205,7 +198,7 @@ impl NodeConfig {
         self
     }
 
-    /// Limits links to the boots that an authority knows. Not part of the public API.
+    /// Limits gossip and links to the boots that an authority knows. Not part of the public API.
     #[doc(hidden)]
     pub fn admission(mut self, admission: Arc<dyn Admission>) -> Self {
         self.admission = Some(admission);
@@ -404,16 +397,20 @@ impl NodeConfig {
             self.lease = Some(Arc::new(lease));
         }
         let preset = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
-        let inner = self.policy.unwrap_or(preset.policy);
+        let mut policy = self.policy.unwrap_or(preset.policy);
+        if let Some(dispensable) = self.dispensable {
+            let inner = policy;
+            policy = Box::new(Advisory { inner, dispensable });
+        }
+        if let Some(admission) = self.admission {
+            policy = Box::new(Admitting { policy, admission });
+        }
         AgentConfig {
             advertise: self.advertise,
             seeds: self.seeds,
             security: Security::Keyring(keyring),
             membership: self.membership.unwrap_or(preset.membership),
-            policy: match self.dispensable {
-                Some(dispensable) => Box::new(Advisory { inner, dispensable }),
-                None => inner,
-            },
+            policy,
             lease: self.lease,
             rejoin: self.rejoin.unwrap_or(preset.rejoin),
             metadata,

@@ -6,6 +6,7 @@
 //! membership finds a member unreachable or down, the node updates the links to that member.
 
 mod actions;
+mod admission;
 mod bridge;
 mod config;
 mod consensus;
@@ -55,7 +56,7 @@ pub use crate::{
     datagram::Key,
 };
 #[doc(hidden)]
-pub use config::Admission;
+pub use admission::Admission;
 pub use config::{LinkSecurity, NodeConfig, NodeError, Protocol};
 pub use consensus::{ConsensusSettings, VotersError};
 #[cfg(feature = "file")]

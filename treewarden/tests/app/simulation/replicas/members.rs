@@ -1,7 +1,7 @@
 //! Which processes belong to a service, and which of them serve.
 
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use tokio::time::{Instant, sleep};
 use treewarden::cluster::Node;
@@ -64,6 +64,44 @@ fn copy_at_the_address_of_a_dead_replica_stays_apart() {
         drop(staging);
         production.rolling_restart().await.unwrap();
         count_all(&production.node(0).0, 6).await;
+    });
+}
+
+#[test]
+fn voters_ignore_nodes_with_their_secrets_on_another_database() {
+    simulate_small(async || {
+        let url = Arc::new(Mutex::new(URL));
+        let current = url.clone();
+        let builder = TestClusterBuilder::new(3)
+            .configure(move |config| config.database_url(*current.lock().unwrap()));
+        let starting = builder.start(|app| Ok((build(app)?, app.node().unwrap().clone())));
+        let mut cluster = starting.await.unwrap();
+        count_all(&cluster.node(0).0, 1).await;
+
+        // One stranger has the name, the address and the disk of a dead voter. The other is new.
+        cluster.kill(2);
+        *url.lock().unwrap() = "postgres://staging";
+        cluster.restart(2).await.unwrap();
+        cluster.add().await.unwrap();
+        for round in 2..6 {
+            sleep(5 * SECOND).await;
+            let strangers = [2, 3].map(|node| cluster.node(node).1.id());
+            let members = cluster.node(0).1.members();
+            assert!(members.iter().all(|member| !strangers.contains(&member.id)));
+            count_all(&cluster.node(round as usize % 2).0, round).await;
+        }
+        let reported = problems(cluster.system(0));
+        assert!(reported.contains("not registered"), "{reported}");
+        let is_serving = |node| is_ready(cluster.system(node));
+        assert_eq!([0, 1, 2, 3].map(is_serving), [true, true, false, false]);
+
+        *url.lock().unwrap() = URL;
+        for node in [2, 3] {
+            cluster.kill(node);
+            cluster.restart(node).await.unwrap();
+        }
+        cluster.ready().await;
+        count_all(&cluster.node(3).0, 6).await;
     });
 }
 

@@ -11,6 +11,7 @@
 //!   timeline. The same transaction revokes the claims of all stores, on all nodes.
 //! - A restart that has lost nothing continues the timeline, so appends resume.
 
+mod boots;
 mod claims;
 mod cluster;
 mod member;

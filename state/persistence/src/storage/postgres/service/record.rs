@@ -15,6 +15,7 @@ use std::sync::Arc;
 use tokio_postgres::Client;
 use tokio_postgres::types::{ToSql, Type};
 
+use super::boots::BOOTS;
 use super::claims::{Acknowledged, Found, REVOKED};
 use super::owner::Owner;
 use crate::storage::StorageErrorKind::Failed;
@@ -322,7 +323,8 @@ impl<'a> Tables<'a> {
         self.execute(update, &[]).await.map(drop)
     }
 
-    /// Waits for claims in progress, revokes all claims, and returns the new timeline.
+    /// Waits for claims in progress, revokes all claims, and returns the new timeline. It also
+    /// removes the boots, which a copy has from its original. Running nodes register again.
     pub(super) async fn start_timeline(&self, cause: Cause) -> Result<i64, Failure> {
         let schema = self.schema;
         let timeline = new_stamp()?;
@@ -330,7 +332,8 @@ impl<'a> Tables<'a> {
         let start = format!(
             "SELECT FROM {schema}.log WHERE name = '{RECORD}' FOR UPDATE;
              UPDATE {schema}.log SET stamp = {timeline} WHERE name = '{RECORD}';
-             UPDATE {schema}.log SET stamp = {REVOKED}, home = '{home}' WHERE {OF_SERVICE}"
+             UPDATE {schema}.log SET stamp = {REVOKED}, home = '{home}' WHERE {OF_SERVICE};
+             DELETE FROM {schema}.file WHERE log = '{BOOTS}' AND name <> '$'"
         );
         self.client.batch_execute(&start).await?;
         Ok(timeline)
