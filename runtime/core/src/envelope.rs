@@ -232,13 +232,12 @@ impl MessageContext {
 
     /// Returns the context for an ask. It is marked as an ask only if it has a trace parent, so
     /// that untraced asks need no copy.
-    pub(crate) fn of_ask(self: Arc<Self>) -> Arc<Self> {
+    pub(crate) fn of_ask(mut self: Arc<Self>) -> Arc<Self> {
         if self.sender == Sender::Asks || self.trace_parent.is_none() {
             return self;
         }
-        let mut context = Arc::unwrap_or_clone(self);
-        context.sender = Sender::Asks;
-        Arc::new(context)
+        Arc::make_mut(&mut self).sender = Sender::Asks;
+        self
     }
 
     /// Returns the context for asks that this message's handler makes inside the span with trace

@@ -2,6 +2,7 @@
 
 use std::{
     fmt,
+    io::Write,
     num::NonZeroU64,
     pin::Pin,
     sync::{Arc, LazyLock},
@@ -166,7 +167,7 @@ impl Answer {
         // The handler may have set its own ID.
         headers
             .entry(REQUEST_ID)
-            .or_insert_with(|| self.id.get().into());
+            .or_insert_with(|| decimal(self.id));
         // HTTP/2 has no such header. The server closes those connections after the shutdown.
         // A WebSocket handshake needs its own value.
         let is_upgrade = status == StatusCode::SWITCHING_PROTOCOLS;
@@ -175,6 +176,13 @@ impl Answer {
         }
         response
     }
+}
+
+/// Unlike `HeaderValue::from`, this makes one allocation for a number of any length.
+fn decimal(id: NonZeroU64) -> HeaderValue {
+    let mut digits = [0; 20];
+    write!(&mut digits[..], "{id}").expect("the ID has at most 20 digits");
+    HeaderValue::from_bytes(&digits[..=id.ilog10() as usize]).expect("digits are valid")
 }
 
 /// A request in progress. If it is dropped without a panic, its client has disconnected.

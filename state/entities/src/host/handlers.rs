@@ -19,7 +19,7 @@ use treewarden_runtime::plumbing::guest::Guest;
 use treewarden_runtime::{ActorRef, Failure, Panic, TellError};
 
 use super::background::BackgroundWork;
-use super::message::{Control, HostMessage};
+use super::message::HostMessage;
 use crate::contain::{self, HeldKey};
 use crate::context::{Background, EntityContext};
 use crate::entity::{EndReason, Entity};
@@ -449,9 +449,7 @@ impl<K: Key, M: Send + 'static> Alarm<K, M> {
         if self.is_queued.swap(true, Ordering::SeqCst) {
             return;
         }
-        if let Err(TellError::Full(woken)) =
-            self.host.try_tell(HostMessage::control(Control::Woken))
-        {
+        if let Err(TellError::Full(woken)) = self.host.try_tell(HostMessage::Woken) {
             // The host checks the alarm after each message that it handles, but all messages in the
             // full mailbox may have expired.
             let host = self.host.clone();

@@ -24,6 +24,8 @@ pub enum HostMessage<K, M> {
         /// The message to deliver.
         message: M,
     },
+    /// A suspended handler can continue. It follows most commits, so it has no box.
+    Woken,
     /// Any other message.
     Control(Box<Control<K, M>>),
 }
@@ -41,8 +43,6 @@ pub enum Control<K, M> {
         /// The guard of its replies.
         guard: ReplyGuard,
     },
-    /// A suspended handler can continue.
-    Woken,
     /// Starts a check for idle entities.
     Tick,
     /// Continues a check for idle entities.
@@ -152,6 +152,7 @@ impl<K, M> HostMessage<K, M> {
                 } => (key, message, guard),
                 _ => unreachable!("only messages are sent from outside"),
             },
+            Self::Woken => unreachable!("only messages are sent from outside"),
         };
         Envelope {
             key,

@@ -205,10 +205,6 @@ where
                     },
                 );
             }
-            Control::Woken => {
-                self.lifecycle.handlers.note_woken();
-                self.since_turn = REQUESTS_PER_TURN;
-            }
             Control::Tick => self.tick(cx),
             Control::Sweep => self.sweep_on(cx),
             Control::CheckBacklogs => {
@@ -616,6 +612,10 @@ where
                 };
                 self.receive(hash, envelope);
             }
+            HostMessage::Woken => {
+                self.lifecycle.handlers.note_woken();
+                self.since_turn = REQUESTS_PER_TURN;
+            }
             HostMessage::Control(control) => {
                 self.receive_control(*control, cx);
             }
@@ -635,6 +635,7 @@ where
     fn label(command: &Self::Msg) -> &'static str {
         let message = match command {
             HostMessage::Message { message, .. } => message,
+            HostMessage::Woken => return "host command",
             HostMessage::Control(control) => match &**control {
                 Control::Guarded { message, .. } => message,
                 _ => return "host command",

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use smallvec::SmallVec;
 use treewarden_runtime::plumbing::guest::reject;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure, FailureHandle};
 
@@ -198,7 +199,7 @@ impl<A: EventSourced> Persistent<A> {
         let events = &mut wanted.events;
         // Most events fit, so the buffer rarely grows.
         let mut payloads = Vec::with_capacity(128 * events.len().min(8));
-        let mut ends = Vec::with_capacity(events.len());
+        let mut ends = SmallVec::<[_; 2]>::with_capacity(events.len());
         for event in events {
             let format = event.format();
             if A::APPLIES_DECODED {
@@ -213,7 +214,7 @@ impl<A: EventSourced> Persistent<A> {
             let payload = &payloads[std::mem::replace(&mut start, end)..end];
             NewEvent::new(name, version, payload)
         });
-        let encoded: Vec<_> = encoded.collect();
+        let encoded: SmallVec<[_; 2]> = encoded.collect();
         let mut transaction = self.journal.store().transaction();
         let expected = Expected::At(self.last);
         transaction = match encoded.last() {
