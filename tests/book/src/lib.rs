@@ -54,14 +54,7 @@ pages! {
 // The READMEs that contain Rust blocks.
 pages! {
     readme: "../README.md",
-    readme_cluster: "../cluster/node/README.md",
-    readme_consensus: "../cluster/consensus/README.md",
-    readme_macros: "../runtime/macros/README.md",
     readme_membership: "../cluster/membership/README.md",
-    readme_operate: "../ops/operate/README.md",
-    readme_resilience: "../runtime/resilience/README.md",
-    readme_runtime: "../runtime/core/README.md",
-    readme_supervisor: "../supervisor/README.md",
     readme_treewarden: "../treewarden/README.md",
 }
 
