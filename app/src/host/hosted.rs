@@ -95,7 +95,7 @@ async fn dispatch<E: DurableEntity>(
                 None => cx.delete(),
             }
             if !cx.draft.effects.is_empty() || cx.draft.is_answered {
-                trace = Trace::of_handler(origin);
+                trace = Trace::of_handler(origin.and_then(Origin::trace));
             }
             Ok(())
         });

@@ -6,8 +6,6 @@ use serde::{Deserialize, Serialize};
 use treewarden_operate::traces::TraceContext;
 use treewarden_runtime::MessageContext;
 
-use super::Origin;
-
 /// A trace ends after this many consecutive deliveries, so that a loop does not extend it forever.
 const DEPTH_MAX: u8 = 64;
 
@@ -20,9 +18,10 @@ type Parent = (u64, u64, u64, bool);
 pub(crate) struct Trace(Option<NonZeroU64>, Option<Parent>, u8);
 
 impl Trace {
-    /// Returns the trace for the effects of the handler that is being polled.
-    pub(crate) fn of_handler(origin: Option<&Origin>) -> Option<Self> {
-        let depth = origin.and_then(Origin::trace).map_or(0, |trace| trace.2);
+    /// Returns the trace for the effects of the handler that is being polled. `cause` is the trace
+    /// of its command.
+    pub(crate) fn of_handler(cause: Option<Self>) -> Option<Self> {
+        let depth = cause.map_or(0, |trace| trace.2);
         if depth >= DEPTH_MAX {
             return None;
         }
