@@ -26,6 +26,7 @@
 //! The feature `testkit` adds a test cluster and its simulation.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![cfg_attr(
     test,
     allow(clippy::disallowed_methods, reason = "unit tests are not simulated")

@@ -102,6 +102,7 @@
 //! | `unstable-machines` | the sans-I/O state machine as public items, for tests. It may change with any version |
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 // A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]
 

@@ -293,6 +293,7 @@
 //! | `chaos` | `chaos` | Fault injection and chaos experiments |
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[cfg(feature = "app-local")]
 #[doc(inline)]

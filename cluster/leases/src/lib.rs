@@ -20,6 +20,7 @@
 //!
 #![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[cfg(any(feature = "http", feature = "zookeeper"))]
 mod access;

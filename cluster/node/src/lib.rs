@@ -26,6 +26,7 @@
 //! | `file` | Node configuration from a TOML file |
 //! | `fuzzing` | Internal API for the fuzz targets, which can change in any version |
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 pub mod groups;
 #[doc(hidden)]

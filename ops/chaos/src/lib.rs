@@ -49,6 +49,7 @@
 //! | `persistence` | Slow, full or broken disks: `Chaos::storage` |
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod attached;
 mod effect;

@@ -37,6 +37,7 @@
 //!
 #![doc = include_str!("http/api.md")]
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod abort;
 mod actions;

@@ -27,6 +27,8 @@
 //! | `console` | names each task by its path for tokio-console; needs `--cfg tokio_unstable` |
 //! | `metrics` | reports what [`Observed`] measures, and the state of [`protection`]s, to a recorder of the `metrics` crate |
 
+#![cfg_attr(docsrs, feature(doc_cfg))]
+
 mod action;
 mod actor;
 mod ask;

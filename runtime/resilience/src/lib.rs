@@ -99,6 +99,7 @@
 //!
 #![doc = include_str!("../docs/policies.md")]
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 // A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]
 

@@ -36,6 +36,7 @@
 //!
 #![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod actors;
 #[cfg(feature = "admin")]

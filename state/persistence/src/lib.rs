@@ -52,6 +52,7 @@
 //! - `conformance` has a test suite for storage backends (feature `conformance`).
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod abbreviated;
 #[cfg(feature = "actors")]
