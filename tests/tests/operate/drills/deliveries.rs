@@ -16,7 +16,7 @@ use treewarden_persistence::{
 };
 use treewarden_runtime::{ActionOrder, Failure};
 use treewarden_supervisor::{Child, Supervisor};
-use treewarden_test_support::{temp_dir, until};
+use treewarden_test_support::temp_dir;
 
 use super::watch::{Watch, figures_when, system};
 use crate::operate::common::{
@@ -96,16 +96,21 @@ async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
     let app = TestCluster::start(1, move |app| Ok((build(app, shared.clone())?, app.admin())));
     let mut app = app.await.unwrap();
     app.node(0).0.of("alice").add().await.unwrap();
-    for _ in 0..4 {
-        until("the call", || {
-            matches!(*server.lock().unwrap(), MailServer::Down)
-        })
-        .await;
+    let series = "treewarden_app_quarantined{app=\"test\"}";
+    let is_called = || matches!(*server.lock().unwrap(), MailServer::Down);
+    // Four kills usually suffice. A real runtime drops its tasks one by one, so a kill within this
+    // process can look like a cancellation, which is no crash.
+    for kills in 0.. {
+        figures_when(app.system(0), series, |value| value == 1.0 || is_called()).await;
+        if !is_called() {
+            assert!(kills >= 4, "it is quarantined after {kills} kills");
+            break;
+        }
+        assert!(kills < 8, "it is not quarantined");
         app.kill(0);
         *server.lock().unwrap() = MailServer::Hanging;
         app.restart(0).await.unwrap();
     }
-    let series = "treewarden_app_quarantined{app=\"test\"}";
     let mut watch = Watch::new();
     watch.pass(
         2,
