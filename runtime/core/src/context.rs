@@ -38,7 +38,7 @@ impl<A: Actor> Context<A> {
     #[inline]
     pub(crate) fn settle_message(&self) {
         if let Some(context) = &self.message {
-            std::hint::cold_path();
+            crate::cold_path();
             context.settle(true);
         }
     }

@@ -38,7 +38,7 @@ pub(crate) fn spend(count: usize) -> bool {
     let is_spent = spent >= BUDGET;
     SPENT.store(spent);
     if is_spent {
-        std::hint::cold_path();
+        crate::cold_path();
         reset_budget();
     }
     is_spent

@@ -164,3 +164,8 @@ pub type Occurrence = SystemEvent;
 #[doc(hidden)]
 #[deprecated(since = "0.1.0", note = "renamed to `TreeSnapshot`")]
 pub type NodeSnapshot = TreeSnapshot;
+
+/// Marks a branch as unlikely, like `std::hint::cold_path` of Rust 1.95.
+#[cold]
+#[inline(always)]
+fn cold_path() {}

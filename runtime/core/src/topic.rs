@@ -191,9 +191,11 @@ impl<T: Send + 'static> Inner<T> {
         let mut subscribers = self.subscribers.locked();
         let mut gone = Vec::new();
         if subscribers.all.len() >= subscribers.looked_through_at {
-            let is_gone =
-                |_: &u64, subscriber: &mut Arc<Subscriber<T>>| subscriber.recipient.is_gone();
-            gone.extend(subscribers.all.extract_if(.., is_gone));
+            subscribers.all.retain(|_, subscriber| {
+                let is_gone = subscriber.recipient.is_gone();
+                gone.extend(is_gone.then(|| subscriber.clone()));
+                !is_gone
+            });
             subscribers.looked_through_at = 2 * subscribers.all.len() + FEW;
         }
         let number = subscribers.subscribed;

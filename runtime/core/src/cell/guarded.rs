@@ -6,7 +6,6 @@
 
 use std::{
     future::Future,
-    hint::cold_path,
     pin::Pin,
     task::{Context, Poll, ready},
 };
@@ -116,7 +115,7 @@ impl<F: Future> Code for Running<'_, F> {
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
     if core.orders() & order::KILL != 0 {
-        cold_path();
+        crate::cold_path();
         let ended = end(code, Ended::Killed);
         settle(core, AskError::CrashedWhileHandling);
         return Poll::Ready(ended);

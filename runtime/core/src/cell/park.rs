@@ -2,7 +2,6 @@
 
 use std::{
     future::Future,
-    hint::cold_path,
     pin::Pin,
     task::{Context as TaskContext, Poll},
 };
@@ -32,7 +31,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
             core.note_idle();
         }
         if !core.is_listed() {
-            cold_path();
+            crate::cold_path();
             if !self.cell.queue.holds_memory() {
                 return Parked::WithoutMemory;
             }
@@ -47,7 +46,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     pub(super) fn unpark(&mut self) {
         self.consumer.unpark();
         if self.cell.core.orders() & order::TRIM != 0 {
-            cold_path();
+            crate::cold_path();
             self.cell.core.take_orders(order::TRIM);
             self.consumer.trim();
         }

@@ -3,7 +3,6 @@
 
 use std::{
     future::Future,
-    hint::cold_path,
     num::NonZeroU32,
     pin::Pin,
     sync::OnceLock,
@@ -83,7 +82,7 @@ impl PollBudget {
     #[inline]
     pub(super) fn begin_message(&mut self) {
         if self.messages_per_look == 1 && self.messages == 0 {
-            cold_path();
+            crate::cold_path();
             self.began_us.get_or_insert_with(micros_now);
         }
     }
@@ -127,7 +126,7 @@ impl PollBudget {
         self.polls_to_try -= 1;
         let tries = self.polls_to_try == 0;
         if tries {
-            cold_path();
+            crate::cold_path();
             self.polls_between_tries = self.polls_between_tries.saturating_mul(4);
             self.polls_to_try = self.polls_between_tries;
         }

@@ -3,7 +3,7 @@
 //! The `poll_budget` limits the duration of each poll, so that a busy actor does not starve the
 //! other tasks of its worker.
 
-use std::{future::Future, hint::cold_path, sync::Arc};
+use std::{future::Future, sync::Arc};
 
 use super::{
     Cell,
@@ -156,7 +156,7 @@ fn take_next<A: Actor, W: Watch>(
         if !envelope.header.is_empty() && !is_question {
             admit(cell, cx, inherited, &mut envelope.header)?;
         } else if cx.message.is_some() {
-            cold_path();
+            crate::cold_path();
             // Usually neither this message nor the previous one has a context, and these stores are
             // skipped.
             cx.message = None;
