@@ -273,7 +273,7 @@ pub enum DeliveryError {
     )]
     HasReply,
     /// The message was not handled. It is safe to send it again, to any actor.
-    #[error("the message was not handled, after {attempts} attempts: {reason}")]
+    #[error("the message was not handled by attempt {attempts}: {reason}")]
     NotHandled {
         /// The number of attempts.
         attempts: u32,
@@ -284,7 +284,7 @@ pub enum DeliveryError {
     /// or the deadline passed before the acknowledgement arrived. Sending it to another boot or
     /// another actor is safe only if it may be handled twice.
     #[error(
-        "the message was not acknowledged after {attempts} attempts, and may have been handled: {reason}"
+        "the message was not acknowledged by attempt {attempts}, and may have been handled: {reason}"
     )]
     Unknown {
         /// The number of attempts.

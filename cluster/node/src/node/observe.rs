@@ -216,7 +216,8 @@ fn of_link(what: LinkCount, count: u64) -> Option<SystemEvent> {
             ("link.lost", Severity::Error, text.into())
         }
         LinkCount::MessagesUnsent if count > 0 => {
-            let text = format!("{count} messages to another node were not sent: there is no link");
+            let text =
+                format!("messages that were not sent to another node for lack of a link: {count}");
             ("link.unsent", Severity::Warn, text)
         }
         _ => return None,

@@ -54,7 +54,12 @@ impl<E: fmt::Display> fmt::Display for RetryError<E> {
             attempts,
             last,
         } = self;
-        write!(f, "gave up after {attempts} attempts, because {reason}; ")?;
+        let noun = if *attempts == 1 {
+            "attempt"
+        } else {
+            "attempts"
+        };
+        write!(f, "gave up after {attempts} {noun}, because {reason}; ")?;
         match last {
             Some(error) => write!(f, "the last failed: {error}"),
             None if *attempts == 0 => f.write_str("nothing was sent"),
