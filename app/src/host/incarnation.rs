@@ -2,6 +2,8 @@
 //!
 //! Each step is a plain function or returns a boxed future, so no program compiles it again.
 
+use std::future::ready;
+
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
@@ -100,6 +102,13 @@ impl Incarnation {
         recode: Recode,
     ) -> BoxFuture<'a, Result<Admission, Abort>> {
         let recorder = self.recorder(entity, store);
+        // Most requests are plain calls, which need a much smaller future.
+        if let Origin::Attempt(attempt) = origin {
+            return Box::pin(async move {
+                let admitted = recorder.admit_attempt(attempt.id).await;
+                admitted.map_err(|refusal| abort(recorder, refusal))
+            });
+        }
         Box::pin(async move {
             let shared = entity.shared();
             let address = entity.address();
@@ -265,8 +274,15 @@ impl Incarnation {
         mut effects: Vec<Effect>,
     ) -> BoxFuture<'a, Result<Writes, Abort>> {
         let recorder = self.recorder(entity, store);
+        let messaging = entity.shared().get();
+        // A plain call does not pay for the large future below.
+        if let Some(Origin::Attempt(attempt)) = &origin
+            && effects.is_empty()
+        {
+            let writes = recorder.record_attempt(messaging, attempt.id, handled.reply);
+            return Box::pin(ready(Ok(writes)));
+        }
         Box::pin(async move {
-            let messaging = entity.shared().get();
             let address = entity.address();
             let continuing = recorder.continue_bulk(messaging, &address, &mut effects);
             continuing.await.map_err(|error| abort(recorder, error))?;

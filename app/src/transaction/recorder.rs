@@ -16,7 +16,7 @@ use super::cleanups::{outlives_deletion, with_cleanups};
 use super::{Effect, Handled, Writes, admit_effects};
 use crate::base::Range;
 use crate::protocol::{
-    CALLED, COMPACT, CallAttempt, Envelope, LEVEL_3, Message, NO_REPLY, Note, Origin,
+    CALLED, COMPACT, CallAttempt, CallId, Envelope, LEVEL_3, Message, NO_REPLY, Note, Origin,
     PAYLOAD_BYTES_MAX, QueueKind, Received, Recode, Record, Refusal, Replied, Sender, Sent, Timer,
     fingerprint, flow, is_repeated, name_of, outline, put_sized,
 };
@@ -97,12 +97,7 @@ impl Recorder {
                     .admit_call(messaging, entity, key, command, recode)
                     .await;
             }
-            Origin::Attempt(attempt) => {
-                let earlier = state
-                    .calls
-                    .reply_of(attempt.id, self.writer, &mut self.has_calls);
-                return Ok(earlier.await?.map_or(Admission::New, Admission::Repeated));
-            }
+            Origin::Attempt(attempt) => return self.admit_attempt(attempt.id).await,
             Origin::Report { timer } => {
                 return Box::pin(self.admit_report(messaging, entity, timer, command)).await;
             }
@@ -124,6 +119,13 @@ impl Recorder {
         } else {
             Admission::Repeated(NO_REPLY)
         })
+    }
+
+    /// Decides whether the handler of a call with an ID runs.
+    pub(crate) async fn admit_attempt(&mut self, id: CallId) -> Result<Admission, Refusal> {
+        let calls = &self.state.calls;
+        let earlier = calls.reply_of(id, self.writer, &mut self.has_calls).await?;
+        Ok(earlier.map_or(Admission::New, Admission::Repeated))
     }
 
     /// Returns whether a timer has neither fired, nor been cancelled or replaced.
@@ -222,6 +224,39 @@ impl Recorder {
         is_compact
     }
 
+    /// Returns the record of a call's ID and reply.
+    pub(crate) fn record_attempt(
+        &self,
+        messaging: &Messaging,
+        id: CallId,
+        reply: &Bytes,
+    ) -> Writes {
+        let mut writes = Writes::default();
+        // Without its reply, a repeated attempt ends with `CallError::BadReply`.
+        let stored = if reply.len() > PAYLOAD_BYTES_MAX {
+            &[]
+        } else {
+            &**reply
+        };
+        let mut record = Vec::with_capacity(20 + stored.len());
+        record.extend(id.to_bytes());
+        let name = if self.state.store.has_rows() && self.use_level_3(messaging, &mut writes) {
+            put_sized(&mut record, stored);
+            GATHERED
+        } else {
+            record.extend_from_slice(stored);
+            CALLED
+        };
+        writes.add(
+            &self.state.calls,
+            self.writer,
+            (id, reply.clone()),
+            name,
+            record,
+        );
+        writes
+    }
+
     /// Returns the records of a command that has been handled.
     pub(crate) async fn record(
         &mut self,
@@ -251,22 +286,7 @@ impl Recorder {
                 timers.insert(tick.name, Some(next));
             }
             Some(Origin::Attempt(CallAttempt { id, .. })) => {
-                // Without its reply, a repeated attempt ends with `CallError::BadReply`.
-                let stored = if reply.len() > PAYLOAD_BYTES_MAX {
-                    &[]
-                } else {
-                    &**reply
-                };
-                let mut record = Vec::with_capacity(20 + stored.len());
-                record.extend(id.to_bytes());
-                let name = if state.store.has_rows() && self.use_level_3(messaging, &mut writes) {
-                    put_sized(&mut record, stored);
-                    GATHERED
-                } else {
-                    record.extend_from_slice(stored);
-                    CALLED
-                };
-                writes.add(&state.calls, writer, (id, reply.clone()), name, record);
+                writes = self.record_attempt(messaging, id, reply);
             }
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
                 return Err(Refusal::rejected(format!(

@@ -16,7 +16,8 @@ impl<T> Backlog<T> {
     /// Creates a queue that holds `capacity` calls while it is overloaded or has stalled.
     pub fn new(now: Instant, capacity: usize) -> Self {
         Self {
-            requests: Slab::new(),
+            // Most backlogs never get a second request.
+            requests: Slab::with_capacity(1),
             lanes: Lanes::new(now, capacity),
         }
     }

@@ -172,7 +172,11 @@ impl Lanes {
         self.arrivals += 1;
         (entry.number, entry.since) = (self.arrivals, now);
         self.next_refusal = self.next_refusal.into_iter().chain(entry.refuse_at).min();
-        self.lanes[entry.lane].push_back(entry);
+        let lane = &mut self.lanes[entry.lane];
+        if lane.capacity() == 0 {
+            lane.reserve_exact(1);
+        }
+        lane.push_back(entry);
     }
 
     /// Refuses a request that has left its lane. Its next attempt takes a place of its own.

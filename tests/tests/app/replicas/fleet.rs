@@ -39,6 +39,11 @@ pub(super) fn serve_if_replica() {
     let serving = App::run("shop", async |app| {
         let tallies = app.entities::<Tally>()?;
         let sharding = app.sharding().cloned();
+        let counted = tallies.clone();
+        let add_and_count = async move |Path(key): Path<u64>| {
+            counted.of(key).add(1).await.unwrap();
+            super::allocations::so_far()
+        };
         let add = async move |Path((key, amount)): Path<(u64, u64)>| {
             let added = tallies.of(key).add(amount).await;
             added.map_or_else(|error| error.to_string(), |total| total.to_string())
@@ -52,6 +57,7 @@ pub(super) fn serve_if_replica() {
         };
         Ok(axum::Router::new()
             .route("/add/{key}/{amount}", get(add))
+            .route("/allocations/{key}", get(add_and_count))
             .route("/owners", get(owners)))
     });
     let code = tokio::runtime::Runtime::new().unwrap().block_on(serving);
@@ -67,7 +73,7 @@ fn body(port: u16, path: &str) -> String {
 /// Dropping it kills the process.
 pub(super) struct Process {
     child: Child,
-    http: u16,
+    pub(super) http: u16,
     operate: u16,
     pub(super) dir: TempDir,
 }

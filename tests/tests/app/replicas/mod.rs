@@ -1,5 +1,6 @@
 //! Identical replicas as real processes, on a real PostgreSQL server.
 
+mod allocations;
 mod fleet;
 mod table;
 
