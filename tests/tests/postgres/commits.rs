@@ -1,5 +1,6 @@
 //! The committer of rows: what a commit costs, and how it is fenced.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::join_all;
@@ -195,6 +196,39 @@ async fn statement_that_began_before_a_takeover_has_no_effect_after_it() {
     assert!(matches!(late, Err(AppendError::Fenced(_))), "{late:?}");
     write(&new, b"kept").await.unwrap();
     assert_eq!(payloads(&new.journal("a")), [b"kept"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn takeover_on_a_full_disk_includes_a_statement_that_began_before() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let schema = "commit_full";
+    let old = open(Stall::process(server, schema).storage(true)).await;
+    let stall = Stall::at(server, schema, "BEFORE UPDATE ON store_head", "STATEMENT");
+    server.sql(
+        "SET search_path = commit_full;
+         CREATE FUNCTION no_room() RETURNS trigger LANGUAGE plpgsql
+         AS $$ BEGIN RAISE 'no space' USING ERRCODE = 'disk_full'; END $$;
+         CREATE TRIGGER no_room BEFORE UPDATE ON store_head FOR EACH ROW
+         WHEN (current_setting('application_name') = 'commit_heir') EXECUTE FUNCTION no_room()",
+    );
+    let last = write(&old, b"last");
+    stall.until_stopped(1).await;
+    let url = format!("{}&application_name=commit_heir", server.url());
+    let opening = tokio::spawn(open(Process::new(url, schema).storage(true)));
+    let last_poll = "SELECT max(query_start) FROM pg_stat_activity \
+                     WHERE application_name = 'commit_heir' AND query LIKE '%pg_locks%'";
+    let mut polls = BTreeSet::new();
+    until("the successor keeps waiting", || {
+        polls.insert(server.sql(last_poll));
+        polls.len() > 3 || opening.is_finished()
+    })
+    .await;
+    drop(stall);
+    let new = opening.await.unwrap();
+    let acknowledged = soon(last).await.iter().count();
+    assert_eq!(payloads(&new.journal("a")), vec![b"last"; acknowledged]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

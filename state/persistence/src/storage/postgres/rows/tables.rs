@@ -70,6 +70,18 @@ pub(in super::super) async fn commits(
         .collect()
 }
 
+/// Returns the IDs of the transactions that may change heads.
+pub(super) async fn writers(link: Arc<Link>) -> Result<Vec<String>, Failure> {
+    let select = "SELECT virtualtransaction FROM pg_catalog.pg_locks \
+                  WHERE mode = 'RowExclusiveLock' AND relation = $1::regclass AND database = \
+                  (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())";
+    let table = format!("{}.store_head", link.schema);
+    let client = link.server.pool.get().await?;
+    let selecting = async { Ok(client.query_typed(select, &[(&table, Type::TEXT)]).await?) };
+    let rows = client.watch(selecting).await?;
+    rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
+}
+
 /// Returns the size of a store's entries at these positions.
 pub(super) async fn size(
     client: &Client,

@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
+use tokio_postgres::error::SqlState;
 use treewarden_base::sync::MutexExt;
 
-use super::PostgresRows;
 use super::committer::Reply;
 use super::statement::{Draft, Form, Target, call_function, unexpected};
+use super::{PostgresRows, tables};
 use crate::rows::Commit;
+use crate::storage::StorageErrorKind::InUse;
 use crate::storage::postgres::failure::Failure;
 use crate::storage::postgres::link::{Attempt, Link};
 use crate::storage::postgres::right::{HEAD_ROW, new_stamp, terminate_stuck_writer};
@@ -33,7 +35,7 @@ impl PostgresRows {
         // The first attempt nearly always succeeds, and needs no task.
         match in_batch(&self.link, &draft, form).await {
             Some(Ok(())) => {}
-            first => Box::pin(repeat(&self.link, draft.clone(), first)).await?,
+            first => Box::pin(finish(&self.link, draft.clone(), first)).await?,
         }
         self.member().has_commits(draft.commit.version);
         Ok(())
@@ -73,13 +75,40 @@ async fn alone(link: &Link, draft: Arc<Draft>) -> Result<(), Failure> {
 }
 
 /// Repeats a commit while the server is unavailable or the store is locked.
-async fn repeat(
+async fn finish(
     link: &Arc<Link>,
     draft: Arc<Draft>,
     mut first: Option<Result<(), Failure>>,
 ) -> Result<(), Failure> {
+    let is_takeover = draft.is_first && !draft.commit.is_beside_log && !draft.commit.creates_marker;
     let repeating = link.request(move |attempt| again(attempt, draft.clone(), first.take()));
-    repeating.await
+    match repeating.await {
+        // The store opens for reads without this commit, which would have fenced earlier statements.
+        Err(failure) if is_takeover && failure.is(&SqlState::DISK_FULL) => {
+            outlast_statements(link).await?;
+            let text = "the last commit of the previous writer may have come first; retry";
+            Err(Failure::found(InUse, text))
+        }
+        result => result,
+    }
+}
+
+/// Waits for the end of the commits that are running now. A statement locks its tables before it
+/// takes its snapshot, so any other one reads the current epochs.
+async fn outlast_statements(link: &Arc<Link>) -> Result<(), Failure> {
+    let running = link.request(|attempt| tables::writers(attempt.link));
+    let running: Arc<[String]> = running.await?.into();
+    let waiting = link.request(move |attempt| {
+        let earlier = running.clone();
+        async move {
+            let current = tables::writers(attempt.link).await?;
+            if current.iter().any(|writer| earlier.contains(writer)) {
+                return Err(Failure::Locked);
+            }
+            Ok(())
+        }
+    });
+    waiting.await
 }
 
 async fn again(
