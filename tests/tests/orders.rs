@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -22,6 +23,16 @@ use treewarden_test_support::http;
 const CUSTOMERS: u64 = 4;
 const ITEMS: u64 = 3;
 const CENTS_PER_ITEM: u64 = 500;
+
+/// Returns a port for `treewarden dev`, which takes further ones within 1,500 of it. They are below
+/// the ports that the system assigns, so no other socket gets one while its node is down.
+fn first_port() -> u16 {
+    let reserve = |port: u16| Some((port, TcpListener::bind(("127.0.0.1", port - 1)).ok()?));
+    let reserved = (12_000..30_000).step_by(2000).find_map(reserve);
+    let (port, reservation) = reserved.expect("too many copies of this test are running");
+    std::mem::forget(reservation);
+    port
+}
 
 /// One process of an example, or `treewarden dev` with several.
 struct Deployment {
@@ -51,7 +62,7 @@ impl Deployment {
     fn cluster(program: &str) -> Self {
         let dir = temp_dir();
         let mut command = Command::new(built("treewarden"));
-        command.args(["dev", "--nodes", "3", "--port", &free_port().to_string()]);
+        command.args(["dev", "--nodes", "3", "--port", &first_port().to_string()]);
         command.arg("--dir").arg(dir.path()).args(["--", program]);
         // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
         command.env("TREEWARDEN__SESSION", "12s");
@@ -131,7 +142,8 @@ impl Drop for Deployment {
         }
         if thread::panicking() {
             let output = self.output.locked();
-            let lines: Vec<&str> = output.lines().collect();
+            let is_news = |line: &&str| !line.contains("receipt ");
+            let lines: Vec<&str> = output.lines().filter(is_news).collect();
             println!("{}", lines[lines.len().saturating_sub(200)..].join("\n"));
         }
     }
