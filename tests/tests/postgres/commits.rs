@@ -210,13 +210,16 @@ async fn takeover_on_a_full_disk_includes_a_statement_that_began_before() {
         "SET search_path = commit_full;
          CREATE FUNCTION no_room() RETURNS trigger LANGUAGE plpgsql
          AS $$ BEGIN RAISE 'no space' USING ERRCODE = 'disk_full'; END $$;
-         CREATE TRIGGER no_room BEFORE UPDATE ON store_head FOR EACH ROW
+         CREATE TRIGGER no_room BEFORE UPDATE ON store_head FOR EACH STATEMENT
          WHEN (current_setting('application_name') = 'commit_heir') EXECUTE FUNCTION no_room()",
     );
     let last = write(&old, b"last");
     stall.until_stopped(1).await;
     let url = format!("{}&application_name=commit_heir", server.url());
-    let opening = tokio::spawn(open(Process::new(url, schema).storage(true)));
+    let opening = tokio::spawn(async move {
+        let new = [open(Process::new(url, schema).storage(true)).await];
+        (held(&new).await, new)
+    });
     let last_poll = "SELECT max(query_start) FROM pg_stat_activity \
                      WHERE application_name = 'commit_heir' AND query LIKE '%pg_locks%'";
     let mut polls = BTreeSet::new();
@@ -226,9 +229,9 @@ async fn takeover_on_a_full_disk_includes_a_statement_that_began_before() {
     })
     .await;
     drop(stall);
-    let new = opening.await.unwrap();
+    let (journals, _new) = opening.await.unwrap();
     let acknowledged = soon(last).await.iter().count();
-    assert_eq!(payloads(&new.journal("a")), vec![b"last"; acknowledged]);
+    assert_eq!(journals[0].last_sequence(), acknowledged as u64);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

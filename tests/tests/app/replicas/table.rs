@@ -73,6 +73,34 @@ fn leases_keep_their_length_when_the_clock_steps_back() {
 }
 
 #[test]
+fn leases_are_renewed_and_expire_on_a_full_disk() {
+    let Some(table) = Table::create("no_space") else {
+        return;
+    };
+    let token = table.acquire("kept", "a", HOUR);
+    table.acquire("kept", "a", HOUR).unwrap();
+    table.acquire("abandoned", "a", 300).unwrap();
+    table.sql(
+        "CREATE FUNCTION no_room() RETURNS trigger LANGUAGE plpgsql
+         AS $$ BEGIN RAISE 'no space' USING ERRCODE = 'disk_full'; END $$;
+         CREATE TRIGGER no_room BEFORE INSERT OR UPDATE ON cluster_renewal
+         FOR EACH ROW EXECUTE FUNCTION no_room()",
+    );
+    until_blocking("the lease expires", || {
+        table.acquire("abandoned", "b", HOUR).is_some()
+    });
+    assert_eq!(table.acquire("kept", "a", 3 * HOUR), token);
+    table.sql("DROP TRIGGER no_room ON cluster_renewal");
+    // Two hours pass.
+    table.sql(
+        "UPDATE cluster_entry SET ends = ends - interval '2 hours';
+         UPDATE cluster_renewal SET ends = ends - interval '2 hours'",
+    );
+    assert_eq!(table.acquire("kept", "b", HOUR), None);
+    assert_eq!(table.acquire("kept", "a", HOUR), token);
+}
+
+#[test]
 fn rows_of_another_timeline_are_not_listed() {
     let Some(table) = Table::create("timelines") else {
         return;

@@ -85,7 +85,11 @@ BEGIN
     ELSIF tick IS NULL THEN
         INSERT INTO cluster_renewal VALUES ('$clock', moment);
     ELSIF is_ticking THEN
-        UPDATE cluster_renewal SET ends = moment WHERE name = '$clock' AND ends = tick;
+        BEGIN
+            UPDATE cluster_renewal SET ends = moment WHERE name = '$clock' AND ends = tick;
+        EXCEPTION WHEN disk_full THEN
+            -- The earlier tick remains, which only weakens the correction of a step back.
+        END;
     END IF;
 
     FOR r IN
@@ -128,11 +132,17 @@ BEGIN
                 CONTINUE WHEN r.verb = 'Acquire';
                 UPDATE cluster_entry SET value = r.value, timeline = own_timeline WHERE name = r.name;
             END IF;
-            IF expiry > renewed THEN
-                UPDATE cluster_renewal SET ends = expiry WHERE name = r.name AND ends = renewed;
-            ELSIF renewed IS NULL AND expiry > held.ends THEN
-                INSERT INTO cluster_renewal VALUES (r.name, expiry);
-            END IF;
+            BEGIN
+                IF expiry > renewed THEN
+                    UPDATE cluster_renewal SET ends = expiry WHERE name = r.name AND ends = renewed;
+                ELSIF renewed IS NULL AND expiry > held.ends THEN
+                    INSERT INTO cluster_renewal VALUES (r.name, expiry);
+                END IF;
+            EXCEPTION WHEN disk_full THEN
+                -- This update changes no index, so it reuses the space in its page.
+                DELETE FROM cluster_renewal WHERE name = r.name AND ends = renewed;
+                UPDATE cluster_entry SET ends = expiry WHERE name = r.name;
+            END;
             entry_revision := held.revision;
         ELSE
             CONTINUE WHEN CASE r.verb WHEN 'Write' THEN held.revision IS DISTINCT FROM r.revision
