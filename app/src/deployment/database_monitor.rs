@@ -112,6 +112,12 @@ impl DatabaseMonitor {
         since.is_some_and(|since| since.elapsed() >= SLOW_CHECK)
     }
 
+    /// Returns whether no check has succeeded for several seconds.
+    #[cfg(feature = "cluster")]
+    pub(super) fn is_unavailable(&self) -> bool {
+        self.findings.locked().is_unavailable()
+    }
+
     fn record(&self, error: Option<String>) {
         let status = self.service.status();
         let mut findings = self.findings.locked();

@@ -136,7 +136,7 @@ impl DatabaseAccess {
             sleep(POLL).await;
             let before = self.comparison.locked().standing;
             let needs_peer = self.monitor.is_impaired() || before != Standing::Serving;
-            let has_peer_passed = needs_peer && self.ask_peers().await;
+            let has_peer_passed = needs_peer && self.ask_peers(before).await;
             let is_impaired = needs_peer && self.monitor.is_impaired();
             let mut comparison = self.comparison.locked();
             let standing = comparison.update(env::now(), is_impaired, has_peer_passed);
@@ -154,17 +154,21 @@ impl DatabaseAccess {
         }
     }
 
-    async fn ask_peers(&self) -> bool {
+    async fn ask_peers(&self, standing: Standing) -> bool {
         let neighbors = self.peers.neighbors();
         let replies = join_all(neighbors.iter().map(|peer| self.ask(&peer.id))).await;
-        replies.contains(&true)
+        // Replicas stop replying to one whose row has long expired, which does not make it better off.
+        let is_shut_out = standing == Standing::WorseOff
+            && self.monitor.is_unavailable()
+            && replies.iter().all(Option::is_none);
+        is_shut_out || replies.contains(&Some(true))
     }
 
-    /// Returns `false` also if the peer is unreachable, or runs an earlier release.
-    async fn ask(&self, peer: &NodeId) -> bool {
+    /// Returns `None` if the peer is unreachable, or runs an earlier release.
+    async fn ask(&self, peer: &NodeId) -> Option<bool> {
         let server = self.peers.node.remote(peer, &self.name);
         let reply = server.ask(CheckDatabase).timeout(PEER_TIMEOUT).await;
-        reply.unwrap_or(false)
+        reply.ok()
     }
 
     fn problem(&self) -> Option<HealthProblem> {

@@ -145,6 +145,22 @@ fn replica_that_starts_during_an_outage_waits() {
 }
 
 #[test]
+fn replica_without_the_database_stays_unready_after_its_peers_have_dropped_it() {
+    simulate_small(async || {
+        let mut cluster = start(On::Replicas).await;
+        cluster.inject(2, NodeFault::NoDatabase);
+        sleep(10 * SECOND).await;
+        for tick in 0..600 {
+            assert!(!blockers(cluster.system(2)).is_empty(), "tick {tick}");
+            sleep(SECOND / 10).await;
+        }
+        cluster.repair(2).await.unwrap();
+        cluster.ready().await;
+        add_to_all(cluster.node(2), 2).await;
+    });
+}
+
+#[test]
 fn node_that_alone_cannot_use_the_database_hands_its_ranges_over() {
     for (on, fault) in [
         (On::Replicas, NodeFault::NoDatabasePool),
