@@ -83,17 +83,7 @@ pub(crate) fn call<'a>(
         let to = find(shared, entity_type)?;
         let supervision = shared.get::<Supervision>();
         let pending = to.calls.start(key);
-        let inherited = MessageContext::inherited().unwrap_or_default();
-        let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
-        // A command that has started commits even after its deadline, so its calls must still work.
-        let deadline = inherited
-            .deadline()
-            .filter(|_| !is_in_handler())
-            .map_or(own, |deadline| deadline.min(own));
-        let criticality = options.criticality.unwrap_or(inherited.criticality());
-        let context = inherited
-            .with_deadline(deadline)
-            .with_criticality(criticality);
+        let (context, deadline) = context_of(shared, &options);
         if let Some(caller) = Caller::outside_of(entity_type, key)
             && let Err(error) = Box::pin(caller.check(shared, deadline)).await
         {
@@ -106,7 +96,7 @@ pub(crate) fn call<'a>(
         } else {
             supervision
                 .admission
-                .enter(key, Some(criticality), deadline)
+                .enter(key, Some(context.criticality()), deadline)
                 .await
         };
         let command = &command;
@@ -115,7 +105,7 @@ pub(crate) fn call<'a>(
             loop {
                 let headers = origin.as_ref().map(encode_headers).unwrap_or_default();
                 let headers = with_caller(headers, entity_type, key);
-                let asked = ask(shared, to, key, command.clone(), headers, context.clone()).await;
+                let asked = ask(shared, to, key, command.clone(), headers, context).await;
                 // This caller still waits, so a refusal as late shows that the clocks differ.
                 let is_late = matches!(&asked, Ok(Err(refusal)) if refusal.is_late());
                 if !is_late || origin.as_mut().and_then(Origin::take_deadline_ms).is_none() {
@@ -171,6 +161,22 @@ pub(crate) fn call<'a>(
     })
 }
 
+/// Returns the context of a call, and its deadline.
+fn context_of(shared: &Shared, options: &CallOptions) -> (MessageContext, Instant) {
+    let inherited = MessageContext::inherited().unwrap_or_default();
+    let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
+    // A command that has started commits even after its deadline, so its calls must still work.
+    let deadline = inherited
+        .deadline()
+        .filter(|_| !is_in_handler())
+        .map_or(own, |deadline| deadline.min(own));
+    let criticality = options.criticality.unwrap_or(inherited.criticality());
+    let context = inherited
+        .with_deadline(deadline)
+        .with_criticality(criticality);
+    (context, deadline)
+}
+
 /// Returns a deadline on the wall clock, rounded up.
 ///
 /// A link carries only the remaining time, which starts again when a paused node reads its socket,
@@ -217,7 +223,7 @@ async fn ask(
     key: &String,
     command: Bytes,
     headers: Bytes,
-    context: MessageContext,
+    context: &MessageContext,
 ) -> Result<Response, AskError> {
     if !shared.get::<Supervision>().admits_request() {
         return Err(AskError::Dead);
@@ -234,7 +240,7 @@ async fn ask(
         begun.elapsed() < SHED_WITHIN
             || deadline.is_some_and(|at| at < Instant::now() + SHED_WITHIN)
     };
-    match ask.context(context).await {
+    match ask.context(context.clone()).await {
         // The next owner can handle the request, as after the loss of the node.
         Ok(Err(refusal)) if refusal.is_interrupted() => Err(AskError::Disconnected),
         // Links have one code for both errors.
@@ -280,7 +286,7 @@ pub(crate) async fn ask_once(
     let failover = shared.agreement.failover(Range::of(&key));
     tokio::select! {
         biased;
-        asked = ask(shared, to, &key, command, headers, context) => Ok(asked?),
+        asked = ask(shared, to, &key, command, headers, &context) => Ok(asked?),
         () = failover => Err(AskError::Disconnected.into()),
     }
 }

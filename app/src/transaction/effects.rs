@@ -53,6 +53,13 @@ pub(crate) struct Writes {
 }
 
 impl Writes {
+    pub(super) fn with_capacity(records: usize) -> Self {
+        Self {
+            records: Vec::with_capacity(records),
+            marks: Vec::with_capacity(records),
+        }
+    }
+
     pub(super) fn add<T: Table>(
         &mut self,
         to: &Arc<Followed<T>>,

@@ -231,7 +231,7 @@ impl Recorder {
         id: CallId,
         reply: &Bytes,
     ) -> Writes {
-        let mut writes = Writes::default();
+        let mut writes = Writes::with_capacity(1);
         // Without its reply, a repeated attempt ends with `CallError::BadReply`.
         let stored = if reply.len() > PAYLOAD_BYTES_MAX {
             &[]
