@@ -107,18 +107,19 @@ impl Partition {
         self.group
     }
 
-    /// Takes the latest rows, which include this replica's own.
-    pub(super) fn update(&mut self, now: Instant, rows: &Rows) {
+    /// Takes the latest rows, which include this replica's own. `has_lost_links` means that its
+    /// probes of a peer have failed for seconds, which rules out a short suspicion by gossip.
+    pub(super) fn update(&mut self, now: Instant, rows: &Rows, has_lost_links: bool) {
         let before = std::mem::take(&mut self.lost);
         let own = rank(rows, &self.name);
         // If all others report this replica, they are alive, and no later report changes the ranks.
         let is_missed_by_all = rows
             .iter()
             .all(|(peer, row)| *peer == self.name || row.unreached.contains(&self.name));
-        let delay = if is_missed_by_all {
-            self.confirm_after / 3
-        } else {
-            self.confirm_after
+        let delay = match (is_missed_by_all, has_lost_links) {
+            (true, true) => Duration::ZERO,
+            (true, false) => self.confirm_after / 3,
+            (false, _) => self.confirm_after,
         };
         let mut takes_part = true;
         for (peer, _) in without_contact(rows, &self.name) {
@@ -132,6 +133,12 @@ impl Partition {
             .filter(|(peer, _)| !self.lost.contains_key(*peer));
         let groups = reached.filter_map(|(_, row)| row.standing?.group);
         self.group = takes_part.then(|| groups.min().unwrap_or(own.revision));
+    }
+
+    /// Returns whether a contact was lost so recently that the reports of the others are still due.
+    pub(super) fn expects_reports(&self, now: Instant) -> bool {
+        let is_recent = |since: &Instant| now - *since < self.confirm_after / 3;
+        self.lost.values().any(is_recent)
     }
 
     /// Returns the peers that are running, and have no contact with this replica.

@@ -180,9 +180,10 @@ impl Replica {
                     self.node.agent().contact(addresses).await;
                 }
                 rows.insert(name.clone(), own);
+                let has_lost_links = !sharding.unreachable_peers().is_empty();
                 if now >= complete_at {
                     trust.prune(now);
-                    partition.update(now, &rows);
+                    partition.update(now, &rows, has_lost_links);
                     let takes_part = partition.group().is_some();
                     self.authority.takes_part.store(takes_part, Relaxed);
                     self.report(&rows, partition.confirmed(now));
@@ -192,6 +193,7 @@ impl Replica {
                     self.links.probe_all();
                 }
                 is_urgent = announced != self.own_row(&rows, partition.group(), sharding);
+                is_urgent |= has_lost_links && partition.expects_reports(now);
             }
             is_urgent |= partition.group().is_none() && started.elapsed() < self.ttl;
             sleep(JOIN_INTERVAL).await;

@@ -217,6 +217,15 @@ fn no_call_fails_while_one_node_has_no_tcp() {
     no_call_fails("node without TCP", ALL, Fault::Follower(NodeFault::NoTcp));
 }
 
+/// The delay depends on when the fault starts between two probes, which the seed decides.
+#[test]
+fn replica_without_tcp_stands_aside_in_time_at_any_phase() {
+    Simulation::new().seeds(7).ranges(&[8]).run(async || {
+        let slowest = slowest_call(On::Replicas, 12, Fault::Follower(NodeFault::NoTcp)).await;
+        assert!(slowest <= 6 * SECOND, "a call took {slowest:?}");
+    });
+}
+
 #[test]
 fn no_call_fails_while_one_node_has_no_database() {
     no_call_fails(
