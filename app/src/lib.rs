@@ -58,6 +58,7 @@ mod transaction;
 
 /// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
 #[cfg(feature = "postgres")]
+#[doc(no_inline)]
 pub use tokio_postgres;
 pub use treewarden_macros::{EntityKey, Stored};
 pub use treewarden_operate::edge::ShutdownSignal;

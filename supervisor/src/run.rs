@@ -67,6 +67,7 @@ pub(crate) fn begins(tree: &Tree) {
 /// # Panics
 ///
 /// Outside a tokio runtime with I/O.
+#[cfg(feature = "signal")]
 pub async fn run<T>(start: impl Future<Output = Result<T, Failure>>) -> ExitCode
 where
     T: Into<Option<Tree>>,

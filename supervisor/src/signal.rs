@@ -7,6 +7,7 @@ use crate::program;
 
 /// The signal that was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg(feature = "signal")]
 pub enum Signal {
     /// Ctrl-C at a terminal (`SIGINT`).
     Interrupt,
@@ -52,6 +53,7 @@ pub enum Signal {
 /// # Panics
 ///
 /// Outside a tokio runtime with I/O.
+#[cfg(feature = "signal")]
 pub async fn terminated() -> io::Result<Signal> {
     #[cfg(unix)]
     {

@@ -21,6 +21,7 @@ impl TaskContext {
     /// let child = Child::task("http", |cx| serve(cx.cancellation_token()));
     /// ```
     #[must_use]
+    #[cfg(feature = "cancellation")]
     pub fn cancellation_token(&self) -> CancellationToken {
         // Return child tokens, so that cancelling one does not affect the others.
         let all = self.token.get_or_init(|| {
@@ -59,6 +60,7 @@ impl Tree {
     /// # Ok(())
     /// # }
     /// ```
+    #[cfg(feature = "cancellation")]
     pub async fn shutdown_when(&self, token: &CancellationToken) -> Option<ShutdownReport> {
         tokio::select! {
             () = token.cancelled() => Some(self.shutdown().await),

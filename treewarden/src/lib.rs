@@ -291,6 +291,20 @@
 //! | `standby` | `standby` | A hot standby that takes over a store |
 //! | `regions` | `regions` | Active-active entities built from CRDTs |
 //! | `chaos` | `chaos` | Fault injection and chaos experiments |
+//!
+//! # Feature labels
+//!
+//! The label of an item names the feature of its module, and then any feature of the crate that
+//! defines the item. Some of the latter have another name in this crate:
+//!
+//! | Module | Label | Feature of this crate |
+//! |---|---|---|
+//! | `app` | `cluster`, `cron`, `postgres` | `app-cluster`, `app-cron`, `app-postgres`; `app` enables all three |
+//! | `cluster` | `file` | `cluster-file` |
+//! | `leases` | `consul`, `etcd`, `kubernetes`, `postgres`, `zookeeper` | The same name after `lease-` |
+//! | `operate` | `tls` | `operate-tls` |
+//! | `persistence` | `service-backup` | `app-local`, `sharding` or `s3` |
+//! | `persistence`, `resilience` | `actors`, `tokio` | None, because they are always on |
 
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -17,6 +17,7 @@ impl App {
     /// Fails if an exposed command does not exist, if the schema's name breaks the [rules for an
     /// app's name](crate::AppConfig::new), or if the app already has an inbox.
     #[inline]
+    #[cfg(feature = "postgres")]
     pub fn sql_inbox(&mut self, inbox: SqlInbox) -> Result<SqlSender, AppError> {
         if self.has_sql_inbox {
             let error = "the app already has an SQL inbox; expose all commands in that one";

@@ -18,11 +18,13 @@ const EXPRESSION_BYTES_MAX: usize = 255;
 #[doc = include_str!("../../docs/schedules.md")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Cron", into = "Cron")]
+#[cfg(feature = "cron")]
 pub struct Schedule(pub(crate) Cron);
 
 /// The reason why a [`Schedule`] is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
+#[cfg(feature = "cron")]
 pub enum ScheduleError {
     /// The expression is malformed, has more than 255 bytes, or matches no date.
     #[error(

@@ -7,6 +7,7 @@ use crate::Chaos;
 impl Chaos {
     /// Returns a node configuration whose links can be cut, delayed and throttled. If faults are
     /// disabled, it is unchanged. Pass the started node to [`node`](Self::node).
+    #[cfg(feature = "cluster")]
     pub fn gated(&self, config: NodeConfig) -> NodeConfig {
         match self.shared() {
             None => config,
@@ -16,6 +17,7 @@ impl Chaos {
 
     /// Registers a node that was started with a [`gated`](Self::gated) configuration, so that
     /// faults can affect its links.
+    #[cfg(feature = "cluster")]
     pub fn node(&self, node: &Node) {
         if let Some(shared) = self.shared() {
             shared.links.set_node(node);

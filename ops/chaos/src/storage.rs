@@ -17,6 +17,7 @@ impl Chaos {
     /// `Store::open(chaos.storage("orders", Files::at("data")))`.
     ///
     /// If faults are disabled, the storage is only boxed.
+    #[cfg(feature = "persistence")]
     pub fn storage(&self, name: &str, storage: impl Storage) -> Box<dyn Storage> {
         match self.shared() {
             None => Box::new(storage),

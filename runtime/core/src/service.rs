@@ -17,6 +17,7 @@ use crate::reply::Reply;
 /// It is always ready: a call waits for mailbox capacity as an ask does, and tower's limits bound
 /// how many wait. A call has no deadline of its own; put tower's timeout around it, or let it
 /// inherit one.
+#[cfg(feature = "tower")]
 pub struct AskService<M, Request, Answer, F> {
     target: ActorRef<M>,
     question: Arc<F>,
@@ -48,6 +49,7 @@ impl<M: Send + 'static> ActorRef<M> {
     /// # Ok(())
     /// # }
     /// ```
+    #[cfg(feature = "tower")]
     pub fn service<Request, Answer, F>(&self, question: F) -> AskService<M, Request, Answer, F>
     where
         F: Fn(Request, Reply<Answer>) -> M + Send + Sync + 'static,

@@ -96,6 +96,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// # Ok(())
     /// # }
     /// ```
+    #[cfg(feature = "persistence")]
     pub fn persistent<F, Fut>(name: impl Into<Arc<str>>, store: &Store, factory: F) -> Self
     where
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
@@ -105,6 +106,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     }
 
     /// Like [`persistent`](Self::persistent), with options such as snapshots.
+    #[cfg(feature = "persistence")]
     pub fn persistent_with<F, Fut>(
         name: impl Into<Arc<str>>,
         store: &Store,
@@ -125,6 +127,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// Open each store with the owner's [fencing
     /// token](treewarden_persistence::StoreOptions::token), so that a former owner cannot write.
     /// `stores` is called at each activation, so it should cache the stores that it has opened.
+    #[cfg(feature = "persistence")]
     pub fn persistent_in<S, Opening, F, Fut>(
         name: impl Into<Arc<str>>,
         stores: S,
@@ -181,6 +184,7 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
     /// Creates an entity type of actors that store their [whole state](StateStored).
     ///
     /// In all other respects, this is like [`persistent`](Self::persistent).
+    #[cfg(feature = "persistence")]
     pub fn state_stored<F, Fut>(name: impl Into<Arc<str>>, store: &Store, factory: F) -> Self
     where
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
@@ -194,6 +198,7 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
 
     /// Like [`state_stored`](Self::state_stored), with a store for each shard. See
     /// [`persistent_in`](Self::persistent_in).
+    #[cfg(feature = "persistence")]
     pub fn state_stored_in<S, Opening, F, Fut>(
         name: impl Into<Arc<str>>,
         stores: S,

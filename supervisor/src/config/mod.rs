@@ -163,6 +163,7 @@ impl Supervisor {
     /// Call it on the root supervisor.
     ///
     /// The tree fails to start if the configuration names a path or field that it does not have.
+    #[cfg(feature = "config")]
     pub fn configured<T>(mut self, config: &Config<T>) -> Self {
         self.tune = Some(Arc::new(Tuner::new(config.rules.clone())));
         self

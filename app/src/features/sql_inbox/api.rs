@@ -11,6 +11,7 @@ use crate::protocol::{Variant, command_name, hex};
 
 /// The commands that SQL transactions can send, for [`App::sql_inbox`](crate::App::sql_inbox).
 #[must_use = "pass it to App::sql_inbox"]
+#[cfg(feature = "postgres")]
 pub struct SqlInbox {
     pub(super) target: PostgresTarget,
     pub(super) schema: String,
@@ -71,6 +72,7 @@ impl fmt::Debug for SqlInbox {
 
 /// Turns typed calls into SQL statements for the app's [inbox](crate::App::sql_inbox).
 #[derive(Clone, Debug)]
+#[cfg(feature = "postgres")]
 pub struct SqlSender {
     statement: &'static str,
 }
@@ -119,6 +121,7 @@ impl SqlSender {
 /// | diesel | `sql_query(message.statement())`, with `.bind::<Text, _>(parameter)` for each one |
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a message is sent only when a transaction executes its statement"]
+#[cfg(feature = "postgres")]
 pub struct SqlMessage {
     statement: &'static str,
     entity_type: &'static str,

@@ -49,6 +49,7 @@ impl NodeConfig {
     /// # Errors
     ///
     /// Returns the first problem, with the file, the field and its allowed values.
+    #[cfg(feature = "file")]
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, NodeFileError> {
         let path = path.as_ref();
         let (mut config, table) = reload::load(path)?;
@@ -61,6 +62,7 @@ impl NodeConfig {
     /// # Errors
     ///
     /// As [`from_file`](Self::from_file).
+    #[cfg(feature = "file")]
     pub fn from_toml(text: &str) -> Result<Self, NodeFileError> {
         read(&parse(text)?, Path::new(""))
     }

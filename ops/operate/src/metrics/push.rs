@@ -39,6 +39,7 @@ const CUMULATIVE: u8 = 2;
 /// - `OTEL_RESOURCE_ATTRIBUTES`.
 #[derive(Clone, Debug)]
 #[must_use = "nothing is sent until this is passed to `Operate::push_metrics`"]
+#[cfg(feature = "otlp")]
 pub struct Push {
     settings: Settings,
     every: Duration,
@@ -47,6 +48,7 @@ pub struct Push {
 /// An invalid configuration of the metrics push.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
+#[cfg(feature = "otlp")]
 pub enum PushError {
     /// The endpoint is not an HTTP or HTTPS URL. The text omits parts that may be credentials.
     #[error(
@@ -103,6 +105,7 @@ impl Operate {
     /// # Errors
     ///
     /// Returns an error immediately if the configuration is invalid.
+    #[cfg(feature = "otlp")]
     pub async fn push_metrics(&self, push: Push) -> Result<Infallible, PushError> {
         let exporter = push.settings.resolve(Signal::Metrics, TIMEOUT);
         let exporter = Arc::new(exporter.map_err(|invalid| match invalid {

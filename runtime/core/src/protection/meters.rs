@@ -47,6 +47,7 @@ impl Protections {
     ///
     /// The gauges of a protection that is gone are set to 0 once. Of two with the same kind and
     /// name, gauges show the one in the worse state, and counters add up.
+    #[cfg(feature = "metrics")]
     pub fn publish(&self) {
         let mut living = Vec::new();
         for shown in self.shown() {

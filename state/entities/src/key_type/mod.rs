@@ -25,6 +25,7 @@ use crate::key::Key;
 /// # Errors
 ///
 /// Returns an error if the record cannot be written. A retry is safe.
+#[cfg(feature = "persistence")]
 pub async fn accept_key_type<K: Key>(store: &Store, kind: &str) -> Result<(), AppendError> {
     Record::new::<K>(None).write(store, kind).await
 }
@@ -32,6 +33,7 @@ pub async fn accept_key_type<K: Key>(store: &Store, kind: &str) -> Result<(), Ap
 /// The reason why a persistent entity was not activated: its key does not fit the stored data.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
+#[cfg(feature = "persistence")]
 pub struct KeyTypeError(String);
 
 impl KeyTypeError {

@@ -113,6 +113,7 @@ use crate::key::Key;
 /// ```
 ///
 #[doc = include_str!("../../docs/reminders.md")]
+#[cfg(feature = "persistence")]
 pub struct Reminders<K, R> {
     scheduler: Arc<OnceLock<ActorRef<Command>>>,
     check: ReminderCheck,
@@ -122,6 +123,7 @@ pub struct Reminders<K, R> {
 /// A description of a stored reminder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[cfg(feature = "persistence")]
 pub struct Reminder {
     /// The [text](Key::text) of its entity's key.
     pub key: String,

@@ -11,6 +11,7 @@ use nix::sys::signal::Signal;
 /// [`ExitReason::Failed`](treewarden_runtime::ExitReason::Failed), to be found with `downcast_ref`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[cfg(feature = "process")]
 pub struct ProcessFailed {
     /// Its exit code or signal.
     pub status: ExitStatus,
@@ -34,6 +35,7 @@ impl Error for ProcessFailed {}
 /// shutdown timeout and were killed. Their unsaved data is lost.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[cfg(feature = "process")]
 pub struct GroupKilled {
     /// The exit status of the group's leader.
     pub status: ExitStatus,

@@ -51,6 +51,7 @@ type Readiness = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
 /// The destination of a process's output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg(feature = "process")]
 pub enum Output {
     /// Each line becomes a `tracing` event with the child's path: standard output at level INFO,
     /// and standard error at WARN. A line longer than 8 KiB is truncated, and the event records
@@ -83,6 +84,7 @@ pub enum Output {
 #[doc = include_str!("signals.md")]
 #[derive(Clone)]
 #[must_use = "a process does nothing until a supervisor starts it"]
+#[cfg(feature = "process")]
 pub struct Process {
     factory: Arc<Mutex<CommandFactory>>,
     output: Output,

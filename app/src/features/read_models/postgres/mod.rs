@@ -34,6 +34,7 @@ use crate::entity::DurableEntity;
 /// The app commits each batch of events in one transaction with its cursor, so each event takes
 /// effect exactly once. Batches of different ranges run concurrently, at `READ COMMITTED`. After an
 /// error or a panic, the transaction is rolled back and retried with backoff.
+#[cfg(feature = "postgres")]
 pub trait PostgresReadModel: Send + Sync + 'static {
     /// The entity type whose events it receives.
     type Entity: DurableEntity;
@@ -157,6 +158,7 @@ impl<M: PostgresReadModel> Writer for Custom<M> {
 
 /// A bounded pool of connections to the database of read models. Clones share the pool.
 #[derive(Clone)]
+#[cfg(feature = "postgres")]
 pub struct PostgresTarget(pub(crate) Pool);
 
 impl PostgresTarget {

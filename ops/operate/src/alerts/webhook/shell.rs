@@ -41,6 +41,7 @@ const QUEUE_MAX: usize = 256;
 ///
 /// HTTPS trusts Mozilla's roots and those of the system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 /// Logs and errors show only the scheme, host and port of the URL.
+#[cfg(feature = "webhook")]
 pub struct Webhook {
     /// The queue of encoded alerts.
     orders: Sender<Vec<u8>>,
@@ -53,6 +54,7 @@ pub struct Webhook {
 /// Delivery counters of a [`Webhook`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[cfg(feature = "webhook")]
 pub struct WebhookCounts {
     /// Alerts that the server accepted.
     pub sent: u64,
@@ -72,6 +74,7 @@ struct Counts {
 /// An error from [`Webhook::start`].
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
+#[cfg(feature = "webhook")]
 pub enum WebhookError {
     /// The address is not an HTTP or HTTPS URL. The text omits parts that may be credentials.
     #[error("cannot send alerts to {0}: use a URL like https://pager.internal/hooks/shop")]

@@ -45,6 +45,7 @@ use crate::{
 /// collector rejects are dropped and [counted](Self::counts). The thread exits when all clones and
 /// layers are dropped.
 #[derive(Clone)]
+#[cfg(feature = "otlp")]
 pub struct Otlp(Arc<Handle>);
 
 /// The configuration of [`Otlp`].
@@ -57,6 +58,7 @@ pub struct Otlp(Arc<Handle>);
 /// - `OTEL_RESOURCE_ATTRIBUTES`.
 #[derive(Clone, Debug)]
 #[must_use = "it sends nothing until it is started"]
+#[cfg(feature = "otlp")]
 pub struct OtlpBuilder {
     settings: Settings,
     timeout: Duration,
@@ -66,6 +68,7 @@ pub struct OtlpBuilder {
 /// Span counters of an exporter.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[cfg(feature = "otlp")]
 pub struct OtlpCounts {
     /// Spans that the collector accepted.
     pub sent: u64,
@@ -78,6 +81,7 @@ pub struct OtlpCounts {
 /// An error from [`OtlpBuilder::start`].
 #[derive(Debug, thiserror::Error)]
 #[error("cannot export traces: {0}")]
+#[cfg(feature = "otlp")]
 pub struct OtlpError(String);
 
 /// Stops the export thread when the last owner drops it.

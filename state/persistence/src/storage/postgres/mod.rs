@@ -86,6 +86,7 @@ const NAME_MAX: usize = 255;
 /// `docs/guides/postgresql.md` for privileges, connection options, limits and failover.
 ///
 #[doc = include_str!("../../../docs/postgres.md")]
+#[cfg(feature = "postgres")]
 pub struct Postgres {
     url: String,
     schema: String,
