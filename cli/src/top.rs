@@ -14,6 +14,7 @@ use std::{
 };
 
 use serde_json::Value;
+use treewarden_base::plural::counted;
 use treewarden_operate::api_client::{self as client, encoded, redacted};
 
 use crate::escape;
@@ -228,17 +229,13 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     let mut text = String::new();
     let summary = &state["summary"];
     let number = |value: &Value| value.as_u64().unwrap_or(0);
-    let counted = |value: &Value, one: &str, many: &str| match number(value) {
-        1 => format!("1 {one}"),
-        count => format!("{count} {many}"),
-    };
     let _ = writeln!(
         text,
         "{}: {} running, {} waiting to start, {} queued\n",
         shown(&state["system"], 30),
-        counted(&summary["running"], "child", "children"),
+        counted(number(&summary["running"]), "child", "children"),
         number(&summary["waiting"]),
-        counted(&summary["queued"], "message", "messages")
+        counted(number(&summary["queued"]), "message", "messages")
     );
     let findings = state["verdict"]["findings"].as_array();
     match findings.filter(|findings| !findings.is_empty()) {

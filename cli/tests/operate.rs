@@ -613,7 +613,7 @@ async fn entities_are_listed_and_each_key_is_found() {
         "{text}"
     );
     let (text, code) = run(&["entities", "carts", "käse; rm", "--at", &page], "").await;
-    let expected = "/app/carts/käse; rm: shard ";
+    let expected = "/app/carts/käse; rm: in /app/carts/";
     assert!(
         text.starts_with(expected) && text.ends_with("; idle\n"),
         "{text}"

@@ -81,7 +81,7 @@ fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
     ]);
     assert_eq!(said.code, 0, "{}", said.error);
     assert!(
-        said.out.contains("reading 31 events of 1 journals"),
+        said.out.contains("reading 31 events of 1 journal "),
         "{}",
         said.out
     );

@@ -103,7 +103,7 @@ async fn status_shows_a_voter_and_recover_works_once_it_is_stopped() {
     let status = said(with_file(&["status"])).await;
     assert_eq!(status.code, 0, "{}{}", status.out, status.error);
     assert!(status.out.contains("a leads"), "{}", status.out);
-    assert!(status.out.contains("1 leases, 1 entries"), "{}", status.out);
+    assert!(status.out.contains("1 lease, 1 entry"), "{}", status.out);
     let status = said(with_file(&["status", "--json"])).await;
     let json: Value = serde_json::from_str(&status.out).unwrap();
     assert_eq!(

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use treewarden_base::plural::counted;
 use treewarden_runtime::{ExitReason, Suspect};
 
 use crate::machine::{Exceeded, Mark, Report};
@@ -46,11 +47,8 @@ impl fmt::Display for TreeEvent {
                 failures_in_a_row,
                 ..
             } => {
-                let s = plural(*failures_in_a_row);
-                write!(
-                    f,
-                    "restarts after {after:?}, {failures_in_a_row} failure{s} in a row"
-                )
+                let failures = counted((*failures_in_a_row).into(), "failure", "failures");
+                write!(f, "restarts after {after:?}, {failures} in a row")
             }
             Report::Waiting { need, .. } => write!(f, "is restarted when {need} is available"),
             Report::WaitOver { need, .. } => write!(f, "restarts: {need} is available"),
@@ -161,13 +159,6 @@ impl fmt::Display for ShutdownReport {
             write!(f, "\n{path} was dropped")?;
         }
         Ok(())
-    }
-}
-
-fn plural(count: u32) -> &'static str {
-    match count {
-        1 => "",
-        _ => "s",
     }
 }
 

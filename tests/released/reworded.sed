@@ -24,6 +24,13 @@ s/ is no key of puppets/ is not a valid key of puppets/
 s/0 awake, 0 of them wait/0 active, 0 of them wait/
 s/"\(carts: 1\|5001\) awake"/"\1 active"/
 s/before all voters are there, and/before all voters are reachable, and/
+s/had an effect 1 times"/had an effect 1 time"/
+s/of 1 journals"/of 1 journal "/
+s/"1 leases, 1 entries"/"1 lease, 1 entry"/
+s/: shard 386 of 4096, in /: in /
+s/: shard {shard} of 4096, which is not in this process/: not in this process/
+s/: shard {shard} is in range /: range /
+s/käse; rm: shard "/käse; rm: in "/
 
 # The package `shared` enables `s3`, which 0.1.1 did not have. That links serde_json, whose comparisons
 # with integers make the type of this empty array ambiguous.

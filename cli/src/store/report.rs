@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
+use treewarden_base::plural::counted;
 use treewarden_persistence::backup::{
     BackupInfo, BackupReport, Checked, Drill, Restored, StoreView, Utc,
 };
@@ -105,8 +106,8 @@ pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
     if info.cuts.len() > 10 {
         let _ = writeln!(
             text,
-            "            and {} times before",
-            info.cuts.len() - 10
+            "            and {} before",
+            counted(info.cuts.len() as u64 - 10, "time", "times")
         );
     }
     if let Some(file) = &info.broken {
@@ -251,11 +252,11 @@ pub(super) fn drill(drill: &Drill) -> Answer {
     let [restore, open, replay] = &parts;
     let _ = writeln!(
         text,
-        "recovery time   {}: restoring {} {restore}, opening {open}, reading {} events of {} journals {replay}",
+        "recovery time   {}: restoring {} {restore}, opening {open}, reading {} of {} {replay}",
         text::duration(drill.recovery()),
         text::size(report.bytes),
-        drill.events,
-        drill.journals
+        counted(drill.events, "event", "events"),
+        counted(drill.journals as u64, "journal", "journals")
     );
     let _ = match &drill.live {
         Some(live) if live.missing == 0 => {
@@ -266,8 +267,8 @@ pub(super) fn drill(drill: &Drill) -> Answer {
         }
         Some(live) => writeln!(
             text,
-            "recovery point  {} entries of the last {} are in the store and not in the backup",
-            live.missing,
+            "recovery point  the backup lacks {} of the last {}",
+            counted(live.missing, "entry", "entries"),
             text::duration(live.behind)
         ),
         None => writeln!(text, "recovery point  {}", time(report.written_ms)),

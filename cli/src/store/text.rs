@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use serde_json::Value;
+use treewarden_base::plural::counted;
 
 use crate::escape::is_plain;
 pub(super) use crate::escape::line;
@@ -60,10 +61,7 @@ pub(crate) fn size(bytes: u64) -> String {
 
 /// Formats a number of files, such as `1 file` or `2 files`.
 pub(super) fn files(count: usize) -> String {
-    match count {
-        1 => "1 file".into(),
-        _ => format!("{count} files"),
-    }
+    counted(count as u64, "file", "files")
 }
 
 /// Formats a duration, such as `1.52 s`, `4 min 10 s` or `3 d 4 h`.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::plural::counted;
 use treewarden_entities::ShardId;
 
 use crate::shared::Shared;
@@ -48,14 +49,11 @@ impl EntityLocation {
 
 impl fmt::Display for EntityLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { shard, range, .. } = self;
+        let range = self.range;
         let Some(owner) = &self.owner else {
-            return write!(
-                f,
-                "no owner yet: shard {shard} is in range {range}, which no node accepts"
-            );
+            return write!(f, "no owner yet: no node accepts range {range}");
         };
-        write!(f, "on {owner}: shard {shard} is in range {range}, ")?;
+        write!(f, "on {owner}: range {range}, ")?;
         f.write_str(match self.why {
             Why::Free => "assigned when it had no owner",
             Why::Lost => "taken over from a lost node",
@@ -142,9 +140,9 @@ impl fmt::Display for Report {
         for (name, kind) in &self.kinds {
             writeln!(
                 f,
-                "{name}: {}, {} messages",
+                "{name}: {}, {}",
                 counted_ranges(kind.ranges),
-                kind.messages
+                counted(kind.messages, "message", "messages")
             )?;
         }
         Ok(())
@@ -194,5 +192,5 @@ pub(crate) fn report(shared: &Shared) -> Report {
 
 /// Returns a text such as `1 range` or `2 ranges`.
 pub(crate) fn counted_ranges(count: usize) -> String {
-    format!("{count} {}", if count == 1 { "range" } else { "ranges" })
+    counted(count as u64, "range", "ranges")
 }

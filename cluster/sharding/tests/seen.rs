@@ -53,13 +53,11 @@ async fn metrics_and_reports_show_the_owners_of_ranges_and_keys() {
     let shard = ShardId::of(&key);
     let place = a.sharding.locate(&key);
     let found = said(&b, "entities/counters", "find", &text).await;
-    let elsewhere = format!(
-        "/app/sharding-test/counters/{key}: shard {shard} of 4096, which is not in this process"
-    );
+    let elsewhere = format!("/app/sharding-test/counters/{key}: not in this process");
     assert_eq!(found, Ok(elsewhere));
     let located = said(&b, "sharding/test/counters", "locate", &text).await;
     let on_a = format!(
-        "on a: shard {shard} is in range {}, assigned when it had no owner (token {})",
+        "on a: range {}, assigned when it had no owner (token {})",
         shard.get() / 16,
         place.token
     );

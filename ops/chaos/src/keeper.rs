@@ -15,6 +15,7 @@ use std::{
 };
 
 use tokio::runtime::Handle;
+use treewarden_base::plural::counted;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Severity, System, SystemEvent, injection::WeakSystem};
 
@@ -210,7 +211,10 @@ impl Shared {
         };
         let felt = felt.count();
         self.tell(&path, "fault.ended", end.kind(), || {
-            format!("{what}: {why}; had an effect {felt} times")
+            format!(
+                "{what}: {why}; had an effect {}",
+                counted(felt, "time", "times")
+            )
         });
         tracing::debug!(kind, %path, felt, "a fault has ended");
     }

@@ -66,7 +66,7 @@ async fn a_handler_hangs_until_the_fault_ends_and_then_answers() {
     service.chaos.end(fault.expect("it begins").id);
     assert_eq!(asked.await.expect("no panic"), Ok(1));
     let ended = service.heard.of("fault.ended");
-    assert!(ended[0].contains("had an effect 1 times"), "{ended:?}");
+    assert!(ended[0].ends_with("had an effect 1 time"), "{ended:?}");
 }
 
 #[tokio::test]

@@ -37,6 +37,8 @@ pub mod lease;
 #[doc(hidden)]
 pub mod local;
 #[doc(hidden)]
+pub mod plural;
+#[doc(hidden)]
 pub mod random;
 #[doc(hidden)]
 pub mod seeds;

@@ -9,6 +9,8 @@ use std::any::Any;
 use std::collections::VecDeque;
 use std::fmt;
 
+use treewarden_base::plural::counted;
+
 use crate::actor::Actor;
 use crate::cell::{Cell, order};
 use crate::context::Context;
@@ -77,8 +79,8 @@ impl<M> fmt::Display for StashFull<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "the stash is full with {} messages; the message was not stashed",
-            self.capacity
+            "the stash is full with {}; the message was not stashed",
+            counted(self.capacity as u64, "message", "messages")
         )
     }
 }

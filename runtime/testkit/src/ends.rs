@@ -6,6 +6,7 @@ use tokio::{
     sync::broadcast::{Receiver, error::RecvError},
     time::Instant,
 };
+use treewarden_base::plural::counted;
 use treewarden_runtime::{ActorRef, DeadLetter, DeadLetterReason, ExitReason, System};
 
 use crate::call_site::{CallSite, deadline, in_time, shown};
@@ -57,9 +58,11 @@ pub fn expect_end<M: Send + 'static>(
             None => {
                 let path = subject.path();
                 let state = subject.state().kind();
-                let queued = subject.queue_depth();
+                let queued = counted(subject.queue_depth() as u64, "message", "messages");
                 call_site.fail(
-                    &format!("{path} did not end within {within:?}; it is {state}, with {queued} messages queued"),
+                    &format!(
+                        "{path} did not end within {within:?}; it is {state}, with {queued} queued"
+                    ),
                     &[],
                 )
             }

@@ -9,7 +9,7 @@ use treewarden_base::sync::MutexExt;
 use crate::handle::Entities;
 use crate::host::Control;
 use crate::internal::HostMessage;
-use crate::key::{self, Key, SHARDS, ShardId};
+use crate::key::{self, Key, ShardId};
 
 /// The location and state of an entity. Its `Display` output is meant for operators.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -116,11 +116,11 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: shard {} of {SHARDS}", self.path, self.shard)?;
+        write!(f, "{}: ", self.path)?;
         match (&self.host, &self.state) {
-            (None, _) => f.write_str(", which is not in this process"),
-            (Some(host), None) => write!(f, ", in {host}, which is not running"),
-            (Some(host), Some(state)) => write!(f, ", in {host}; {state}"),
+            (None, _) => f.write_str("not in this process"),
+            (Some(host), None) => write!(f, "in {host}, which is not running"),
+            (Some(host), Some(state)) => write!(f, "in {host}; {state}"),
         }
     }
 }
@@ -131,7 +131,10 @@ impl fmt::Display for EntityState {
         let counts = [
             (self.queued, "queued"),
             (self.stashed, "stashed"),
-            (self.timers, "timers"),
+            (
+                self.timers,
+                if self.timers == 1 { "timer" } else { "timers" },
+            ),
         ];
         for (count, what) in counts {
             if count > 0 {

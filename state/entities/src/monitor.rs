@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
+use treewarden_base::plural::counted;
 use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
 
 use crate::handle::{Entities, Inner};
@@ -224,13 +225,13 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
 fn summary(inner: &dyn Monitored) -> String {
     let sum = |of: fn(&HostMetrics) -> u64| inner.sum(&of);
     format!(
-        "{} active, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} down after failures; {:.1}% of the key space is here",
+        "{} active, {} of them wait in a handler; {:.1} MB; {} queued, {} handled; {}, {} down after failures; {:.1}% of the key space is here",
         sum(|metrics| metrics.awake.get()),
         sum(|metrics| metrics.waiting.get()),
         sum(|metrics| metrics.memory_bytes.get()) as f64 / 1e6,
-        sum(|metrics| metrics.queued.get()),
+        counted(sum(|metrics| metrics.queued.get()), "message", "messages"),
         sum(|metrics| metrics.handled.get()),
-        sum(|metrics| metrics.failed.get()),
+        counted(sum(|metrics| metrics.failed.get()), "failure", "failures"),
         sum(|metrics| metrics.down.get()),
         100.0 * shards_here(inner) as f64 / SHARDS as f64,
     )

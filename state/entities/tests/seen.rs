@@ -18,10 +18,9 @@ async fn operator_can_locate_a_key_and_see_its_state() {
         assert_eq!(&*find.path, "entities/puppets");
         find.act(ActionOrder::by("eve").value(key)).await
     };
-    // The shard and the host follow from the hash of `1u32`.
+    // The host follows from the hash of `1u32`.
     let found = find("1").await.unwrap();
-    let expected =
-        "/app/puppets/1: shard 386 of 4096, in /app/puppets/2; waiting in a handler, 1 queued";
+    let expected = "/app/puppets/1: in /app/puppets/2; waiting in a handler, 1 queued";
     assert_eq!(found, expected);
     assert!(find("2").await.unwrap().ends_with("; idle"));
     assert!(find("3").await.unwrap().ends_with("; asleep"));

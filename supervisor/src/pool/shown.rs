@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use treewarden_base::plural::counted;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
@@ -26,7 +27,8 @@ pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
                 let workers = Workers { inner };
                 let before = workers.count();
                 workers.resize(after as usize).await?;
-                Ok(format!("was resized from {before} to {after} workers"))
+                let after = counted(after, "worker", "workers");
+Ok(format!("was resized from {before} to {after}"))
             }
         };
         let effect = "Changes the number of workers. New ones start at once. Removed workers get no new messages, finish their pending work, and stop; \

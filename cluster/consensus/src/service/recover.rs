@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
+use treewarden_base::plural::counted;
 use treewarden_base::random::fresh_seed;
 use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
 
@@ -38,8 +39,9 @@ impl fmt::Display for Recovered {
         let others: Vec<&str> = others.map(String::as_str).collect();
         writeln!(
             f,
-            "{node} is the only voter now, with {} leases and {} entries.",
-            self.leases, self.entries
+            "{node} is the only voter now, with {} and {}.",
+            counted(self.leases as u64, "lease", "leases"),
+            counted(self.entries as u64, "entry", "entries")
         )?;
         if let Some(damage) = &self.damage {
             writeln!(

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::plural::counted;
 
 /// The state of the store as one voter sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,12 +99,18 @@ impl fmt::Display for Report {
                 VoterState::Leads => writeln!(f, "leads"),
                 VoterState::Follows { behind: 0 } => writeln!(f, "follows, up to date"),
                 VoterState::Follows { behind } => {
-                    writeln!(f, "follows, {behind} entries behind")
+                    writeln!(
+                        f,
+                        "follows, {} behind",
+                        counted(*behind, "entry", "entries")
+                    )
                 }
                 VoterState::Missing { why } => writeln!(f, "MISSING: {why}"),
             }?;
         }
-        writeln!(f, "{} leases, {} entries", self.leases, self.entries)?;
+        let leases = counted(self.leases, "lease", "leases");
+        let entries = counted(self.entries, "entry", "entries");
+        writeln!(f, "{leases}, {entries}")?;
         for problem in &self.problems {
             writeln!(f, "! {problem}")?;
         }

@@ -11,6 +11,7 @@ use std::{
 };
 
 use tokio::time::Instant;
+use treewarden_base::plural::counted;
 
 use super::{
     Router,
@@ -124,8 +125,8 @@ impl<T, W: fmt::Display, E: fmt::Display> fmt::Display for TooFew<T, W, E> {
         match failures.first() {
             Some((who, error)) => write!(
                 f,
-                "; {} workers gave none, the first of them {who}: {error}",
-                failures.len()
+                "; {} did not reply, and the first was {who}: {error}",
+                counted(failures.len() as u64, "worker", "workers")
             ),
             None => f.write_str("; there are no workers"),
         }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::time::Instant;
+use treewarden_base::plural::counted;
 use treewarden_persistence::AppendError;
 use treewarden_persistence::actor::{CodecError, Stored};
 use treewarden_runtime::plumbing::guest::{self, Travelling};
@@ -375,9 +376,9 @@ fn report_dead<K: Key, M: Send + 'static>(
         None => format!("{}/{}", entities.kind(), abbreviated(record.key())).into(),
     };
     let text = format!(
-        "the reminder \"{}\" failed {} times and is now a dead letter; fix the cause and retry it",
+        "the reminder \"{}\" failed {} and is now a dead letter; fix the cause and retry it",
         abbreviated(record.name()),
-        record.failures
+        counted(record.failures.into(), "time", "times")
     );
     tracing::error!(%path, "{text}");
     let reminder = describe(record);

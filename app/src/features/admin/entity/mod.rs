@@ -13,6 +13,7 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
+use treewarden_base::plural::counted;
 use treewarden_base::sorted::SortedMap;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
@@ -133,8 +134,8 @@ impl Reporter {
         }
         let gaps = failed.iter().map(|(owner, (count, error))| {
             format!(
-                "{count} {} on {owner} did not list their messages to it: {}",
-                if *count == 1 { "range" } else { "ranges" },
+                "{} on {owner} did not list their messages to it: {}",
+                counted(*count, "range", "ranges"),
                 cause(error)
             )
         });
