@@ -49,11 +49,12 @@ impl Shared {
         let mut pause = PAUSE.0;
         let mut last = None;
         loop {
+            let elected = self.elected(volume);
             let mut next = self.first(volume, &call);
             let mut untried = self.nodes(volume);
             while let Some(node) = next.take().or_else(|| untried.pop()) {
                 untried.retain(|other| *other != node);
-                match self.ask(&node, volume, &call).await {
+                match self.ask(&node, volume, &call, elected.as_deref()).await {
                     Ok(served) => {
                         if !matches!(call, Call::Read { .. }) {
                             self.set_leader(volume, Some(node));
@@ -105,10 +106,15 @@ impl Shared {
         self.node_of(volume, self.hosted(volume)?.replica.leader()?)
     }
 
-    /// Waits until `node` is unreachable, or until another node has been elected. A paused or cut
-    /// off node sends no error, so a call to it would otherwise wait for its whole timeout.
-    async fn until_replaced(&self, node: &str, volume: u16, is_read: bool) -> NotServed {
-        let before = self.elected(volume);
+    /// Waits until `node` is unreachable, or until another node has replaced the leader `before`. A
+    /// paused or cut off node sends no error, so a call to it would otherwise wait for its whole timeout.
+    async fn until_replaced(
+        &self,
+        node: &str,
+        volume: u16,
+        is_read: bool,
+        before: Option<&str>,
+    ) -> NotServed {
         loop {
             sleep(REPLACED_CHECK).await;
             if let Err(why) = self.remote(node) {
@@ -116,7 +122,7 @@ impl Shared {
             }
             // Any replica serves reads.
             let leader = self.elected(volume).filter(|now| now != node && !is_read);
-            if leader.is_some() && leader != before {
+            if leader.is_some() && leader.as_deref() != before {
                 return NotServed::Elsewhere { leader };
             }
         }
@@ -134,7 +140,15 @@ impl Shared {
         nodes
     }
 
-    async fn ask(&self, node: &str, volume: u16, call: &Call) -> Result<Served, NotServed> {
+    /// `elected` is the leader at the start of the round, because an election can end between two
+    /// attempts.
+    async fn ask(
+        &self,
+        node: &str,
+        volume: u16,
+        call: &Call,
+        elected: Option<&str>,
+    ) -> Result<Served, NotServed> {
         let unknown = |why: String| NotServed::Unknown { why };
         if *node == *self.node.id().name.as_str() {
             let served = timeout(ATTEMPT_MAX, self.serve(volume, call.clone())).await;
@@ -161,7 +175,7 @@ impl Shared {
         let served = tokio::select! {
             biased;
             served = sending => served,
-            refusal = self.until_replaced(node, volume, is_read) => {
+            refusal = self.until_replaced(node, volume, is_read, elected) => {
                 self.suspects.insert(node.to_owned());
                 Err(SendError::Refused(refusal))
             }

@@ -226,6 +226,18 @@ fn replica_without_tcp_stands_aside_in_time_at_any_phase() {
     });
 }
 
+/// With this seed, a volume changes its leader while a new owner opens a store on it.
+#[test]
+fn write_during_an_election_does_not_wait_for_a_silent_replica() {
+    Simulation::new()
+        .seed_range(15..16)
+        .ranges(&[8])
+        .run(async || {
+            let slowest = slowest_call(On::Volumes, 12, Fault::Follower(NodeFault::NoTcp)).await;
+            assert!(slowest <= 4 * SECOND, "a call took {slowest:?}");
+        });
+}
+
 #[test]
 fn no_call_fails_while_one_node_has_no_database() {
     no_call_fails(
