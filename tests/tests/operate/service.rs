@@ -111,7 +111,7 @@ async fn cluster_assembled_by_hand_shows_its_entities_and_collapses_internal_act
 
     let found = fetch(page, "/api/entity?type=slow&key=7").await.to_string();
     assert!(
-        found.contains("on a: shard") && found.contains("idle"),
+        found.contains("on a: range 102,") && found.contains("idle"),
         "{found}"
     );
     let invalid = fetch(page, "/api/entity?type=slow&key=seven").await;
