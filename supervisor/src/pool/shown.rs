@@ -28,7 +28,7 @@ pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
                 let before = workers.count();
                 workers.resize(after as usize).await?;
                 let after = counted(after, "worker", "workers");
-Ok(format!("was resized from {before} to {after}"))
+                Ok(format!("was resized from {before} to {after}"))
             }
         };
         let effect = "Changes the number of workers. New ones start at once. Removed workers get no new messages, finish their pending work, and stop; \
