@@ -306,3 +306,53 @@ fn the_reference_lists_each_cargo_feature_with_those_that_it_includes() {
         assert_eq!(listed, enabled, "{name}");
     }
 }
+
+/// Returns the words of the text that are in backticks.
+fn code_spans(text: &str) -> impl Iterator<Item = &str> {
+    text.split('`').skip(1).step_by(2)
+}
+
+/// Returns the names of the features of a published crate.
+fn features_of(package: &str) -> BTreeSet<String> {
+    let manifest = crates()
+        .into_iter()
+        .map(|folder| read(root().join(folder).join("Cargo.toml")))
+        .map(|text| text.parse::<toml::Table>().unwrap())
+        .find(|manifest| manifest["package"]["name"].as_str() == Some(package))
+        .expect(package);
+    let features = manifest["features"].as_table().unwrap();
+    features.keys().cloned().collect()
+}
+
+#[test]
+fn the_table_of_feature_labels_names_existing_features() {
+    let source = read(root().join("treewarden/src/lib.rs"));
+    let (_, section) = source.split_once("//! # Feature labels").unwrap();
+    let rows: Vec<_> = section
+        .lines()
+        .filter_map(|line| line.strip_prefix("//! |"))
+        .filter(|row| row.starts_with(" `"))
+        .collect();
+    assert!(!rows.is_empty());
+    let facade = features_of("treewarden");
+    for row in rows {
+        let cells: Vec<_> = row.split('|').collect();
+        let inner: BTreeSet<_> = code_spans(cells[0])
+            .flat_map(|module| features_of(&format!("treewarden-{module}")))
+            .collect();
+        for label in code_spans(cells[1]) {
+            assert!(inner.contains(label), "no label {label}:{row}");
+        }
+        for name in code_spans(cells[2]) {
+            match name.strip_suffix('-') {
+                Some(prefix) => {
+                    for label in code_spans(cells[1]) {
+                        let name = format!("{prefix}-{label}");
+                        assert!(facade.contains(&name), "no feature {name}:{row}");
+                    }
+                }
+                None => assert!(facade.contains(name), "no feature {name}:{row}"),
+            }
+        }
+    }
+}
