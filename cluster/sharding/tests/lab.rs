@@ -166,13 +166,9 @@ pub(crate) struct OwnWay {
     is_cut: Arc<AtomicBool>,
 }
 
-impl Lease for OwnWay {
-    fn acquire<'l>(
-        &'l self,
-        name: &'l str,
-        owner: &'l str,
-        ttl: Duration,
-    ) -> LeaseFuture<'l, Token> {
+impl OwnWay {
+    /// Sends the request, unless this node is cut off.
+    fn send<'l, T: 'l>(&self, request: impl FnOnce() -> LeaseFuture<'l, T>) -> LeaseFuture<'l, T> {
         if self.is_cut.load(Ordering::Relaxed) {
             Box::pin(async {
                 Err(LeaseError::Unavailable {
@@ -180,12 +176,23 @@ impl Lease for OwnWay {
                 })
             })
         } else {
-            self.leases.acquire(name, owner, ttl)
+            request()
         }
+    }
+}
+
+impl Lease for OwnWay {
+    fn acquire<'l>(
+        &'l self,
+        name: &'l str,
+        owner: &'l str,
+        ttl: Duration,
+    ) -> LeaseFuture<'l, Token> {
+        self.send(|| self.leases.acquire(name, owner, ttl))
     }
 
     fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()> {
-        self.leases.release(name, owner, token)
+        self.send(|| self.leases.release(name, owner, token))
     }
 }
 
