@@ -1,6 +1,6 @@
 //! Everything that an app stores in its journals or sends to another node.
 //!
-//! `docs/reference/compatibility.md` lists the formats. Records are CBOR with named fields, so the
+//! `tests/released/FORMATS.md` lists the formats. Records are CBOR with named fields, so the
 //! names of fields and variants are fixed, and those of types are not. These quirks keep earlier
 //! releases working, and each has a test in `tests.rs`:
 //!

@@ -1,4 +1,4 @@
-//! The journals of a range and their records. `docs/reference/compatibility.md` lists them too.
+//! The journals of a range and their records. `tests/released/FORMATS.md` lists them too.
 //!
 //! The queues use the events of a [transactional outbox](treewarden_persistence::outbox). Everything
 //! that is defined here is CBOR with named fields, so a later version can add fields.
