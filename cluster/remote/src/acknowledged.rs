@@ -25,9 +25,7 @@ use super::{
     deliveries::DeliveryId,
     error::{RemoteAskError, RemoteTellError},
     frame::WireDelivery,
-    message::{
-        Cold, Exported, Note, Outgoing, RemoteMessage, Sink, encode, hand_over, next_number,
-    },
+    message::{Cold, Exported, Note, Outgoing, RemoteMessage, Sink, hand_over, next_number},
     peer::Target,
     ticket::{Ticket, Unsent},
 };
@@ -99,7 +97,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         let peer = &self.target.peer;
         let context = self.context.unwrap_or_default().with_deadline(deadline);
         let message = self.message;
-        let encoded = encode(&message, None, None, peer.payload_bytes_max());
+        let encoded = self.target.encode(&message, None, None);
         let payload = match encoded {
             Ok(outgoing) if outgoing.replies().is_empty() => {
                 // Only the encoded bytes are needed from here on.

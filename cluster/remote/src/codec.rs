@@ -6,10 +6,13 @@ use bytes::Bytes;
 use serde::{Serialize, de::DeserializeOwned};
 use treewarden_runtime::wire::codec;
 
-use super::shared_bytes::{UNCOPIED_BYTES, leaving};
+use super::{
+    shared_bytes::{UNCOPIED_BYTES, leaving},
+    trial,
+};
 
 /// An encoded message. Large shared buffers are referenced instead of copied.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Encoded {
     bytes: Vec<u8>,
     /// The shared buffers in order, each with the offset in `bytes` at which it is inserted.
@@ -20,6 +23,11 @@ impl Encoded {
     pub(crate) fn len(&self) -> usize {
         let pieces = self.pieces.iter().map(|(_, piece)| piece.len());
         self.bytes.len() + pieces.sum::<usize>()
+    }
+
+    /// Returns the bytes without the shared buffers.
+    pub(crate) fn inline(&self) -> &[u8] {
+        &self.bytes
     }
 
     /// Returns the inline bytes and the shared buffers with their offsets.
@@ -71,7 +79,8 @@ impl Payload {
         // The thread-local is unavailable while the thread exits.
         let spare = SPARE.try_with(Cell::take).unwrap_or_default();
         let mut payload = spare.unwrap_or_else(Self::fresh);
-        (payload.left, payload.bytes_max) = (bytes_max, bytes_max);
+        payload.left = bytes_max;
+        payload.bytes_max = bytes_max;
         payload
     }
 
@@ -158,6 +167,22 @@ impl Payload {
         })
     }
 
+    /// Appends a value in MessagePack, with the names of its fields and variants. The replies inside
+    /// the value use the same encoding. [`from_message_pack`] decodes it.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`postcard`](Self::postcard). A `Some` that contains `None`, `()` or a JSON
+    /// null is also refused, because it would decode as `None`.
+    #[inline]
+    pub fn message_pack(&mut self, value: &impl Serialize) -> Result<(), CodecError> {
+        match codec::named::to_writer(value, Appending(self)) {
+            Ok(()) => Ok(()),
+            Err(_) if self.is_full => Err(self.refuse()),
+            Err(error) => Err(CodecError::Failed(error.to_string())),
+        }
+    }
+
     /// Returns the bytes if the message is small and has no shared buffers.
     #[inline]
     pub(crate) fn as_short(&self) -> Option<&[u8]> {
@@ -234,8 +259,27 @@ pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError>
                 rest.len()
             )))
         }
-        Err(error) => Err(CodecError::Failed(error.to_string())),
+        Err(error) => Err(undecodable(&error)),
     }
+}
+
+#[cold]
+fn undecodable(error: &codec::Error) -> CodecError {
+    if *error == codec::Error::Postcard(postcard::Error::WontImplement) {
+        trial::note_unsupported();
+    }
+    CodecError::Failed(error.to_string())
+}
+
+/// Decodes a value that [`Payload::message_pack`] has written.
+///
+/// # Errors
+///
+/// Returns [`CodecError::Failed`] if the bytes are not a `T`, or if the value is nested deeper than
+/// [`DEPTH_MAX`](crate::DEPTH_MAX).
+#[inline]
+pub fn from_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    codec::named::from_bytes(bytes).map_err(|error| undecodable(&error))
 }
 
 /// The reason why a message could not be encoded or decoded.
@@ -277,6 +321,22 @@ impl postcard::ser_flavors::Flavor for Appending<'_> {
     }
 
     fn finalize(self) -> postcard::Result<()> {
+        Ok(())
+    }
+}
+
+impl io::Write for Appending<'_> {
+    #[inline(always)]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let extended = postcard::ser_flavors::Flavor::try_extend(self, bytes);
+        extended.map_err(|_| io::ErrorKind::FileTooLarge.into())
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
         Ok(())
     }
 }

@@ -47,6 +47,14 @@ pub enum RemoteTellError<M> {
     /// This node has been shut down.
     #[error("this node is shut down; the message was not sent")]
     ShutDown(M),
+    /// The name had no reachable holder in time, or the router has no eligible member.
+    #[error("no actor is available for {target}; the message was not sent")]
+    NoReceiver {
+        /// The message.
+        message: M,
+        /// A description of the name or the router.
+        target: Arc<str>,
+    },
 }
 
 impl<M> RemoteTellError<M> {
@@ -56,6 +64,7 @@ impl<M> RemoteTellError<M> {
             Self::Full(message)
             | Self::TooLarge { message, .. }
             | Self::Unencodable { message, .. }
+            | Self::NoReceiver { message, .. }
             | Self::Disconnected(message)
             | Self::NodeDown(message)
             | Self::ShutDown(message) => message,
@@ -69,7 +78,7 @@ impl<M> RemoteTellError<M> {
             Self::Full(_) => TellError::Full(()),
             Self::TooLarge { .. } | Self::Unencodable { .. } => TellError::TooHeavy(()),
             // The link may be restored later.
-            Self::Disconnected(_) => TellError::Stopped(()),
+            Self::Disconnected(_) | Self::NoReceiver { .. } => TellError::Stopped(()),
             Self::NodeDown(_) | Self::ShutDown(_) => TellError::Gone(()),
         }
     }
@@ -136,6 +145,13 @@ pub enum RemoteAskError {
     /// This node has been shut down. The request was not sent.
     #[error("this node is shut down; the request was not sent")]
     ShutDown,
+    /// The name had no reachable holder in time, or the router has no eligible member. The request
+    /// was not handled.
+    #[error("no actor is available for {target}; the request was not handled")]
+    NoReceiver {
+        /// A description of the name or the router.
+        target: Arc<str>,
+    },
 }
 
 fn not_opened(refusal: &OpenRefusal) -> String {
@@ -161,6 +177,7 @@ impl RemoteAskError {
             | Self::Unencodable { .. }
             | Self::TooManyAsks { .. }
             | Self::NodeDown
+            | Self::NoReceiver { .. }
             | Self::ShutDown => true,
         }
     }
@@ -177,7 +194,15 @@ impl RemoteAskError {
             | Self::Unencodable { .. }
             | Self::AnswerTooLarge { .. }
             | Self::TooManyAsks { .. }
+            | Self::NoReceiver { .. }
             | Self::ShutDown => false,
+        }
+    }
+
+    pub(crate) fn from_encode(error: CodecError) -> Self {
+        match error {
+            CodecError::TooLarge { bytes_max } => Self::TooLarge { bytes_max },
+            CodecError::Failed(error) => Self::Unencodable { error },
         }
     }
 
@@ -208,6 +233,7 @@ impl From<RemoteAskError> for AskError {
             RemoteAskError::NotOpened(_)
             | RemoteAskError::Undecodable
             | RemoteAskError::NodeDown
+            | RemoteAskError::NoReceiver { .. }
             | RemoteAskError::ShutDown => Self::Dead,
         }
     }

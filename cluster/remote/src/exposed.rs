@@ -1,6 +1,7 @@
 //! The registry of names under which other nodes can reach local actors and endpoints.
 
 use std::{
+    any::Any,
     collections::hash_map::Entry,
     fmt,
     marker::PhantomData,
@@ -45,6 +46,8 @@ pub(crate) trait Exposed: Send + Sync {
     /// Opens a channel through which another node sends to the actor.
     fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound>;
     fn monitor(&self) -> Monitor;
+    /// Returns the `ActorRef`.
+    fn actor(&self) -> &dyn Any;
 }
 
 /// An actor that takes `M`, for messages that arrive as `W`.
@@ -70,6 +73,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
 
     fn monitor(&self) -> Monitor {
         self.0.monitor()
+    }
+
+    fn actor(&self) -> &dyn Any {
+        &self.0
     }
 }
 

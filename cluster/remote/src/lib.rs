@@ -4,7 +4,7 @@
 //!
 //! A node [exposes](Links::expose) actors under names. Other nodes hold a [`RemoteRef`] to a name
 //! on one *boot* (process lifetime) of that node. Messages implement [`RemoteMessage`], which gives
-//! their type a name and a version, and are encoded with postcard.
+//! their type a name and a version, and are encoded with MessagePack or postcard.
 //!
 //! # Guarantees
 //!
@@ -64,13 +64,16 @@ mod pipe;
 mod queue;
 mod reference;
 mod relay;
+#[doc(hidden)]
+pub mod repeatable;
 mod shared_bytes;
 mod ticket;
 pub mod transport;
+mod trial;
 
 pub use acknowledged::{DeliveryError, RemoteDelivery};
 pub use auth::{KEY_BYTES, LinkKeys};
-pub use codec::{CodecError, Payload, from_postcard};
+pub use codec::{CodecError, Payload, from_message_pack, from_postcard};
 pub use config::{LinkConfig, LinkConfigError};
 #[doc(hidden)]
 pub use counters::Refused;

@@ -24,7 +24,7 @@ use tokio::{
 };
 use treewarden_base::env::HashMap;
 use treewarden_runtime::ActorRef;
-use treewarden_runtime::plumbing::erased;
+use treewarden_runtime::plumbing::{erased, wire::Site};
 
 use super::{
     TARGET_BYTES_MAX,
@@ -85,6 +85,7 @@ pub struct Shared {
     /// Dropped when the links close, so that the address can be bound again.
     transport: Mutex<Option<Arc<dyn Transport>>>,
     pub(crate) counters: Arc<LinkCounters>,
+    site: Site,
     exposures: Exposures,
     peers: Mutex<HashMap<(NodeId, Lane), Arc<Peer>>>,
     callers: Mutex<HashMap<(NodeId, Lane), Served>>,
@@ -150,6 +151,7 @@ impl Links {
             directory,
             transport: Mutex::new(Some(transport.clone())),
             counters: Arc::default(),
+            site: Site::unique(),
             exposures: Exposures::default(),
             peers: Mutex::default(),
             callers: Mutex::default(),
@@ -427,6 +429,16 @@ impl Shared {
             is_endpoint: false,
         };
         RemoteRef::new(self.peer(node, Lane::default()).target(key), name.into())
+    }
+
+    /// Returns the local actor that is exposed as `name`, if it takes messages of type `M`.
+    pub fn exposed<M: 'static>(&self, name: &str) -> Option<ActorRef<M>> {
+        self.exposures.find(name)?.actor().downcast_ref().cloned()
+    }
+
+    /// Returns the number by which references inside messages find this node.
+    pub fn site(&self) -> Site {
+        self.site
     }
 
     /// Returns the runtime on which the link tasks run.
@@ -713,6 +725,7 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
     let why = inbound::serve(
         greeted,
         &LinkEnvironment {
+            site: shared.site,
             exposures: &shared.exposures,
             config: &shared.config,
             counters: &shared.counters,

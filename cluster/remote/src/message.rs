@@ -16,7 +16,7 @@ use treewarden_base::env::PerProcess;
 use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
     AskError, Criticality, MessageContext,
-    wire::{self, ReplySink},
+    wire::{self, ReplySink, Site},
 };
 
 use super::{
@@ -31,8 +31,13 @@ use super::{
 /// programs that use the same name and version must use the same encoding, so a change of the type
 /// needs a new version.
 ///
-/// The message is encoded with serde and postcard. It can contain a
-/// [`Reply`](treewarden_runtime::Reply), so one type serves both local and remote asks.
+/// A message can contain a [`Reply`](treewarden_runtime::Reply), so one type serves both local and
+/// remote asks.
+///
+/// Prefer `#[treewarden::actor(remote = "..")]` or `#[derive(treewarden::RemoteMessage)]`. Their
+/// encoding accepts ordinary serde types, and an added variant or optional field needs no new
+/// version. A handwritten implementation uses postcard, which is smaller and faster, but supports
+/// neither JSON values nor serde's `tag`, `untagged`, `flatten` and `skip_serializing_if`.
 ///
 /// ```
 /// use serde::{Deserialize, Serialize};
@@ -64,6 +69,9 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// An exposed actor accepts only its own version, and those added with
     /// [`expose_also`](crate::Links::expose_also).
     const COMPATIBLE_SINCE: u32 = 0;
+    /// Whether the encoding is self-describing, so that the sender need not try to decode it.
+    #[doc(hidden)]
+    const IS_SELF_DESCRIBING: bool = false;
 
     /// Returns the version in which this variant was added. The default is 0.
     ///
@@ -77,7 +85,8 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// Encodes the message, by default with postcard.
     ///
     /// A custom encoding needs a matching [`decode`](Self::decode), and must use serde if the
-    /// message contains replies. The replies themselves always use postcard.
+    /// message contains replies. The replies themselves use postcard, unless the message uses
+    /// [`Payload::message_pack`].
     ///
     /// # Errors
     ///
@@ -264,7 +273,8 @@ impl Encoding {
     }
 
     #[inline(always)]
-    fn write(&mut self, message: &impl RemoteMessage) -> Result<(), CodecError> {
+    fn write(&mut self, message: &impl RemoteMessage, site: Site) -> Result<(), CodecError> {
+        let _site = site.enter();
         wire::ship(export, || message.encode(&mut self.payload))
     }
 
@@ -307,9 +317,10 @@ pub(crate) fn encode<M: RemoteMessage>(
     context: Option<MessageContext>,
     note: Option<Note>,
     payload_bytes_max: usize,
+    site: Site,
 ) -> Result<Outgoing, CodecError> {
     let mut encoding = Encoding::begin(payload_bytes_max);
-    let written = encoding.write(message);
+    let written = encoding.write(message, site);
     encoding.finish(written, context, note)
 }
 
@@ -320,11 +331,12 @@ pub(crate) fn encode<M: RemoteMessage>(
 pub(crate) fn encode_plain<M: RemoteMessage, R>(
     message: M,
     payload_bytes_max: usize,
+    site: Site,
     send: impl FnOnce(&[u8]) -> Option<R>,
     otherwise: impl FnOnce(M, Result<Outgoing, CodecError>) -> R,
 ) -> R {
     let mut encoding = Encoding::begin(payload_bytes_max);
-    let written = encoding.write(&message);
+    let written = encoding.write(&message, site);
     if written.is_ok()
         && !encoding.replies.are_any()
         && let Some(sent) = encoding.payload.as_short().and_then(send)
@@ -495,7 +507,7 @@ mod tests {
     #[test]
     fn a_message_above_the_limit_is_not_encoded() {
         let encoded = |length: usize| {
-            encode(&Text("x".repeat(length)), None, None, 100)
+            encode(&Text("x".repeat(length)), None, None, 100, Site::NONE)
                 .map(|outgoing| outgoing.payload.len())
         };
         assert_eq!(encoded(99), Ok(100));
@@ -508,7 +520,7 @@ mod tests {
         let sent = |length, bytes_max, is_taken: bool| {
             let send = |short: &[u8]| is_taken.then_some(Ok(short.len()));
             let otherwise = |_, outgoing: Result<Outgoing, _>| Ok(outgoing?.payload.len());
-            encode_plain(text(length), bytes_max, send, otherwise)
+            encode_plain(text(length), bytes_max, Site::NONE, send, otherwise)
         };
         for (length, bytes_max, is_taken, expected) in [
             (9, 100, true, Ok(10)),

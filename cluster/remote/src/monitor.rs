@@ -7,12 +7,12 @@ use std::{
     task::{Poll, Waker},
 };
 
-use treewarden_runtime::{ExitReason, Failure, MonitorEvent, Panic};
+use treewarden_runtime::{ExitReason, Failure, MonitorEvent, Panic, plumbing::MonitorFeed};
 
 use super::{
     error::UnknownTarget, frame::WireExit, inbound::UNKNOWN_TARGET, peer::Target, ticket::Unsent,
 };
-use treewarden_base::sync::MutexExt;
+use treewarden_base::{sync::MutexExt, task};
 
 /// A monitor of an actor on another node, created by
 /// [`RemoteRef::monitor`](super::RemoteRef::monitor).
@@ -73,6 +73,22 @@ impl RemoteMonitor {
         };
         monitor.arm();
         monitor
+    }
+
+    /// Starts a task that passes the events to a monitoring actor, for as long as it needs them.
+    pub(crate) fn forward_to(mut self, mut feed: MonitorFeed) {
+        task::spawn(async move {
+            loop {
+                let event = tokio::select! {
+                    biased;
+                    () = feed.closed() => None,
+                    event = self.next() => event,
+                };
+                if !event.is_some_and(|event| feed.send(event)) {
+                    return;
+                }
+            }
+        });
     }
 
     fn arm(&mut self) {

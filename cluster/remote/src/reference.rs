@@ -19,7 +19,8 @@ use tokio::{
 };
 use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
-    AskError, Deliver, MessageContext, Recipient, RecipientTell, Reply, TellError,
+    AskError, Deliver, MessageContext, Monitorable, Recipient, RecipientTell, Reply, TellError,
+    plumbing::MonitorRequest,
 };
 
 use super::{
@@ -27,7 +28,8 @@ use super::{
     codec::CodecError,
     error::{RemoteAskError, RemoteTellError},
     lane::Lane,
-    message::{Note, Outgoing, RemoteMessage, encode, encode_plain, hand_over},
+    links::Shared,
+    message::{Note, Outgoing, RemoteMessage, hand_over},
     monitor::RemoteMonitor,
     peer::{Peer, Target},
     ticket::{Ticket, Unsent},
@@ -83,9 +85,9 @@ impl<M: RemoteMessage> RemoteRef<M> {
     /// See [`RemoteTellError`]. An unknown name or a wrong type is detected only after this method
     /// has returned `Ok`, and is counted as [`MessagesNacked`](super::LinkCount::MessagesNacked).
     pub fn try_tell(&self, message: M) -> Result<(), RemoteTellError<M>> {
-        let send = |short: &[u8]| self.target.send_short(short).then_some(Ok(()));
         let otherwise = |message, outgoing| self.try_send(message, outgoing);
-        encode_plain(message, self.bytes_max(), send, otherwise)
+        self.target
+            .encode_plain(message, |_bytes| Ok(()), otherwise)
     }
 
     /// Like [`try_tell`](Self::try_tell), but sends a context with the message.
@@ -101,7 +103,7 @@ impl<M: RemoteMessage> RemoteRef<M> {
         message: M,
         context: MessageContext,
     ) -> Result<(), RemoteTellError<M>> {
-        let outgoing = encode(&message, Some(context), None, self.bytes_max());
+        let outgoing = self.target.encode(&message, Some(context), None);
         self.try_send(message, outgoing)
     }
 
@@ -122,11 +124,14 @@ impl<M: RemoteMessage> RemoteRef<M> {
         context: Option<&MessageContext>,
     ) -> Result<bool, RemoteTellError<M>> {
         let Some(context) = context else {
-            let send = |short: &[u8]| self.target.send_short(short).then_some(Ok(true));
             let otherwise = |message, outgoing| self.offer_encoded(message, outgoing);
-            return encode_plain(message, self.bytes_max(), send, otherwise);
+            return self
+                .target
+                .encode_plain(message, |_bytes| Ok(true), otherwise);
         };
-        let outgoing = encode(&message, Some(context.once_more()), None, self.bytes_max());
+        let outgoing = self
+            .target
+            .encode(&message, Some(context.once_more()), None);
         self.offer_encoded(message, outgoing)
     }
 
@@ -149,11 +154,6 @@ impl<M: RemoteMessage> RemoteRef<M> {
             },
             outgoing => self.try_send(message, outgoing).map(|()| true),
         }
-    }
-
-    #[inline]
-    fn bytes_max(&self) -> usize {
-        self.target.peer.payload_bytes_max()
     }
 
     #[inline(never)]
@@ -190,22 +190,17 @@ impl<M: RemoteMessage> RemoteRef<M> {
     /// [`RemoteTell::cancel`] to get it back.
     #[inline]
     pub fn tell(&self, message: M) -> RemoteTell<'_, M> {
-        let send = |short: &[u8]| {
-            self.target
-                .send_short(short)
-                .then(|| Stage::sent(short.len()))
-        };
         let otherwise = |message, outgoing| self.send(message, outgoing);
         RemoteTell {
             target: &self.target,
-            stage: encode_plain(message, self.bytes_max(), send, otherwise),
+            stage: self.target.encode_plain(message, Stage::sent, otherwise),
         }
     }
 
     /// Like [`tell`](Self::tell), but sends a context with the message. See
     /// [`try_tell_with`](Self::try_tell_with).
     pub fn tell_with(&self, message: M, context: MessageContext) -> RemoteTell<'_, M> {
-        let outgoing = encode(&message, Some(context), None, self.bytes_max());
+        let outgoing = self.target.encode(&message, Some(context), None);
         RemoteTell {
             target: &self.target,
             stage: self.send(message, outgoing),
@@ -270,6 +265,25 @@ impl<M> RemoteRef<M> {
     /// Returns the name under which the actor is exposed.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// Returns the links of the node that holds this reference, unless they were dropped.
+    #[doc(hidden)]
+    pub fn links(&self) -> Option<Arc<Shared>> {
+        self.target.peer.links()
+    }
+
+    /// Returns whether the link to the actor's node is established.
+    #[doc(hidden)]
+    pub fn is_connected(&self) -> bool {
+        self.target.peer.is_open()
+    }
+
+    /// Dials the actor's node once if necessary, and waits for a round trip. The future stays
+    /// pending if the dial fails.
+    #[doc(hidden)]
+    pub async fn connect(&self) {
+        self.target.peer.echo().await;
     }
 }
 
@@ -358,6 +372,12 @@ impl<M: RemoteMessage> RemoteRef<M> {
         M: From<T>,
     {
         Recipient::of(self.clone())
+    }
+}
+
+impl<M: RemoteMessage> Monitorable<M> for RemoteRef<M> {
+    fn attach_monitor(&self, request: MonitorRequest<'_>) {
+        self.monitor().forward_to(request.into_feed());
     }
 }
 
@@ -587,22 +607,19 @@ where
             (context, None) => context,
             (context, Some(deadline)) => Some(context.unwrap_or_default().with_deadline(deadline)),
         };
+
         let note: Note = Arc::new(OnceLock::new());
         let (answered, answer) = oneshot::channel();
         let message = (self.question)(Reply::from_fn(move |result| {
             // The receiver is gone if the ask was dropped.
             let _ = answered.send(result);
         }));
-        let bytes_max = peer.payload_bytes_max();
-        let outgoing = match encode(&message, context, Some(note.clone()), bytes_max) {
+        let outgoing = match target.encode(&message, context, Some(note.clone())) {
             Ok(outgoing) => outgoing,
-            Err(error) => {
-                return Err(match error {
-                    CodecError::TooLarge { bytes_max } => RemoteAskError::TooLarge { bytes_max },
-                    CodecError::Failed(error) => RemoteAskError::Unencodable { error },
-                });
-            }
+            Err(error) => return Err(RemoteAskError::from_encode(error)),
         };
+
+        // The guard exists before the request is queued, so that every exit unregisters the ask.
         let mut in_flight = InFlight::new(peer, &outgoing);
         match target.send(outgoing) {
             Ok(None) => hand_over(message),
@@ -629,6 +646,7 @@ where
                 }
             }
         }
+
         let answered = by(self.deadline, answer).await;
         if in_flight.more.is_empty() && matches!(answered, Some(Ok(Ok(_)))) {
             // The ask was already unregistered when its reply arrived.

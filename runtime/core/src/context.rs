@@ -9,7 +9,7 @@ use crate::{
     envelope::{Envelope, MessageContext},
     exit::ExitReason,
     id::ActorId,
-    monitor::{MonitorEvent, MonitorHandle, MonitorReservation, ReservationWatcher},
+    monitor::{MonitorEvent, MonitorHandle, MonitorRequest, MonitorReservation, Monitorable},
     panics::{Contained, contain},
     reference::{ActorRef, AddressState},
     scope,
@@ -111,7 +111,14 @@ impl<A: Actor> Context<A> {
     /// gets lost. Events that arrive while the previous one is still queued are merged (see
     /// [`MonitorEvent`]). A monitor ends with the incarnation that created it. `message` must not
     /// block; if it panics, the monitor ends.
-    pub fn monitor<N, F>(&self, subject: &ActorRef<N>, message: F) -> MonitorHandle
+    ///
+    /// The subject can also be a reference or a client of a remote actor. The events of a
+    /// remote actor include the loss of its node, and can overtake its last messages.
+    pub fn monitor<N, F>(
+        &self,
+        subject: &(impl Monitorable<N> + ?Sized),
+        message: F,
+    ) -> MonitorHandle
     where
         N: Send + 'static,
         F: Fn(MonitorEvent) -> A::Msg + Send + Sync + 'static,
@@ -132,6 +139,7 @@ impl<A: Actor> Context<A> {
                 })
             }
         };
+
         // The subject's task may be the one that drops the function.
         let message = Contained::new(message, owner.clone());
         let slot = MonitorReservation::new(incarnation, is_owned, move |event, guard| {
@@ -156,9 +164,11 @@ impl<A: Actor> Context<A> {
                 }
             }
         });
-        subject
-            .cell
-            .watch(Arc::new(ReservationWatcher(slot.clone())));
+
+        subject.attach_monitor(MonitorRequest {
+            slot: slot.clone(),
+            monitor_owner: &|| self.myself().monitor(),
+        });
         MonitorHandle(slot)
     }
 }

@@ -111,7 +111,7 @@ pub use mailbox::{
     ByClass, Mailbox, MailboxLoad, OnFull, Overflow, OverflowPolicy, Shedding, WeighsOtherMessages,
 };
 pub use metric::{MetricFamily, MetricKind, Metrics, Sample};
-pub use monitor::{Monitor, MonitorEvent, MonitorHandle};
+pub use monitor::{Monitor, MonitorEvent, MonitorHandle, Monitorable};
 pub use observed::Observed;
 pub use panics::record_panic_locations;
 pub use receipt::Receipt;

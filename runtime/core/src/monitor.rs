@@ -8,6 +8,8 @@
 //! slot for each monitor. An event that arrives before the previous one was consumed is merged with
 //! it: the newest event is kept, with a count of those that it replaced.
 
+mod subject;
+
 use std::{
     future::poll_fn,
     sync::{Arc, Mutex},
@@ -16,6 +18,7 @@ use std::{
 
 use treewarden_base::sync::MutexExt;
 
+pub use self::subject::{MonitorFeed, MonitorRequest, Monitorable};
 use crate::{
     envelope::{Reservation, ReservationGuard},
     exit::ExitReason,
@@ -171,6 +174,8 @@ struct ReservedState {
     queued: bool,
     waiting: Option<MonitorEvent>,
     cancelled: bool,
+    /// Wakes the [`MonitorFeed`], if there is one, at a cancellation.
+    feed: Option<Waker>,
 }
 
 impl MonitorReservation {
@@ -258,7 +263,14 @@ pub struct MonitorHandle(pub(crate) Arc<MonitorReservation>);
 impl MonitorHandle {
     /// Cancels the monitor. An event that is already in the mailbox is still handled.
     pub fn cancel(&self) {
-        self.0.state.locked().cancelled = true;
+        let mut state = self.0.state.locked();
+        state.cancelled = true;
+        let feed = state.feed.take();
+        drop(state);
+
+        if let Some(feed) = feed {
+            feed.wake();
+        }
     }
 }
 

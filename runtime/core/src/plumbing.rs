@@ -19,6 +19,7 @@ pub use crate::{
     cell::poll_budget::YieldNow,
     host, injection,
     mailbox::Standing,
+    monitor::{MonitorFeed, MonitorRequest},
     panics::contain::{Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked},
     system::{Root, RootAttachment},
     task_scheduler::{Task, TaskScheduler},

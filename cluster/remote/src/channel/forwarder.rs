@@ -25,6 +25,7 @@ use treewarden_runtime::{AskError, MessageContext, wire};
 
 use super::mailbox::{Mailbox, Receiver, drop_refused};
 use crate::{
+    codec::CodecError,
     counters::LinkCount,
     credit::{Returns, Window},
     endpoint::Endpoint,
@@ -65,7 +66,7 @@ pub(super) enum Message<M> {
     Encoded(Bytes, Decode<M>),
 }
 
-type Decode<M> = fn(&[u8]) -> Option<M>;
+type Decode<M> = fn(&[u8]) -> Result<M, CodecError>;
 
 // Methods for the reader.
 impl<M: Send + 'static> Forwarder<M> {
@@ -143,10 +144,13 @@ impl<M: Send + 'static> Forwarder<M> {
                 Message::Decoded(message) => message,
                 Message::Encoded(payload, decode) => {
                     let decoded = self.decode_elsewhere(payload.clone(), decode).await;
-                    let Some((message, has_reply)) = decoded else {
-                        self.mailbox.undecodable(waiting.sequence, &payload);
-                        self.forwarded(waiting.bytes);
-                        continue;
+                    let (message, has_reply) = match decoded {
+                        Ok(decoded) => decoded,
+                        Err(error) => {
+                            self.mailbox.undecodable(waiting.sequence, &payload, &error);
+                            self.forwarded(waiting.bytes);
+                            continue;
+                        }
                     };
                     let context = waiting.context.take();
                     waiting.context = context.map(|context| context.from_elsewhere(has_reply));
@@ -198,7 +202,11 @@ impl<M: Send + 'static> Forwarder<M> {
     }
 
     /// Decodes a message on a blocking thread. Also returns whether its sender waits for a reply.
-    async fn decode_elsewhere(&self, payload: Bytes, decode: Decode<M>) -> Option<(M, bool)> {
+    async fn decode_elsewhere(
+        &self,
+        payload: Bytes,
+        decode: Decode<M>,
+    ) -> Result<(M, bool), CodecError> {
         /// Counts a message whose link ends while it is being decoded.
         struct BeingDecoded<'a>(Option<&'a Answering>);
         impl Drop for BeingDecoded<'_> {
@@ -213,11 +221,11 @@ impl<M: Send + 'static> Forwarder<M> {
         let work = move || {
             let decode = || decoding(payload.clone(), || decode(&payload));
             let (decoded, has_reply) = wire::receive(answering, || wire::has_reply(decode));
-            Some((decoded?, has_reply))
+            Ok((decoded?, has_reply))
         };
         let decoded = spawn_blocking(work).await;
         being_decoded.0 = None;
-        decoded.ok().flatten()
+        decoded.unwrap_or_else(|error| Err(CodecError::Failed(error.to_string())))
     }
 
     /// Returns credit for a message that the forwarder has delivered or rejected.

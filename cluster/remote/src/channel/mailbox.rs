@@ -13,6 +13,7 @@ use treewarden_runtime::{AskError, MessageContext, TellError};
 
 use super::inlet::Inlet;
 use crate::{
+    codec::CodecError,
     counters::LinkCount,
     credit::Window,
     endpoint::{Endpoint, Offered},
@@ -85,9 +86,10 @@ impl<M: Send + 'static> Mailbox<M> {
         decoded
     }
 
-    pub(super) fn undecodable(&self, sequence: u64, payload: &[u8]) {
-        if let Receiver::Endpoint(endpoint) = &self.target {
-            endpoint.undecodable(&self.answering.caller, payload);
+    pub(super) fn undecodable(&self, sequence: u64, payload: &[u8], error: &CodecError) {
+        match &self.target {
+            Receiver::Endpoint(endpoint) => endpoint.undecodable(&self.answering.caller, payload),
+            Receiver::Actor(actor) => self.answering.log_undecodable(&actor.path(), error),
         }
         self.refused(sequence, Nack::Undecodable);
     }

@@ -32,8 +32,9 @@ use tokio::time::Instant;
 use treewarden_runtime::{MessageContext, TellError, wire};
 
 use super::{
+    codec::CodecError,
     credit::{Overrun, ReceiveCredit, Returns},
-    frame::{Messages, MessagesIter, Nack, WireContext},
+    frame::{Messages, MessagesIter, WireContext},
     inbound::Answering,
     message::{RemoteMessage, context_from_wire},
     shared_bytes::decoding,
@@ -151,21 +152,19 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         })
     }
 
-    /// Decodes up to [`TOGETHER`] messages. Returns `false` if it stopped at an undecodable one.
-    fn decode_some(messages: &mut MessagesIter<'_>, decoded: &mut VecDeque<M>) -> bool {
+    /// Decodes up to [`TOGETHER`] messages, and stops after an undecodable one.
+    fn decode_some(
+        messages: &mut MessagesIter<'_>,
+        decoded: &mut VecDeque<M>,
+    ) -> Result<(), CodecError> {
         // `Deserialize` is user code. Its panic must not close the shared link.
-        let are_good = catch_unwind(AssertUnwindSafe(|| {
-            messages
-                .take(TOGETHER)
-                .all(|payload| match W::decode(payload) {
-                    Ok(message) => {
-                        decoded.push_back(message.into());
-                        true
-                    }
-                    Err(_) => false,
-                })
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            for payload in messages.take(TOGETHER) {
+                decoded.push_back(W::decode(payload)?.into());
+            }
+            Ok(())
         }));
-        are_good.unwrap_or(false)
+        result.unwrap_or_else(|_panic| Err(decoder_panicked()))
     }
 
     /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
@@ -231,7 +230,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let mut left = messages.count();
         let mut decoded = VecDeque::with_capacity(TOGETHER);
         while left > 0 {
-            let are_good = Self::decode_some(&mut rest, &mut decoded);
+            let decoding = Self::decode_some(&mut rest, &mut decoded);
             let count = decoded.len();
             left -= count;
             self.received += count as u64;
@@ -251,8 +250,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                 });
                 forwarding = self.forwarder.line_up(waiting).or(forwarding);
             }
-            if !are_good {
-                self.mailbox().refused(self.received, Nack::Undecodable);
+
+            if let Err(error) = decoding {
+                // Only an endpoint needs the payload, and its messages are not batched.
+                self.mailbox().undecodable(self.received, &[], &error);
                 self.received += 1;
                 self.taken(1, lengths.next().unwrap_or(0));
                 left -= 1;
@@ -274,11 +275,15 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let decoded = decode_with(&mut arrived.context, || {
             self.mailbox().decoding(|| decode::<W, M>(payload))
         });
-        let Some(message) = decoded else {
-            self.mailbox().undecodable(sequence, payload);
-            self.taken(1, bytes);
-            return Ok(None);
+        let message = match decoded {
+            Ok(message) => message,
+            Err(error) => {
+                self.mailbox().undecodable(sequence, payload, &error);
+                self.taken(1, bytes);
+                return Ok(None);
+            }
         };
+
         // A receipt must enter the mailbox with its message, so such a message skips `try_tell`.
         let message = if arrived.was_forwarding || arrived.has_receipt {
             message
@@ -339,11 +344,16 @@ fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() ->
 }
 
 /// Decodes a message. Must run inside `wire::receive`, which routes the message's replies.
-fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Option<M> {
+fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Result<M, CodecError> {
     // `Deserialize` is user code. Its panic must not close the shared link.
     let decoded = catch_unwind(AssertUnwindSafe(|| W::decode(payload).map(M::from)));
     match decoded {
-        Ok(Ok(message)) => Some(message),
-        Ok(Err(_)) | Err(_) => None,
+        Ok(result) => result,
+        Err(_panic) => Err(decoder_panicked()),
     }
+}
+
+#[cold]
+fn decoder_panicked() -> CodecError {
+    CodecError::Failed("its decoder panicked".into())
 }

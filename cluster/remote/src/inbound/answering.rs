@@ -5,9 +5,11 @@ use std::sync::{
     atomic::{AtomicBool, Ordering},
 };
 
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     AskError,
-    wire::{self, Import, ReplySource},
+    wire::{self, Import, ReplySource, Site},
 };
 
 use super::{LinkEnvironment, receipts::Awaited};
@@ -15,12 +17,14 @@ use treewarden_membership::swim::NodeId;
 
 use crate::{
     channel::verdict_over,
+    codec::CodecError,
     counters::{InHand, LinkCount, LinkCounters},
     credit::Window,
     deliveries::Deliveries,
     frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
     large::LargeKey,
     message::error_to_wire,
+    peer::WARNING_INTERVAL,
     pipe::{HasQueue, Pipe},
     queue::Queue,
 };
@@ -33,6 +37,9 @@ pub(crate) struct Answering {
     pub(crate) caller: NodeId,
     pub(super) counters: Arc<LinkCounters>,
     pub(super) deliveries: Arc<Mutex<Deliveries<Awaited>>>,
+    site: Site,
+    /// When an undecodable message was last logged.
+    warned_at: Mutex<Option<Instant>>,
     window: Window,
     /// The largest reply that the peer accepts, in bytes.
     answer_bytes_max: usize,
@@ -61,6 +68,8 @@ impl Answering {
             caller,
             counters: environment.counters.clone(),
             deliveries: environment.deliveries.clone(),
+            site: environment.site,
+            warned_at: Mutex::default(),
             window: config.window,
             answer_bytes_max: message_bytes_max,
             queue_bytes_max: config
@@ -78,6 +87,23 @@ impl Answering {
 
     pub(crate) fn counters(&self) -> &LinkCounters {
         &self.counters
+    }
+
+    /// Logs why a message for the actor at `receiver` failed to decode, at most once in an interval.
+    pub(crate) fn log_undecodable(&self, receiver: &str, error: &CodecError) {
+        let mut warned_at = self.warned_at.locked();
+        if warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
+            return;
+        }
+        *warned_at = Some(Instant::now());
+        drop(warned_at);
+
+        // The cause can quote a value of any length from the message.
+        let error: String = error.to_string().chars().take(500).collect();
+        tracing::warn!(
+            sender = %self.caller, receiver, error,
+            "failed to decode a message from another node; it was not handled"
+        );
     }
 
     /// Sends a frame, if the link has not ended.
@@ -140,6 +166,10 @@ impl Answering {
 }
 
 impl Import for Answering {
+    fn site(&self) -> Site {
+        self.site
+    }
+
     fn import(&self, number: u64) -> ReplySource {
         let myself = self.myself.clone();
         let in_hand = InHand::new(self.counters.clone());

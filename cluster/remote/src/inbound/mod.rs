@@ -47,6 +47,7 @@ pub(crate) use watch::UNKNOWN_TARGET;
 
 /// What all links of a node share.
 pub(crate) struct LinkEnvironment<'h> {
+    pub(crate) site: wire::Site,
     pub(crate) exposures: &'h Exposures,
     pub(crate) config: &'h LinkConfig,
     pub(crate) counters: &'h Arc<LinkCounters>,

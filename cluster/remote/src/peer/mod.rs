@@ -37,7 +37,7 @@ use tokio::{
     time::Instant,
 };
 use treewarden_base::env::thread::spawn_blocking;
-use treewarden_runtime::AskError;
+use treewarden_runtime::{AskError, wire::Site};
 
 use super::{
     channel::LONG_BYTES,
@@ -62,7 +62,7 @@ use treewarden_membership::swim::{BootUid, NodeId};
 pub(crate) use target::{Target, TargetKey};
 
 /// The shortest time between two warnings about messages that one node could not decode.
-const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+pub(crate) const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The number of the monitor in an [echo request](Peer::echo). Real monitors are numbered from 1.
 const ECHO: u64 = 0;
@@ -70,6 +70,8 @@ const ECHO: u64 = 0;
 pub(crate) struct Peer {
     pub(crate) id: NodeId,
     pub(crate) lane: Lane,
+    /// The site of this node.
+    pub(crate) site: Site,
     payload_bytes_max: AtomicUsize,
     config: LinkConfig,
     counters: Arc<LinkCounters>,
@@ -92,6 +94,7 @@ impl Peer {
         Arc::new(Self {
             id,
             lane,
+            site: links.upgrade().map_or(Site::NONE, |links| links.site()),
             payload_bytes_max: AtomicUsize::new(config.message_bytes_max),
             config: config.clone(),
             counters: counters.clone(),
@@ -132,13 +135,26 @@ impl Peer {
         if let Some(target) = state.channel(slot).target.upgrade() {
             return target;
         }
+
+        let trials = state.trials.entry(key.message).or_default();
         let target = Arc::new(Target {
             peer: self.clone(),
+            trials: (!key.is_endpoint).then(|| trials.clone()),
             key,
             slot,
         });
         state.attach(slot, &target);
         target
+    }
+
+    /// Returns the links of this node, unless they were dropped.
+    pub(crate) fn links(&self) -> Option<Arc<Shared>> {
+        self.links.upgrade()
+    }
+
+    /// Returns whether the link is established.
+    pub(crate) fn is_open(&self) -> bool {
+        matches!(self.locked().phase, Phase::Open { .. })
     }
 
     /// Returns a delivery ID that is unique within this boot. If the links were dropped, nothing
@@ -536,6 +552,8 @@ impl Peer {
             return false;
         };
         let key = state.channel(slot).key.clone();
+        state.trials.entry(key.message).or_default().note_rejected();
+
         if state
             .warned_at
             .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
@@ -544,8 +562,9 @@ impl Peer {
             drop(state);
             tracing::warn!(
                 node = %self.id, receiver = &*key.name, message_type = key.message,
-                "another node could not decode a message, and has not handled it; it probably \
-                 runs another version of the program"
+                "another node could not decode a message, and has not handled it; either the \
+                 nodes have different versions of the type, or its encoding does not support it, \
+                 as with a JSON value in postcard; that node logs the cause"
             );
         }
         key.is_endpoint

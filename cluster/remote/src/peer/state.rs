@@ -27,6 +27,7 @@ use crate::{
     queue::Queue,
     shared_bytes::UNCOPIED_BYTES,
     ticket::{Unsent, Waiting},
+    trial::Trials,
 };
 
 /// How many open channels without a reference a peer keeps.
@@ -57,6 +58,8 @@ pub(super) struct State {
     pub(super) silence: Option<u8>,
     /// When an undecodable message was last logged.
     pub(super) warned_at: Option<Instant>,
+    /// The trials by message type.
+    pub(super) trials: HashMap<&'static str, Arc<Trials>>,
 }
 
 pub(super) enum Phase {
@@ -125,6 +128,7 @@ impl State {
             monitors: HashMap::default(),
             silence: None,
             warned_at: None,
+            trials: HashMap::default(),
         }
     }
 

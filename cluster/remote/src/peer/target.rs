@@ -3,12 +3,15 @@
 use std::{fmt, sync::Arc};
 
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::MessageContext;
 
 use super::{Peer, state::ChannelId};
 use crate::{
+    codec::CodecError,
     lane::Lane,
-    message::Outgoing,
+    message::{self, Note, Outgoing, RemoteMessage},
     ticket::{Ticket, Unsent, Waiting},
+    trial::Trials,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -25,9 +28,73 @@ pub(crate) struct Target {
     pub(crate) peer: Arc<Peer>,
     pub(crate) key: TargetKey,
     pub(super) slot: ChannelId,
+    /// `None` for an endpoint, which reports undecodable messages itself.
+    pub(super) trials: Option<Arc<Trials>>,
 }
 
 impl Target {
+    /// Encodes a message for this target. See [`message::encode`].
+    pub(crate) fn encode<M: RemoteMessage>(
+        &self,
+        message: &M,
+        context: Option<MessageContext>,
+        note: Option<Note>,
+    ) -> Result<Outgoing, CodecError> {
+        let bytes_max = self.peer.payload_bytes_max();
+        self.tried::<M>(message::encode(
+            message,
+            context,
+            note,
+            bytes_max,
+            self.peer.site,
+        )?)
+    }
+
+    /// Encodes a message without a context. A small message is sent at once if it need not wait,
+    /// and `sent` gets its size. All other cases go to `otherwise`.
+    #[inline(always)]
+    pub(crate) fn encode_plain<M: RemoteMessage, R>(
+        &self,
+        message: M,
+        sent: impl FnOnce(usize) -> R,
+        otherwise: impl FnOnce(M, Result<Outgoing, CodecError>) -> R,
+    ) -> R {
+        let send = |short: &[u8]| {
+            let is_trusted = M::IS_SELF_DESCRIBING || self.pending_trial(short).is_none();
+            if is_trusted && self.send_short(short) {
+                Some(sent(short.len()))
+            } else {
+                None
+            }
+        };
+        let otherwise = |message, outgoing| match outgoing {
+            Ok(outgoing) => otherwise(message, self.tried::<M>(outgoing)),
+            Err(error) => otherwise(message, Err(error)),
+        };
+        let bytes_max = self.peer.payload_bytes_max();
+        message::encode_plain(message, bytes_max, self.peer.site, send, otherwise)
+    }
+
+    #[inline]
+    fn pending_trial(&self, message: &[u8]) -> Option<&Trials> {
+        self.trials
+            .as_deref()
+            .filter(|trials| !trials.has_passed(message))
+    }
+
+    /// Returns the message unless it fails its [trial](crate::trial).
+    fn tried<M: RemoteMessage>(&self, outgoing: Outgoing) -> Result<Outgoing, CodecError> {
+        let decode = |bytes: &[u8]| M::decode(bytes).err();
+        if !M::IS_SELF_DESCRIBING
+            && let Some(trials) = self.pending_trial(outgoing.payload.inline())
+            && let Err(error) = trials.run(&outgoing.payload, self.peer.site, decode)
+        {
+            outgoing.disarm();
+            return Err(error);
+        }
+        Ok(outgoing)
+    }
+
     /// The same actor on another lane.
     pub(crate) fn on(self: &Arc<Self>, lane: Lane) -> Arc<Self> {
         if lane == self.peer.lane {

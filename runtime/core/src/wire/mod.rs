@@ -4,12 +4,13 @@
 //! A [`Reply`] inside a message is serialized as a number that only the two ends of the link can
 //! interpret. The asking side [exports](Export) the reply, and later completes it with the received
 //! bytes. The replying side [imports](Import) the number as a `Reply` that sends bytes back. Reply
-//! values are encoded with postcard, through [`codec`].
+//! values use the [named](codec::named) encoding if their message does, and otherwise postcard.
 //!
 //! Serializing a reply outside [`ship`], or deserializing one outside [`receive`], fails with a
 //! serde error.
 
 pub mod codec;
+mod site;
 
 use std::{
     any::type_name,
@@ -23,6 +24,8 @@ use serde::{
 };
 use treewarden_base::local::LocalExt;
 
+use self::codec::named;
+pub use self::site::{EnteredSite, Site};
 use crate::{ask::AskError, reply::Reply};
 
 /// Receives the encoded reply or the ask's error on the asking node.
@@ -43,6 +46,11 @@ pub type Interceptor = fn(ReplySource) -> ReplySource;
 pub trait Import: Send + Sync + 'static {
     /// Imports the reply with this number. The returned function will be called once.
     fn import(&self, number: u64) -> ReplySource;
+
+    /// Returns the node that receives the messages.
+    fn site(&self) -> Site {
+        Site::NONE
+    }
 }
 
 thread_local! {
@@ -84,6 +92,7 @@ pub fn receive<R>(port: Arc<dyn Import>, decode: impl FnOnce() -> R) -> R {
             IMPORT.replace(self.0.take());
         }
     }
+    let _site = port.site().enter();
     let _restore = Restore(IMPORT.replace(Some(port)));
     decode()
 }
@@ -134,9 +143,17 @@ impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
                 "a reply can only be serialized on its way to a remote actor",
             ));
         };
+
+        let mut decode: fn(&[u8]) -> Result<T, codec::Error> = |bytes| codec::from_bytes(bytes);
+        if const { named::is_possible::<S::Error>() } && named::is_in_use() {
+            decode = |bytes| named::from_bytes(bytes);
+        }
+
+        let site = Site::current();
         let answer = self.take();
         let number = export(Box::new(move |bytes| {
-            match bytes.map(|bytes| codec::from_bytes(&bytes)) {
+            let _site = site.enter();
+            match bytes.map(|bytes| decode(&bytes)) {
                 Ok(Ok(decoded)) => answer(Ok(decoded)),
                 Err(error) => answer(Err(error)),
                 Ok(Err(error)) => {
@@ -163,8 +180,16 @@ impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
             source = interceptor(source);
         }
         HAS_IMPORTED.set(true);
-        Ok(Reply::from_fn(
-            move |answer: Result<T, AskError>| match answer.map(|answer| codec::to_vec(&answer)) {
+
+        let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_vec;
+        if const { named::is_possible::<D::Error>() } && named::is_in_use() {
+            encode = named::to_vec;
+        }
+
+        let site = Site::current();
+        Ok(Reply::from_fn(move |answer: Result<T, AskError>| {
+            let _site = site.enter();
+            match answer.map(|answer| encode(&answer)) {
                 Ok(Ok(bytes)) => source(Ok(bytes)),
                 Err(error) => source(Err(error)),
                 Ok(Err(error)) => {
@@ -173,8 +198,8 @@ impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
                     source(Err(AskError::NoReply));
                     IS_UNENCODABLE.set(false);
                 }
-            },
-        ))
+            }
+        }))
     }
 }
 

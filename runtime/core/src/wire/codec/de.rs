@@ -28,13 +28,21 @@ macro_rules! forward_containers {
     )*};
 }
 
-// Postcard is not self-describing: it calls only the visitor method that belongs to the request,
-// and fails `deserialize_any` and `deserialize_ignored_any`. This wrapper relies on that.
+/// Forwards the methods with which a self-describing format passes a leaf to any visitor.
+macro_rules! forward_visits {
+    ($($method:ident($($value:ident: $type:ty)?))*) => {$(
+        #[inline]
+        fn $method<E: Error>(self $(, $value: $type)?) -> Result<V::Value, E> {
+            self.inner.$method($($value)?)
+        }
+    )*};
+}
+
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     type Error = D::Error;
 
     forward_leaves! {
-        deserialize_any() deserialize_ignored_any() deserialize_identifier() deserialize_bool()
+        deserialize_identifier() deserialize_bool()
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_f32() deserialize_f64() deserialize_char() deserialize_str()
@@ -43,6 +51,8 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     }
 
     forward_containers! {
+        deserialize_any()
+        deserialize_ignored_any()
         deserialize_option()
         deserialize_seq()
         deserialize_map()
@@ -66,9 +76,11 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Limited<'_, V> {
         self.inner.expecting(f)
     }
 
-    #[inline]
-    fn visit_none<E: Error>(self) -> Result<V::Value, E> {
-        self.inner.visit_none()
+    forward_visits! {
+        visit_none() visit_unit() visit_bool(value: bool)
+        visit_i64(value: i64) visit_u64(value: u64) visit_f32(value: f32) visit_f64(value: f64)
+        visit_str(value: &str) visit_borrowed_str(value: &'de str)
+        visit_bytes(value: &[u8]) visit_borrowed_bytes(value: &'de [u8])
     }
 
     #[inline]

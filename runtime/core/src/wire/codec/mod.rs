@@ -1,4 +1,5 @@
-//! Postcard encoding and decoding of user types, with a limit on nesting.
+//! Encoding and decoding of user types, with a limit on nesting. This module uses postcard, and
+//! [`named`] uses MessagePack.
 //!
 //! Serde recurses once for each level of a value and postcard sets no limit, so a deeply nested
 //! value overflows the stack, which aborts the process. Use these functions instead of postcard's
@@ -8,6 +9,7 @@
 //! decoding count alike, so a value is refused where it is written, before it is sent or stored.
 
 mod de;
+pub mod named;
 mod ser;
 #[cfg(test)]
 mod tests;
@@ -36,7 +38,15 @@ pub enum Error {
     TooDeep,
     /// Postcard, or the type's `Serialize` or `Deserialize`, failed.
     Postcard(postcard::Error),
+    /// `skip_serializing_if` has omitted this field, which postcard could not decode.
+    SkippedField(&'static str),
+    /// MessagePack, or the type's `Serialize` or `Deserialize`, failed with this message.
+    Named(Box<str>),
 }
+
+/// The remedy for a type that postcard does not support.
+const USE_THE_DERIVE: &str =
+    "use `#[derive(treewarden::RemoteMessage)]`, whose encoding supports it";
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -46,7 +56,22 @@ impl fmt::Display for Error {
                 "the value is nested too deeply: the limit is {DEPTH_MAX} levels and {} MiB of stack",
                 STACK_BYTES_MAX >> 20
             ),
+            Self::Postcard(postcard::Error::WontImplement) => write!(
+                f,
+                "postcard cannot decode a type that needs a self-describing format, such as a JSON \
+                 value or a tagged or untagged enum; {USE_THE_DERIVE}"
+            ),
+            Self::Postcard(postcard::Error::SerializeSeqLengthUnknown) => write!(
+                f,
+                "postcard cannot encode a collection of unknown length, such as a struct with \
+                 `flatten`; {USE_THE_DERIVE}"
+            ),
             Self::Postcard(error) => error.fmt(f),
+            Self::SkippedField(field) => write!(
+                f,
+                "postcard cannot omit the field `{field}` for `skip_serializing_if`; {USE_THE_DERIVE}"
+            ),
+            Self::Named(cause) => f.write_str(cause),
         }
     }
 }
@@ -95,6 +120,10 @@ struct Guard {
     stack_start: Cell<usize>,
     /// Postcard's errors carry no message, so the cause is recorded here.
     is_exceeded: Cell<bool>,
+    /// The field that postcard was asked to omit.
+    skipped_field: Cell<Option<&'static str>>,
+    /// Whether the format is [`named`].
+    is_named: bool,
 }
 
 impl Guard {
@@ -103,6 +132,7 @@ impl Guard {
         Depth {
             guard: self,
             level: 0,
+            is_in_some: false,
         }
     }
 
@@ -123,6 +153,8 @@ impl Guard {
     fn explain(&self, error: postcard::Error) -> Error {
         if self.is_exceeded.get() {
             Error::TooDeep
+        } else if let Some(field) = self.skipped_field.get() {
+            Error::SkippedField(field)
         } else {
             Error::Postcard(error)
         }
@@ -134,6 +166,8 @@ impl Guard {
 struct Depth<'g> {
     guard: &'g Guard,
     level: usize,
+    /// Whether the value is the content of a `Some`, apart from newtypes around it.
+    is_in_some: bool,
 }
 
 impl<'g> Depth<'g> {
@@ -144,7 +178,11 @@ impl<'g> Depth<'g> {
         if level > UNCHECKED_LEVELS && !self.guard.allows(level) {
             return Err(refuse(Error::TooDeep));
         }
-        Ok(Self { level, ..self })
+        Ok(Self {
+            guard: self.guard,
+            level,
+            is_in_some: false,
+        })
     }
 
     #[inline]

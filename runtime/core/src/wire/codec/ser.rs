@@ -26,17 +26,6 @@ macro_rules! forward_leaves {
     )*};
 }
 
-/// Forwards methods that write one nested value.
-macro_rules! forward_wrappers {
-    ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
-        #[inline]
-        fn $method<T: Serialize + ?Sized>(self, $($argument: $type,)* value: &T) -> Result<S::Ok, S::Error> {
-            let depth = self.depth.enter(S::Error::custom)?;
-            self.inner.$method($($argument,)* &depth.limit(value))
-        }
-    )*};
-}
-
 /// Forwards methods that start a container of nested values.
 macro_rules! forward_containers {
     ($($method:ident($($argument:ident: $type:ty),*) -> $container:ident)*) => {$(
@@ -52,6 +41,21 @@ macro_rules! forward_containers {
 
 type Name = &'static str;
 
+impl<S: Serializer> Limited<'_, S> {
+    /// Refuses an empty value inside a `Some`. MessagePack writes it like `None`, so the receiver
+    /// would silently get another value.
+    #[inline]
+    fn check_nil(&self) -> Result<(), S::Error> {
+        if self.depth.is_in_some && self.depth.guard.is_named {
+            return Err(S::Error::custom(
+                "a `Some` that contains `None`, `()` or a JSON null would arrive as `None`; use an \
+                 enum instead of the `Option`",
+            ));
+        }
+        Ok(())
+    }
+}
+
 impl<'g, S: Serializer> Serializer for Limited<'g, S> {
     type Ok = S::Ok;
     type Error = S::Error;
@@ -63,14 +67,52 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         serialize_u64(value: u64) serialize_u128(value: u128)
         serialize_f32(value: f32) serialize_f64(value: f64) serialize_bool(value: bool)
         serialize_char(value: char) serialize_str(value: &str) serialize_bytes(value: &[u8])
-        serialize_none() serialize_unit() serialize_unit_struct(name: Name)
+        serialize_unit_struct(name: Name)
         serialize_unit_variant(name: Name, index: u32, variant: Name)
     }
 
-    forward_wrappers! {
-        serialize_some()
-        serialize_newtype_struct(name: Name)
-        serialize_newtype_variant(name: Name, index: u32, variant: Name)
+    #[inline]
+    fn serialize_none(self) -> Result<S::Ok, S::Error> {
+        self.check_nil()?;
+        self.inner.serialize_none()
+    }
+
+    #[inline]
+    fn serialize_unit(self) -> Result<S::Ok, S::Error> {
+        self.check_nil()?;
+        self.inner.serialize_unit()
+    }
+
+    #[inline]
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
+        let mut depth = self.depth.enter(S::Error::custom)?;
+        depth.is_in_some = true;
+        self.inner.serialize_some(&depth.limit(value))
+    }
+
+    #[inline]
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        value: &T,
+    ) -> Result<S::Ok, S::Error> {
+        let mut depth = self.depth.enter(S::Error::custom)?;
+        depth.is_in_some = self.depth.is_in_some;
+        self.inner
+            .serialize_newtype_struct(name, &depth.limit(value))
+    }
+
+    #[inline]
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+        value: &T,
+    ) -> Result<S::Ok, S::Error> {
+        let depth = self.depth.enter(S::Error::custom)?;
+        self.inner
+            .serialize_newtype_variant(name, index, variant, &depth.limit(value))
     }
 
     forward_containers! {
@@ -106,6 +148,17 @@ macro_rules! containers {
                 fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), C::Error> {
                     self.inner.$method($($key,)? &self.depth.limit(value))
                 }
+
+                $(
+                    /// Postcard identifies fields by their position, so it cannot omit one.
+                    fn skip_field(&mut self, $key: Name) -> Result<(), C::Error> {
+                        if self.depth.guard.is_named {
+                            return self.inner.skip_field($key);
+                        }
+                        self.depth.guard.skipped_field.set(Some($key));
+                        Err(C::Error::custom($key))
+                    }
+                )?
             )*
 
             #[inline]
