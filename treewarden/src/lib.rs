@@ -329,6 +329,8 @@ pub use treewarden_entities as entities;
 #[cfg(feature = "leases")]
 #[doc(inline)]
 pub use treewarden_leases as leases;
+#[cfg(all(feature = "macros", feature = "cluster"))]
+pub use treewarden_macros::RemoteMessage;
 #[cfg(all(feature = "macros", feature = "serde"))]
 pub use treewarden_macros::Stored;
 #[cfg(feature = "macros")]

@@ -35,6 +35,7 @@ pub mod node;
 mod server;
 pub mod singleton;
 
+pub use groups::calls::ActorHandle;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub use groups::fuzz as fuzzing;
@@ -48,3 +49,9 @@ pub use treewarden_remote::{self as remote, transport};
 /// names follow its own in a ring. Not part of the public API.
 #[doc(hidden)]
 pub const NEIGHBORS: usize = 6;
+
+/// The dependencies of generated code. Not part of the public API.
+#[doc(hidden)]
+pub mod __private {
+    pub use serde;
+}

@@ -2,6 +2,7 @@
 #![allow(missing_docs)]
 
 mod actions;
+mod calls;
 mod consensus_hint;
 mod containment;
 mod exclusive;

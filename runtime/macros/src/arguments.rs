@@ -3,7 +3,7 @@
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
-    Error, Ident, LitStr, Path, Result, Token, Type, Visibility,
+    Error, Ident, LitInt, LitStr, Path, Result, Token, Type, Visibility,
     ext::IdentExt,
     parenthesized,
     parse::{Parse, ParseStream, Parser},
@@ -22,10 +22,12 @@ pub(crate) struct Arguments {
     pub(crate) vis: Option<Visibility>,
     pub(crate) derive: Option<Punctuated<Path, Token![,]>>,
     pub(crate) krate: Option<Path>,
+    pub(crate) remote: Option<LitStr>,
+    pub(crate) version: Option<LitInt>,
 }
 
 const KNOWN: &str = "the arguments of `actor` are `message = Name`, `client = Name`, `error = Type`, `vis = pub`, \
-     `derive(Trait, ..)` and `crate = path`";
+     `derive(Trait, ..)`, `remote = \"name\"`, `version = 1` and `crate = path`";
 
 impl Arguments {
     /// Returns the valid arguments, and the errors of the invalid ones.
@@ -42,10 +44,12 @@ impl Arguments {
             let path = value(KNOWN, span, input, "a path", Path::parse_mod_style)?;
             return set(&mut self.krate, span, path);
         }
+
         let name: Ident = input
             .parse()
             .map_err(|error| Error::new(error.span(), KNOWN))?;
         let span = name.span();
+
         let a_name = "a name, without quotes and not reserved";
         match name.to_string().as_str() {
             "message" => {
@@ -63,6 +67,11 @@ impl Arguments {
             "vis" => {
                 let vis = value(KNOWN, span, input, "`pub`, or `pub(crate)`", visibility)?;
                 set(&mut self.vis, span, vis)
+            }
+            "remote" => set(&mut self.remote, span, text(KNOWN, span, input)?),
+            "version" => {
+                let version = value(KNOWN, span, input, "a number", LitInt::parse)?;
+                set(&mut self.version, span, version)
             }
             "derive" if input.peek(Paren) => {
                 let traits;

@@ -13,6 +13,7 @@ use crate::{
     arguments::{Arguments, facade},
     errors::Errors,
     method::{self, Mark, Method},
+    remote::WireType,
     types::{bare, generics_of, last_segment},
 };
 
@@ -37,6 +38,8 @@ pub(crate) struct Names {
     pub(crate) derive: Option<TokenStream>,
     /// The path of the runtime.
     pub(crate) runtime: TokenStream,
+    /// Present if other nodes can call the actor.
+    pub(crate) remote: Option<WireType>,
     /// `cfg` attributes of the block.
     pub(crate) cfgs: Vec<Attribute>,
 }
@@ -270,12 +273,26 @@ fn names(
         );
         client = named(None, "Client");
     }
+
     let types = methods
         .iter()
         .flat_map(|method| method.fields().map(|(_, ty)| ty).chain(method.answer()));
+    let generics = generics_of(&block.generics, types);
     let krate = facade(arguments.krate.as_ref());
+
+    if let (None, Some(version)) = (&arguments.remote, &arguments.version) {
+        errors.at(
+            version,
+            "only remote messages have a version: add `remote = \"name\"`",
+        );
+    }
+    let remote = arguments
+        .remote
+        .and_then(|name| errors.keep(WireType::new(name, arguments.version, &krate, &generics)));
+
     Names {
-        generics: generics_of(&block.generics, types),
+        generics,
+        remote,
         actor,
         message,
         client,

@@ -66,6 +66,7 @@ mod expand;
 mod input;
 mod key;
 mod method;
+mod remote;
 mod stored;
 mod types;
 
@@ -115,9 +116,27 @@ use proc_macro::TokenStream;
 /// | `error = Type` | `Actor::Error` | `Failure` |
 /// | `vis = pub` | the visibility of the enum and the client | the widest among the message methods |
 /// | `derive(Clone, Debug)` | what the enum derives | nothing |
+/// | `remote = "chat/room"` | the name of the messages on the wire; see [below](#remote-actors) | a local actor |
+/// | `version = 2` | the version of remote messages | 1 |
 /// | `crate = path` | the path of the facade | `::treewarden` |
 ///
 /// The visibility must be at least as wide as that of the actor.
+///
+/// # Remote actors
+///
+/// With `remote = "chat/room"` and the feature `cluster`, other nodes can call the actor. The name
+/// identifies the messages, and must be the same on all nodes. The arguments and replies must
+/// implement serde's traits, and are encoded as with [`RemoteMessage`].
+///
+/// The client then wraps an `ActorHandle`. You create it with `From`, from a local or remote
+/// reference, a name, a singleton's handle or a router. It can be an argument or a reply, and can be
+/// compared, hashed and passed to `cx.monitor`.
+///
+/// A rolling deploy can add methods, and arguments of an `Option` type. Methods and arguments are
+/// identified by their names. Other changes need a new method, or a new `version`.
+///
+/// `#[tell(local)]` marks a message that other nodes cannot send, such as that of a monitor or a
+/// timer. Its arguments need no serde traits.
 ///
 /// # Generics
 ///
@@ -189,6 +208,29 @@ use proc_macro::TokenStream;
 #[proc_macro_attribute]
 pub fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand::actor(arguments.into(), item.into()).into()
+}
+
+/// Implements `RemoteMessage` for a handwritten message type, which also derives serde's traits.
+///
+/// `#[remote(name = "chat/room")]` identifies the type on all nodes. `version = 2` replaces the
+/// default version 1, and `crate = path` the path of the facade.
+///
+/// The message and its replies are encoded in MessagePack, with the names of fields and variants. A
+/// rolling deploy can therefore add a variant, or a named field that is an `Option` or has
+/// `#[serde(default)]`. An older node ignores an unknown field, and rejects an unknown variant.
+///
+/// JSON values work, and so do serde's `tag`, `untagged`, `flatten` and `skip_serializing_if`. These
+/// are the exceptions:
+///
+/// - The sender refuses a `Some` that contains `None`, `()` or a JSON null, which would arrive as
+///   `None`.
+/// - Serde does not decode `u128` or `i128` inside `tag`, `untagged` or `flatten`.
+/// - A skipped field that is not an `Option` needs `#[serde(default)]`.
+#[proc_macro_derive(RemoteMessage, attributes(remote))]
+pub fn remote_message(item: TokenStream) -> TokenStream {
+    remote::expand(item.into())
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
 }
 
 #[doc = include_str!("entity/docs.md")]

@@ -22,6 +22,8 @@ pub(crate) struct Method {
     /// `doc`, `cfg` and `deprecated`.
     pub(crate) attributes: Vec<Attribute>,
     pub(crate) is_async: bool,
+    /// Whether other nodes cannot send this message to a remote actor.
+    pub(crate) is_local: bool,
     /// The parameters in order.
     pub(crate) inputs: Vec<Input>,
     pub(crate) answer: Answer,
@@ -84,7 +86,7 @@ impl Method {
 
 /// The marker attribute of a method.
 pub(crate) enum Mark {
-    Tell,
+    Tell { is_local: bool },
     Ask { fails: bool },
     Hook,
 }
@@ -94,14 +96,17 @@ pub(crate) fn take_mark(method: &mut ImplItemFn, errors: &mut Errors) -> Option<
     let mut found = None;
     method.attrs.retain(|attribute| {
         let mark = match name_of_mark(attribute.path(), errors).as_deref() {
-            Some("tell") => Mark::Tell,
+            Some("tell") => Mark::Tell {
+                is_local: tells_locally(attribute, errors),
+            },
             Some("ask") => Mark::Ask {
                 fails: asks_to_fail(attribute, errors),
             },
             Some("hook") => Mark::Hook,
             _ => return true,
         };
-        if !matches!(mark, Mark::Ask { .. }) && attribute.meta.require_path_only().is_err() {
+
+        if matches!(mark, Mark::Hook) && attribute.meta.require_path_only().is_err() {
             errors.at(&attribute.meta, "this attribute takes no arguments");
         }
         if found.replace(mark).is_some() {
@@ -129,6 +134,16 @@ fn name_of_mark(path: &Path, errors: &mut Errors) -> Option<String> {
         errors.at(path, format!("a mark has no path: write `#[{name}]`"));
     }
     is_ours.then_some(name)
+}
+
+fn tells_locally(attribute: &Attribute, errors: &mut Errors) -> bool {
+    let is_local = attribute
+        .parse_args::<Ident>()
+        .is_ok_and(|argument| argument == "local");
+    if !is_local && attribute.meta.require_path_only().is_err() {
+        errors.at(&attribute.meta, "the only argument of `tell` is `local`");
+    }
+    is_local
 }
 
 fn asks_to_fail(attribute: &Attribute, errors: &mut Errors) -> bool {
@@ -165,6 +180,7 @@ fn read_with(
 ) -> Option<Method> {
     let signature = &method.sig;
     check_signature(method, errors);
+
     let is_ask = matches!(mark, Mark::Ask { .. });
     let mut inputs: Vec<Input> = Vec::new();
     for argument in signature.inputs.iter().filter_map(typed) {
@@ -182,6 +198,7 @@ fn read_with(
             input => inputs.push(input),
         }
     }
+
     let replied = inputs.iter().find_map(|input| match input {
         Input::Reply(answer) => Some(answer.clone()),
         Input::Context | Input::Field { .. } => None,
@@ -200,6 +217,7 @@ fn read_with(
             (replied.map_or(Answer::None, Answer::Replied), fails)
         }
     };
+
     let copied = ["doc", "cfg", "deprecated"];
     Some(Method {
         name: signature.ident.clone(),
@@ -211,6 +229,7 @@ fn read_with(
             .filter(|attribute| copied.iter().any(|name| attribute.path().is_ident(name)))
             .cloned()
             .collect(),
+        is_local: matches!(mark, Mark::Tell { is_local: true }),
         is_async: signature.asyncness.is_some(),
         inputs,
         answer,

@@ -7,5 +7,6 @@ mod errors;
 mod expand;
 mod input;
 mod method;
+mod remote;
 mod stored;
 mod types;

@@ -355,7 +355,7 @@ impl Changes {
 }
 
 /// Returns the name under which an actor with entries is exposed.
-fn target_of<M: Send + 'static>(actor: &ActorRef<M>) -> String {
+pub(super) fn target_of<M: Send + 'static>(actor: &ActorRef<M>) -> String {
     format!("~{}", actor.id().get())
 }
 

@@ -24,6 +24,7 @@
 #![doc = include_str!("../../docs/groups.md")]
 
 mod ask;
+pub(crate) mod calls;
 mod change;
 mod entry;
 #[cfg(feature = "fuzzing")]
@@ -41,6 +42,7 @@ mod tests;
 mod versioned_entries;
 
 pub use ask::ClusterAsk;
+pub use calls::{ClusterMonitor, HandleAsk, HandleTell, WaitLimits};
 pub use change::Change;
 pub use entry::{Address, ENTRIES_MAX, Found, GroupError, TOPIC_BYTES_MAX};
 pub(crate) use handle::Directory;

@@ -11,6 +11,8 @@ mod bridge;
 mod config;
 mod consensus;
 #[cfg(feature = "file")]
+mod environment;
+#[cfg(feature = "file")]
 mod file;
 mod observe;
 mod operations;
@@ -255,6 +257,7 @@ impl Node {
         if inner.consensus.is_some() {
             task::spawn(consensus::hint(Arc::downgrade(&inner)));
         }
+        groups::calls::add_site(&directory);
         let look = Membership(Arc::downgrade(&inner));
         task::spawn(groups::run(
             directory,

@@ -7,6 +7,7 @@ use super::this;
 use crate::{
     input::{Input, Names},
     method::Method,
+    remote::WireType,
 };
 
 pub(super) fn expand(input: &Input) -> TokenStream {
@@ -25,6 +26,11 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         " A reference to a `{}`, with a method for each message.",
         names.actor
     );
+    let reference = match &names.remote {
+        Some(WireType { cluster, .. }) => quote!(#cluster::ActorHandle<#message>),
+        None => quote!(#runtime::ActorRef<#message>),
+    };
+
     let methods = input.methods.iter().map(|method| match method.answer() {
         None => tell(method, names),
         Some(answer) => ask(method, answer, names),
@@ -43,11 +49,12 @@ pub(super) fn expand(input: &Input) -> TokenStream {
             #(#methods)*
 
             #[doc = " Returns the underlying reference."]
-            #vis fn actor_ref(&self) -> &#runtime::ActorRef<#message> {
+            #vis fn actor_ref(&self) -> &#reference {
                 &self.0
             }
         },
     );
+
     let clone = implement(
         quote!(::core::clone::Clone for #client #params),
         quote! {
@@ -65,26 +72,31 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         },
     );
     let from = implement(
-        quote!(::core::convert::From<#runtime::ActorRef<#message>> for #client #params),
+        quote!(::core::convert::From<#reference> for #client #params),
         quote! {
-            fn from(actor: #runtime::ActorRef<#message>) -> Self {
+            fn from(actor: #reference) -> Self {
                 Self(actor)
             }
         },
     );
     let into = implement(
-        quote!(::core::convert::From<#client #params> for #runtime::ActorRef<#message>),
+        quote!(::core::convert::From<#client #params> for #reference),
         quote! {
             fn from(client: #client #params) -> Self {
                 client.0
             }
         },
     );
+    let remote = names
+        .remote
+        .as_ref()
+        .map(|wire_type| remote_traits(names, wire_type));
+
     quote! {
         #(#cfgs)*
         #[doc = #doc]
         #[allow(dead_code)]
-        #vis struct #client #bounds (#runtime::ActorRef<#message>) #where_clause;
+        #vis struct #client #bounds (#reference) #where_clause;
 
         #[allow(dead_code, clippy::all)]
         #own
@@ -92,6 +104,76 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         #debug
         #from
         #into
+        #remote
+    }
+}
+
+/// Generates the traits by which the client of a remote actor is created, sent, compared and
+/// monitored like its handle.
+fn remote_traits(names: &Names, wire_type: &WireType) -> TokenStream {
+    let Names {
+        client,
+        message,
+        runtime,
+        cfgs,
+        ..
+    } = names;
+    let cluster = &wire_type.cluster;
+    let serde = quote!(#cluster::__private::serde);
+    let sources = [
+        quote!(#runtime::ActorRef),
+        quote!(#runtime::Router),
+        quote!(#cluster::remote::RemoteRef),
+        quote!(#cluster::groups::ClusterRef),
+        quote!(#cluster::groups::GroupRouter),
+    ];
+
+    quote! {
+        #(#cfgs)*
+        const _: () = {
+            #(impl ::core::convert::From<#sources<#message>> for #client {
+                fn from(source: #sources<#message>) -> Self {
+                    Self(::core::convert::From::from(source))
+                }
+            })*
+
+            impl #serde::Serialize for #client {
+                fn serialize<S: #serde::Serializer>(
+                    &self,
+                    serializer: S,
+                ) -> ::core::result::Result<S::Ok, S::Error> {
+                    #serde::Serialize::serialize(&self.0, serializer)
+                }
+            }
+
+            impl<'de> #serde::Deserialize<'de> for #client {
+                fn deserialize<D: #serde::Deserializer<'de>>(
+                    deserializer: D,
+                ) -> ::core::result::Result<Self, D::Error> {
+                    #serde::Deserialize::deserialize(deserializer).map(Self)
+                }
+            }
+
+            impl ::core::cmp::PartialEq for #client {
+                fn eq(&self, other: &Self) -> bool {
+                    self.0 == other.0
+                }
+            }
+
+            impl ::core::cmp::Eq for #client {}
+
+            impl ::core::hash::Hash for #client {
+                fn hash<H: ::core::hash::Hasher>(&self, state: &mut H) {
+                    ::core::hash::Hash::hash(&self.0, state);
+                }
+            }
+
+            impl #runtime::Monitorable<#message> for #client {
+                fn attach_monitor(&self, request: #runtime::plumbing::MonitorRequest<'_>) {
+                    #runtime::Monitorable::attach_monitor(&self.0, request);
+                }
+            }
+        };
     }
 }
 
@@ -110,16 +192,26 @@ fn tell(method: &Method, names: &Names) -> TokenStream {
     let try_doc = format!(
         " [`{name}`](Self::{name}) without waiting. The error contains a rejected message.",
     );
+
+    let future = match &names.remote {
+        Some(WireType { cluster, .. }) => quote!(#cluster::groups::HandleTell),
+        None => quote!(#runtime::Tell),
+    };
+    let error = match &names.remote {
+        Some(WireType { cluster, .. }) => quote!(#cluster::groups::ClusterTellError),
+        None => quote!(#runtime::TellError),
+    };
+
     quote! {
         #attributes
         #doc
-        #vis fn #name(&self #arguments) -> #runtime::Tell<'_, #message> {
+        #vis fn #name(&self #arguments) -> #future<'_, #message> {
             #tell
         }
 
         #attributes
         #[doc = #try_doc]
-        #vis fn #try_name(&self #arguments) -> ::core::result::Result<(), #runtime::TellError<#message>> {
+        #vis fn #try_name(&self #arguments) -> ::core::result::Result<(), #error<#message>> {
             #try_tell
         }
     }
@@ -141,15 +233,25 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     };
     let this = this(name.span());
     let ask = quote_spanned!(name.span()=> #this.0.ask(#question));
+
+    let future = match &names.remote {
+        Some(WireType { cluster, .. }) => {
+            quote!(#cluster::groups::HandleAsk<'_, #message, #answer>)
+        }
+        None => quote! {
+            #runtime::Ask<
+                '_,
+                #message,
+                #answer,
+                impl ::core::ops::FnOnce(#runtime::Reply<#answer>) -> #message,
+            >
+        },
+    };
+
     quote! {
         #attributes
         #doc
-        #vis fn #name(&self #arguments) -> #runtime::Ask<
-            '_,
-            #message,
-            #answer,
-            impl ::core::ops::FnOnce(#runtime::Reply<#answer>) -> #message,
-        > {
+        #vis fn #name(&self #arguments) -> #future {
             #ask
         }
     }

@@ -5,6 +5,7 @@ mod dispatch;
 mod message;
 #[cfg(test)]
 mod tests;
+mod wire;
 
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
@@ -27,7 +28,9 @@ pub(crate) fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
             let message = message::expand(&input);
             let dispatch = dispatch::expand(&input);
             let client = client::expand(&input);
-            quote!(#error #block #message #dispatch #client)
+            let remote = input.names.remote.as_ref();
+            let wire = remote.map(|wire_type| wire::expand(&input, wire_type));
+            quote!(#error #block #message #dispatch #client #wire)
         }
         Err(rest) => quote!(#error #rest),
     }

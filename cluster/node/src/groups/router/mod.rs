@@ -290,6 +290,11 @@ impl<M: RemoteMessage> GroupRouter<M> {
         self.with_member(member, |member| note(self, member, outcome))
     }
 
+    /// Returns the name of the group.
+    pub(super) fn group(&self) -> &str {
+        &self.inner.group
+    }
+
     fn with_member(&self, address: &Address, act: impl FnOnce(&Member<M>)) -> bool {
         let members = self.targets();
         let found = members.iter().find(|member| member.address == *address);

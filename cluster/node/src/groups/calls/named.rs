@@ -1,0 +1,300 @@
+//! Calls to the current holder of a name.
+//!
+//! A call waits in its caller's task, so there is no buffer whose messages could be lost. It is sent
+//! only over an established link. Otherwise, a call that follows a crash would be queued for a link
+//! that never opens, and would fail although the next holder could handle it.
+
+use std::{
+    future::pending,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, sleep, timeout_at},
+};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms};
+
+use super::ask::Question;
+use crate::{
+    groups::{ClusterGroups, ClusterRef, ClusterTellError},
+    remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
+};
+
+/// How often a waiting call requests a link to the holder. The link has its own backoff.
+const REDIAL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// How long a call that found the holder stopped waits for the directory to confirm that. An actor
+/// that its supervisor can start again keeps its name, and the call then fails.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Longer waits are shortened to this, so that their deadline cannot overflow.
+const WAIT_MAX: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// The limits for calls that wait while a name has no holder. See [`ClusterGroups::named_with`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub struct WaitLimits {
+    time: Duration,
+    calls: usize,
+}
+
+impl WaitLimits {
+    /// Sets how long a tell, or an ask without a deadline, waits for a holder.
+    ///
+    /// The call then fails with `NoReceiver`. The default is 30 seconds.
+    pub fn time(mut self, time: Duration) -> Self {
+        self.time = time.min(WAIT_MAX);
+        self
+    }
+
+    /// Sets how many calls of the handle and its clones can wait at once.
+    ///
+    /// Further calls fail immediately, as if the mailbox were full. The default is 10,000.
+    pub fn calls(mut self, calls: usize) -> Self {
+        self.calls = calls.min(Semaphore::MAX_PERMITS);
+        self
+    }
+}
+
+impl Default for WaitLimits {
+    fn default() -> Self {
+        Self {
+            time: Duration::from_secs(30),
+            calls: 10_000,
+        }
+    }
+}
+
+pub(super) struct Named<M> {
+    pub(super) groups: ClusterGroups,
+    pub(super) name: String,
+    wait_time: Duration,
+    lookup: Mutex<Lookup<M>>,
+    /// Has a permit for each further call that may wait.
+    capacity: Semaphore,
+    /// The queue of waiting calls. Only the first one follows the directory, so that a change of the
+    /// directory does not wake all of them.
+    queue: tokio::sync::Mutex<()>,
+}
+
+/// The result of the last lookup.
+struct Lookup<M> {
+    /// The directory's generation before the lookup, or `None` before the first one.
+    generation: Option<u64>,
+    holder: Option<ClusterRef<M>>,
+}
+
+/// The reason why a call got no holder.
+enum NoHolder {
+    TimedOut,
+    TooManyCalls,
+    ShutDown,
+}
+
+impl<M: RemoteMessage> Named<M> {
+    pub(super) fn new(groups: ClusterGroups, name: &str, limits: WaitLimits) -> Self {
+        Self {
+            groups,
+            name: name.to_owned(),
+            wait_time: limits.time,
+            lookup: Mutex::new(Lookup {
+                generation: None,
+                holder: None,
+            }),
+            capacity: Semaphore::new(limits.calls),
+            queue: tokio::sync::Mutex::default(),
+        }
+    }
+
+    pub(super) fn describe(&self) -> Arc<str> {
+        format!(
+            "the name {:?} with messages of the type {:?}",
+            self.name,
+            M::NAME
+        )
+        .into()
+    }
+
+    /// Returns the holder, unless its node is unreachable.
+    pub(super) fn holder(&self) -> Option<ClusterRef<M>> {
+        let generation = self.groups.generation();
+        let lookup = self.lookup.locked();
+        if lookup.generation == Some(generation) {
+            return lookup.holder.clone();
+        }
+        drop(lookup);
+
+        let holder = self.look_up();
+        *self.lookup.locked() = Lookup {
+            generation: Some(generation),
+            holder: holder.clone(),
+        };
+        holder
+    }
+
+    /// Like [`holder`](Self::holder), without the cache. A call that a change has woken needs this,
+    /// because the directory publishes a change before it raises its generation.
+    fn look_up(&self) -> Option<ClusterRef<M>> {
+        let found = self
+            .groups
+            .whereis(&self.name)
+            .filter(|found| found.is_reachable)?;
+        self.groups.reference(&found)
+    }
+
+    pub(super) async fn tell(&self, mut message: M) -> Result<(), ClusterTellError<M>> {
+        let deadline = Instant::now() + self.wait_time;
+        loop {
+            let holder = match self.wait_for_holder(deadline).await {
+                Ok(holder) => holder,
+                Err(reason) => return Err(self.tell_error(reason, message)),
+            };
+
+            let Err(error) = holder.tell(message).await else {
+                return Ok(());
+            };
+            let is_repeated = match error {
+                ClusterTellError::Local(TellError::Stopped(_) | TellError::Gone(_)) => {
+                    self.loses_name(&holder, deadline).await
+                }
+                ClusterTellError::Remote(
+                    RemoteTellError::Disconnected(_) | RemoteTellError::NodeDown(_),
+                ) => true,
+                _ => false,
+            };
+            if !is_repeated {
+                return Err(error);
+            }
+            message = error.into_message();
+        }
+    }
+
+    pub(super) async fn ask<T: Send + 'static>(
+        &self,
+        terms: AskTerms,
+        question: Question<'_, M, T>,
+    ) -> Result<T, RemoteAskError> {
+        let deadline = deadline_of(&terms).unwrap_or_else(|| Instant::now() + self.wait_time);
+        let links = self
+            .groups
+            .directory
+            .links()
+            .ok_or(RemoteAskError::ShutDown)?;
+        let request = Repeatable::new(&links, question)?;
+        drop(links);
+
+        loop {
+            let holder = self.wait_for_holder(deadline).await;
+            let holder = holder.map_err(|reason| self.ask_error(reason))?;
+            let error = match holder.ask_with(terms.clone(), request.attempt()?).await {
+                Ok(answer) => return Ok(answer),
+                Err(error) => error,
+            };
+
+            // Other errors are safe to retry too, but they come from a running holder. A repeat
+            // would fail in the same way, or add to its overload.
+            let has_stopped = matches!(
+                error,
+                RemoteAskError::Ask(AskError::Dead)
+                    | RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)
+                    | RemoteAskError::NodeDown
+            );
+            if !(has_stopped && request.can_repeat() && self.loses_name(&holder, deadline).await) {
+                return Err(error);
+            }
+        }
+    }
+
+    /// Returns a holder that is local or has an established link.
+    async fn wait_for_holder(&self, deadline: Instant) -> Result<ClusterRef<M>, NoHolder> {
+        if let Some(holder) = self.holder().filter(is_connected) {
+            return Ok(holder);
+        }
+
+        let _permit = self
+            .capacity
+            .try_acquire()
+            .map_err(|_| NoHolder::TooManyCalls)?;
+        // The box keeps the future of a call that need not wait small.
+        let found = Box::pin(timeout_at(deadline, self.follow_directory())).await;
+        found.unwrap_or(Err(NoHolder::TimedOut))
+    }
+
+    async fn follow_directory(&self) -> Result<ClusterRef<M>, NoHolder> {
+        let _first = self.queue.lock().await;
+        let mut changes = self.groups.changes();
+        loop {
+            let unconnected = match self.look_up() {
+                Some(holder) if is_connected(&holder) => return Ok(holder),
+                holder => holder,
+            };
+            let connect = async {
+                match &unconnected {
+                    Some(ClusterRef::Remote(holder)) => holder.connect().await,
+                    _ => pending().await,
+                }
+            };
+
+            tokio::select! {
+                biased;
+                () = connect => {}
+                change = changes.next() => {
+                    change.ok_or(NoHolder::ShutDown)?;
+                }
+                () = sleep(REDIAL_INTERVAL) => {}
+            }
+        }
+    }
+
+    /// Waits until `holder` no longer has the name, and returns whether that happened in time.
+    async fn loses_name(&self, holder: &ClusterRef<M>, deadline: Instant) -> bool {
+        let mut changes = self.groups.changes();
+        let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
+        while self.look_up().as_ref() == Some(holder) {
+            if !matches!(timeout_at(deadline, changes.next()).await, Ok(Some(_))) {
+                return false;
+            }
+        }
+        true
+    }
+
+    fn tell_error(&self, reason: NoHolder, message: M) -> ClusterTellError<M> {
+        ClusterTellError::Remote(match reason {
+            NoHolder::TimedOut => RemoteTellError::NoReceiver {
+                message,
+                target: self.describe(),
+            },
+            NoHolder::TooManyCalls => RemoteTellError::Full(message),
+            NoHolder::ShutDown => RemoteTellError::ShutDown(message),
+        })
+    }
+
+    fn ask_error(&self, reason: NoHolder) -> RemoteAskError {
+        match reason {
+            NoHolder::TimedOut => RemoteAskError::NoReceiver {
+                target: self.describe(),
+            },
+            NoHolder::TooManyCalls => AskError::Refused.into(),
+            NoHolder::ShutDown => RemoteAskError::ShutDown,
+        }
+    }
+}
+
+fn is_connected<M>(holder: &ClusterRef<M>) -> bool {
+    match holder {
+        ClusterRef::Local(_) => true,
+        ClusterRef::Remote(holder) => holder.is_connected(),
+    }
+}
+
+/// Returns the deadline that an ask with these terms has, which it may inherit in a handler.
+fn deadline_of(terms: &AskTerms) -> Option<Instant> {
+    if let Some(context) = &terms.context {
+        return terms.deadline.or(context.deadline());
+    }
+    let inherited = MessageContext::inherited().and_then(|context| context.deadline());
+    terms.deadline.into_iter().chain(inherited).min()
+}

@@ -1,0 +1,223 @@
+//! Ordinary serde types in messages, and messages between two versions of a program.
+
+use std::{collections::BTreeMap, net::IpAddr};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use treewarden_cluster::remote::{
+    DEPTH_MAX, LinkCount, RemoteMessage, RemoteRef, from_message_pack,
+};
+use treewarden_runtime::{Actor, Failure};
+use treewarden_testkit::LogCapture;
+
+use super::*;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Sample {
+    Json(Value),
+    Tagged(Tagged),
+    Untagged(Untagged),
+    Skipped {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        nickname: Option<String>,
+        age: u8,
+    },
+    Flattened {
+        #[serde(flatten)]
+        rest: BTreeMap<String, IpAddr>,
+    },
+    Plain(u128, f64, String, BTreeMap<(u8, char), ()>),
+    Optional(Option<Value>),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type")]
+enum Tagged {
+    Joined { from: IpAddr },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Untagged {
+    Number(u64),
+    Text(String),
+}
+
+impl RemoteMessage for Sample {
+    const NAME: &'static str = "test/postcard";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Serialize, Deserialize, treewarden_macros::RemoteMessage)]
+#[remote(name = "test/echo", crate = facade)]
+struct Echo(Sample, Reply<Sample>);
+
+impl From<Sample> for Echo {
+    fn from(sample: Sample) -> Self {
+        Self(sample, Reply::from_fn(drop))
+    }
+}
+
+struct Mirror;
+
+impl Actor for Mirror {
+    type Msg = Echo;
+    type Error = Failure;
+
+    async fn handle(
+        &mut self,
+        Echo(sample, reply): Echo,
+        _: &mut Context<Self>,
+    ) -> Result<(), Failure> {
+        reply.send(sample);
+        Ok(())
+    }
+}
+
+/// Returns a reference that reaches a new mirror over a link.
+fn mirror<M: RemoteMessage>(node: &Node) -> RemoteRef<M> {
+    let actor = node.system().spawn(Mirror);
+    node.expose("mirror", &actor).unwrap();
+    node.expose_also::<Sample, _>("mirror", &actor).unwrap();
+    node.remote(&node.id(), "mirror")
+}
+
+fn unsupported_by_postcard() -> [Sample; 5] {
+    let address = IpAddr::from([127, 0, 0, 1]);
+    [
+        Sample::Json(json!({ "text": "hello", "list": [1, -2, 0.1, null, u64::MAX] })),
+        Sample::Tagged(Tagged::Joined { from: address }),
+        Sample::Untagged(Untagged::Text("seven".into())),
+        Sample::Skipped {
+            nickname: None,
+            age: 30,
+        },
+        Sample::Flattened {
+            rest: [("home".into(), address)].into(),
+        },
+    ]
+}
+
+#[tokio::test]
+async fn derived_messages_and_replies_carry_ordinary_serde_types() {
+    let node = start("a", &[]).await;
+    let mirror = mirror::<Echo>(&node);
+    let long_text = "\0é".repeat(500_000);
+    let plain = Sample::Plain(u128::MAX, f64::INFINITY, long_text, [((1, 'ß'), ())].into());
+
+    for sample in unsupported_by_postcard().into_iter().chain([plain]) {
+        let echo = soon(mirror.ask(|reply| Echo(sample.clone(), reply))).await;
+        assert!(echo.unwrap() == sample);
+    }
+}
+
+#[tokio::test]
+async fn value_that_would_change_or_is_too_deep_is_returned() {
+    let node = start("a", &[]).await;
+    let mirror = mirror::<Echo>(&node);
+    let deep = (0..DEPTH_MAX).fold(json!(1), |inner, _| Value::Array(vec![inner]));
+
+    for (value, cause) in [
+        (Value::Null, "would arrive as `None`"),
+        (deep, "nested too deeply"),
+    ] {
+        let error = mirror
+            .tell(Sample::Optional(Some(value)).into())
+            .await
+            .unwrap_err();
+        assert!(error.to_string().contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn deep_input_is_rejected_also_where_it_would_be_ignored() {
+    const ARRAY_OF_ONE: u8 = 0x91;
+    let deep = vec![ARRAY_OF_ONE; 1_000_000];
+
+    let read = from_message_pack::<Value>(&deep).unwrap_err();
+    let ignored = from_message_pack::<serde::de::IgnoredAny>(&deep).unwrap_err();
+    for error in [read, ignored] {
+        assert!(error.to_string().contains("nested too deeply"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn postcard_returns_what_it_cannot_decode_with_the_remedy() {
+    let node = start("a", &[]).await;
+    let mirror = mirror::<Sample>(&node);
+    mirror.tell(Sample::Optional(None)).await.unwrap();
+
+    for sample in unsupported_by_postcard() {
+        let tried = mirror.try_tell(sample.clone()).unwrap_err().to_string();
+        let delivered = soon(mirror.deliver(sample.clone()))
+            .await
+            .unwrap_err()
+            .to_string();
+        let told = mirror.tell(sample).await.unwrap_err().to_string();
+        for error in [tried, delivered, told] {
+            assert!(
+                error.contains("derive(treewarden::RemoteMessage)"),
+                "{error}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn json_that_was_hidden_in_an_option_is_returned_after_one_loss() {
+    let log = LogCapture::start(tracing::Level::WARN);
+    let node = start("a", &[]).await;
+    let mirror = mirror::<Sample>(&node);
+    let hidden = || Sample::Optional(Some(json!(1)));
+
+    mirror.tell(Sample::Optional(None)).await.unwrap();
+    mirror.tell(hidden()).await.unwrap();
+    until("the rejection", || {
+        node.counters().count(LinkCount::MessagesNacked) == 1
+    })
+    .await;
+    assert!(format!("{:?}", log.lines()).contains("self-describing"));
+
+    mirror.tell(Sample::Optional(None)).await.unwrap();
+    let error = mirror.tell(hidden()).await.unwrap_err();
+    assert!(error.to_string().contains("self-describing"), "{error}");
+}
+
+/// A later version of [`Desk`].
+struct NewDesk;
+
+#[treewarden_macros::actor(remote = "test/desk", crate = facade)]
+impl NewDesk {
+    #[ask]
+    fn added_method(&self) {}
+
+    #[ask]
+    fn total(&self, added: Option<u64>) -> u64 {
+        added.unwrap_or(99)
+    }
+
+    #[ask]
+    fn exits(&self, required: String) -> Vec<String> {
+        vec![required]
+    }
+}
+
+#[tokio::test]
+async fn versions_with_an_added_method_and_optional_argument_work_together() {
+    let log = LogCapture::start(tracing::Level::WARN);
+    let node = start("a", &[]).await;
+    node.expose("old", &desk_on(&node)).unwrap();
+    node.expose("new", &node.system().spawn(NewDesk)).unwrap();
+    let new_to_old = NewDeskClient::from(node.remote(&node.id(), "old"));
+    let old_to_new = DeskClient::from(node.remote(&node.id(), "new"));
+
+    assert_eq!(
+        new_to_old.added_method().await,
+        Err(RemoteAskError::Undecodable)
+    );
+    assert!(format!("{:?}", log.lines()).contains("unknown variant `AddedMethod`"));
+    assert_eq!(old_to_new.exits().await, Err(RemoteAskError::Undecodable));
+
+    assert_eq!(new_to_old.total(Some(1)).await, Ok(0));
+    assert_eq!(old_to_new.total().await, Ok(99));
+}

@@ -1,0 +1,157 @@
+//! Generated clients and `ActorHandle`: one way to call an actor, wherever it runs.
+
+mod encoding;
+mod names;
+mod references;
+
+use treewarden_cluster::Node;
+use treewarden_cluster::groups::ClusterTellError;
+use treewarden_cluster::remote::{RemoteAskError, RemoteTellError};
+use treewarden_runtime::{ActorRef, Context, MonitorEvent, Reply, Router, Routing};
+use treewarden_test_node::start;
+use treewarden_test_support::{soon, until};
+
+/// The paths that generated code expects in the facade, which depends on this crate.
+mod facade {
+    pub(super) use treewarden_cluster as cluster;
+    pub(super) use treewarden_runtime as runtime;
+}
+
+#[derive(Default)]
+struct Desk {
+    total: u64,
+    friend: Option<DeskClient>,
+    exits: Vec<String>,
+    unanswered: Vec<Reply<()>>,
+}
+
+#[treewarden_macros::actor(remote = "test/desk", crate = facade)]
+impl Desk {
+    #[tell]
+    fn add(&mut self, n: u64) {
+        self.total += n;
+    }
+
+    #[ask]
+    fn total(&self) -> u64 {
+        self.total
+    }
+
+    #[ask]
+    fn count_and_never_reply(&mut self, reply: Reply<()>) {
+        self.total += 1;
+        self.unanswered.push(reply);
+    }
+
+    /// Keeps the later messages in the mailbox until the gate opens.
+    #[tell(local)]
+    async fn wait_at(&mut self, gate: tokio::sync::oneshot::Receiver<()>) {
+        gate.await.unwrap();
+    }
+
+    #[ask]
+    fn befriend(&mut self, friend: DeskClient, cx: &mut Context<Self>) {
+        cx.monitor(&friend, DeskMsg::FriendExited);
+        self.friend = Some(friend);
+    }
+
+    #[ask]
+    fn friend(&self) -> Option<DeskClient> {
+        self.friend.clone()
+    }
+
+    #[tell(local)]
+    fn friend_exited(&mut self, event: MonitorEvent) {
+        if let MonitorEvent::Gone { reason, .. } = event {
+            self.exits.push(reason.kind().to_owned());
+        }
+    }
+
+    #[ask]
+    fn exits(&self) -> Vec<String> {
+        self.exits.clone()
+    }
+}
+
+fn desk_on(node: &Node) -> ActorRef<DeskMsg> {
+    node.system().spawn(Desk::default())
+}
+
+/// Returns the client with which `caller` reaches a new desk on `host`.
+fn remote_desk(caller: &Node, host: &Node) -> DeskClient {
+    host.expose("desk", &desk_on(host)).unwrap();
+    caller.remote(&host.id(), "desk").into()
+}
+
+async fn cluster() -> [Node; 3] {
+    let a = start("a", &[]).await;
+    let b = start("b", &[&a]).await;
+    let c = start("c", &[&a]).await;
+    let nodes = [a, b, c];
+    until("all to join", || {
+        nodes.iter().all(|node| node.members().len() == 2)
+    })
+    .await;
+    nodes
+}
+
+#[tokio::test]
+async fn one_client_calls_actors_names_and_routers() {
+    let [a, b, _c] = cluster().await;
+    a.groups().register("here", &desk_on(&a)).unwrap();
+    b.groups().register("there", &desk_on(&b)).unwrap();
+    b.groups().join("desks", &desk_on(&b)).unwrap();
+    until("the group", || !a.groups().addresses("desks").is_empty()).await;
+
+    let router = Router::new(Routing::RoundRobin);
+    router.add(desk_on(&a));
+
+    let clients: [DeskClient; 6] = [
+        desk_on(&a).into(),
+        remote_desk(&a, &b),
+        a.groups().named("here").into(),
+        a.groups().named("there").into(),
+        router.into(),
+        a.groups().router("desks", Routing::RoundRobin).into(),
+    ];
+    for desk in &clients {
+        soon(desk.add(40)).await.unwrap();
+        desk.try_add(2).unwrap();
+        assert_eq!(soon(desk.total()).await, Ok(42), "{desk:?}");
+        assert_eq!(
+            clients
+                .iter()
+                .filter(|other| **other == desk.clone())
+                .count(),
+            1
+        );
+    }
+}
+
+#[tokio::test]
+async fn empty_group_is_named_in_the_error() {
+    let node = start("a", &[]).await;
+    let desk = DeskClient::from(node.groups().router("desks", Routing::RoundRobin));
+
+    let error = desk.total().await.unwrap_err();
+    assert!(error.is_safe_to_retry());
+    assert!(error.to_string().contains("the group \"desks\""), "{error}");
+    assert!(matches!(
+        desk.add(7).await.unwrap_err().into_message(),
+        DeskMsg::Add(7)
+    ));
+}
+
+#[tokio::test]
+async fn local_message_is_returned_to_a_remote_sender() {
+    let node = start("a", &[]).await;
+    let (_open, gate) = tokio::sync::oneshot::channel();
+
+    let error = remote_desk(&node, &node).wait_at(gate).await.unwrap_err();
+    assert!(
+        error
+            .to_string()
+            .contains("`Desk::wait_at` is marked `local`"),
+        "{error}"
+    );
+}

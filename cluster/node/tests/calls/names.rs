@@ -1,0 +1,130 @@
+//! Calls to a name, whose holder comes and goes.
+
+use std::time::Duration;
+
+use treewarden_cluster::groups::WaitLimits;
+use treewarden_runtime::{AskError, MessageContext};
+use treewarden_test_support::until_async;
+
+use super::*;
+
+#[tokio::test]
+async fn calls_wait_in_order_until_the_name_has_a_holder() {
+    let [a, b, _c] = cluster().await;
+    let desk = DeskClient::from(a.groups().named("desk"));
+
+    let register = async { b.groups().register("desk", &desk_on(&b)).unwrap() };
+    let (told, total, ()) = tokio::join!(biased; desk.add(7), desk.total(), register);
+    told.unwrap();
+    assert_eq!(total, Ok(7));
+}
+
+#[tokio::test]
+async fn ask_in_the_mailbox_of_a_stopped_holder_goes_to_the_next() {
+    let [a, b, c] = cluster().await;
+    for (name, first_host) in [("local", &a), ("remote", &b)] {
+        let first = desk_on(first_host);
+        first_host.groups().register(name, &first).unwrap();
+        let (open, gate) = tokio::sync::oneshot::channel();
+        first.tell(DeskMsg::WaitAt(gate)).await.unwrap();
+        until("the gate", || first.queue_depth() == 0).await;
+
+        let desk = DeskClient::from(a.groups().named(name));
+        let asking = tokio::spawn(async move { desk.total().await });
+        until("the request", || first.queue_depth() == 1).await;
+        until("the name", || c.groups().whereis(name).is_some()).await;
+        first.stop();
+        open.send(()).unwrap();
+
+        let second = desk_on(&c);
+        second.tell(DeskMsg::Add(5)).await.unwrap();
+        until("a free name", || c.groups().register(name, &second).is_ok()).await;
+        assert_eq!(soon(asking).await.unwrap(), Ok(5), "{name}");
+    }
+}
+
+#[tokio::test]
+async fn crash_fails_the_ask_in_flight_and_no_later_call() {
+    let [a, b, c] = cluster().await;
+    b.groups().register("desk", &desk_on(&b)).unwrap();
+    until("the name", || c.groups().whereis("desk").is_some()).await;
+    let desk = DeskClient::from(a.groups().named("desk"));
+
+    let crash = async {
+        until_async("the handler", async || desk.total().await == Ok(1)).await;
+        drop(b);
+    };
+    let (in_flight, ()) = tokio::join!(desk.count_and_never_reply(), crash);
+    assert!(!in_flight.unwrap_err().is_safe_to_retry());
+
+    // The directory still lists the crashed holder when this tell starts.
+    let successor = desk_on(&c);
+    let take_over = until("a free name", || {
+        c.groups().register("desk", &successor).is_ok()
+    });
+    let (told, ()) = tokio::join!(desk.add(10), take_over);
+    told.unwrap();
+    assert_eq!(desk.total().await, Ok(10));
+}
+
+#[tokio::test(start_paused = true)]
+async fn wait_for_a_holder_ends_at_the_callers_deadline_or_the_limit() {
+    let node = start("a", &[]).await;
+    let desk = DeskClient::from(node.groups().named("desk"));
+    let began = tokio::time::Instant::now();
+
+    let error = desk
+        .total()
+        .timeout(Duration::from_secs(40))
+        .await
+        .unwrap_err();
+    assert!(matches!(error, RemoteAskError::NoReceiver { .. }) && error.is_safe_to_retry());
+    assert_eq!(began.elapsed().as_secs(), 40);
+
+    let error = desk.add(1).await.unwrap_err();
+    assert!(error.to_string().contains("the name \"desk\""), "{error}");
+    assert_eq!(began.elapsed().as_secs(), 70);
+
+    let inherited = MessageContext::new().with_deadline(began + Duration::from_secs(71));
+    inherited.scope(desk.total()).await.unwrap_err();
+    assert_eq!(began.elapsed().as_secs(), 71);
+}
+
+#[tokio::test]
+async fn calls_beyond_the_limit_are_refused_and_the_others_succeed() {
+    let node = start("a", &[]).await;
+    let desk = DeskClient::from(
+        node.groups()
+            .named_with("desk", WaitLimits::default().calls(1)),
+    );
+
+    let excess = async {
+        assert_eq!(desk.total().await, Err(AskError::Refused.into()));
+        assert!(desk.add(1).await.unwrap_err().is_full());
+        node.groups().register("desk", &desk_on(&node)).unwrap();
+    };
+    let (total, ()) = tokio::join!(biased; desk.total(), excess);
+    assert_eq!(total, Ok(0));
+}
+
+#[tokio::test]
+async fn waiting_call_fails_when_its_own_node_shuts_down() {
+    let node = start("a", &[]).await;
+    let desk = DeskClient::from(node.groups().named("desk"));
+
+    let (told, ()) = tokio::join!(biased; desk.add(1), node.shutdown());
+    assert!(matches!(
+        told,
+        Err(ClusterTellError::Remote(RemoteTellError::ShutDown(_)))
+    ));
+}
+
+#[tokio::test]
+async fn monitor_of_a_name_without_a_holder_reports_that() {
+    let node = start("a", &[]).await;
+    let mut monitor = node.groups().named::<DeskMsg>("desk").monitor();
+
+    let reason = monitor.next().await.unwrap().reason().to_string();
+    assert!(reason.contains("it has no holder"), "{reason}");
+    assert!(monitor.next().await.is_none());
+}
