@@ -1,6 +1,7 @@
 //! Request and response: a message that carries a [`Reply`], and the future of the answer.
 
 use std::{
+    any::type_name,
     fmt,
     future::Future,
     mem::ManuallyDrop,
@@ -13,8 +14,11 @@ use std::{
 use tokio::time::{Instant, Sleep, sleep_until};
 
 use crate::{
-    cell::Cell,
-    deadlock,
+    cell::{Cell, order},
+    deadlock::{
+        self,
+        asks::{PendingAsk, Question, Registration},
+    },
     envelope::{Envelope, MessageContext},
     mailbox::{Joined, MessageHeader, Rejected, Stop, WaitKey},
     reference::ActorRef,
@@ -145,6 +149,9 @@ impl std::error::Error for AskError {}
 /// answer, or until there can be none: because the actor ended, crashed in the handler, or dropped
 /// the reply.
 ///
+/// Actors that ask each other in their handlers wait forever. Such a cycle is logged as a warning
+/// within ten seconds, and snapshots show it below each of its actors.
+///
 /// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
 /// you drop it later, the request is still handled, and its answer discarded and counted
 /// ([`ReplyDiscarded`](crate::DeadLetterReason::ReplyDiscarded)).
@@ -168,6 +175,8 @@ struct More {
     deadline: Option<Instant>,
     /// Created if the reply is not immediately available.
     timer: Option<Pin<Box<Sleep>>>,
+    /// Set once the asker has been probed for a deadlock.
+    registration: Option<Box<Registration>>,
 }
 
 impl More {
@@ -278,9 +287,17 @@ where
     #[inline]
     fn send(&mut self, question: F, cx: &mut Context<'_>) -> Result<(), AskError> {
         let cell = &self.target.cell;
-        if scope::current() == cell.address() {
-            return Err(AskError::SelfAsk);
+        let asker = scope::current();
+        if asker != 0 {
+            if asker == cell.address() {
+                return Err(AskError::SelfAsk);
+            }
+            // This ask may close a cycle, which only the sweep of that list would find.
+            if !cell.core.is_listed() {
+                cell.join_idle_list();
+            }
         }
+
         let (reply, answer) = Reply::channel(cx.waker().clone());
         let context = if self.more.is_none() && !scope::inherits() {
             None
@@ -327,6 +344,31 @@ fn wait_for_room<M: Send + 'static>(
     })
 }
 
+/// Registers a pending ask of an actor that may be stuck, and passes the probe on to its target.
+#[cold]
+#[inline(never)]
+fn answer_probe<M>(target: &Cell<M>, more: &mut Option<More>, constructor: &'static str) {
+    let more = more.get_or_insert_default();
+    if more.registration.is_none() {
+        let ask = PendingAsk {
+            target: target.address(),
+            target_path: target.core.path(),
+            question: Question {
+                message: type_name::<M>(),
+                constructor,
+            },
+        };
+        more.registration = Some(Registration::new(&target.core.system, ask));
+    }
+
+    if let Some(registration) = &mut more.registration
+        && registration.accept_probe()
+    {
+        target.core.give_order(order::PROBE);
+        target.queue.signal().wake();
+    }
+}
+
 /// Drops a request that was not queued.
 fn unsent<M>(envelope: Envelope<M>, error: AskError) -> AskError {
     scope::discarding(error, || drop(envelope));
@@ -343,9 +385,14 @@ where
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.poll_with(cx, |this, cx| match *this.more {
-            Some(_) => this.poll_deadline(cx).map(Err),
-            None => Poll::Pending,
+        self.poll_with(cx, |this, cx| {
+            if scope::is_probed() {
+                answer_probe(&this.target.cell, &mut this.more, type_name::<F>());
+            }
+            match *this.more {
+                Some(_) => this.poll_deadline(cx).map(Err),
+                None => Poll::Pending,
+            }
         })
     }
 }

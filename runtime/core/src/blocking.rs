@@ -15,7 +15,13 @@ use std::{
 use tokio::{runtime::Handle, task::coop::poll_proceed};
 use treewarden_base::env::thread::unparker;
 
-use crate::{ask::AskError, reference::ActorRef, reply::Reply, scope, tell::TellError};
+use crate::{
+    ask::AskError,
+    reference::ActorRef,
+    reply::Reply,
+    router::{RouteError, RoutedAskError},
+    tell::TellError,
+};
 
 impl<M: Send + 'static> ActorRef<M> {
     /// Queues `message` from synchronous code. If the mailbox is full, it blocks the thread for up
@@ -111,10 +117,7 @@ fn block_on<T>(poll: &mut dyn FnMut(&mut Context<'_>) -> Poll<T>, timeout: Durat
 ///
 /// A current [`Handle`] does not show that, because threads that may block have one too. However,
 /// tokio limits the cooperative budget exactly while it polls a task or the future of `block_on`.
-fn is_async_context() -> bool {
-    if scope::is_inside() {
-        return true;
-    }
+pub(crate) fn is_async_context() -> bool {
     if Handle::try_current().is_err() {
         return false;
     }
@@ -140,13 +143,17 @@ pub enum BlockingTellError<M> {
     Timeout(M),
     /// The mailbox rejected the message, as it would reject a [`tell`](ActorRef::tell).
     Rejected(TellError<M>),
+    /// The [router](crate::Router::blocking_tell) has no eligible worker.
+    NobodyEligible(M),
 }
 
 impl<M> BlockingTellError<M> {
     /// Returns the message.
     pub fn into_message(self) -> M {
         match self {
-            Self::InAsyncContext(message) | Self::Timeout(message) => message,
+            Self::InAsyncContext(message)
+            | Self::Timeout(message)
+            | Self::NobodyEligible(message) => message,
             Self::Rejected(error) => error.into_message(),
         }
     }
@@ -162,6 +169,7 @@ impl<M> fmt::Display for BlockingTellError<M> {
                 f.write_str("the mailbox was still full at the timeout; the message was not queued")
             }
             Self::Rejected(error) => error.fmt(f),
+Self::NobodyEligible(_) => RouteError::NobodyEligible(()).fmt(f),
         }
     }
 }
@@ -171,6 +179,7 @@ impl<M> fmt::Debug for BlockingTellError<M> {
         match self {
             Self::InAsyncContext(_) => f.write_str("InAsyncContext(..)"),
             Self::Timeout(_) => f.write_str("Timeout(..)"),
+            Self::NobodyEligible(_) => f.write_str("NobodyEligible(..)"),
             Self::Rejected(error) => write!(f, "Rejected({error:?})"),
         }
     }
@@ -186,6 +195,8 @@ pub enum BlockingAskError {
     InAsyncContext,
     /// The ask failed or timed out.
     Failed(AskError),
+    /// The [router](crate::Router::blocking_ask) has no eligible worker. Nothing was sent.
+    NotEligible,
 }
 
 impl fmt::Display for BlockingAskError {
@@ -195,6 +206,7 @@ impl fmt::Display for BlockingAskError {
                 "`blocking_ask` was called from async code; the request was not sent, use `ask`",
             ),
             Self::Failed(error) => error.fmt(f),
+            Self::NotEligible => RoutedAskError::NotEligible.fmt(f),
         }
     }
 }

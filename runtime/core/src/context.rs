@@ -36,10 +36,19 @@ impl<A: Actor> Context<A> {
 
     /// Settles the current message's receipt as handled, if it has one.
     #[inline]
-    pub(crate) fn settle_message(&self) {
-        if let Some(context) = &self.message {
-            crate::cold_path();
-            context.settle(true);
+    pub(crate) fn settle_message(&mut self) {
+        #[cold]
+        #[inline(never)]
+        fn settle(message: &mut Option<Arc<MessageContext>>) {
+            if let Some(context) = message {
+                context.settle(true);
+            }
+            // The sender's span must not stay open until the next message.
+            message.take_if(|context| context.span().is_some());
+        }
+
+        if self.message.is_some() {
+            settle(&mut self.message);
         }
     }
 

@@ -3,6 +3,7 @@
 use std::{fmt, future::Future, num::NonZeroU64, sync::Arc};
 
 use tokio::time::Instant;
+use tracing::Span;
 
 use crate::{
     dead_letter::DeadLetterReason, mailbox::MessageHeader, receipt::Receipt, scope, scoped::Scoped,
@@ -44,6 +45,29 @@ impl<M> Envelope<M> {
     }
 }
 
+/// Adds the sender's span to a message that has none.
+pub(crate) fn attach_span(header: &mut MessageHeader<MessageContext>) {
+    if header.get().is_some_and(|context| context.span.is_some()) {
+        return;
+    }
+
+    // A handler's tell passes on the span that the handler has received. With the current span,
+    // an endless chain of tells would nest its spans without a limit.
+    let received = scope::inherited().and_then(|context| context.span.clone());
+    let Some(span) = received.or_else(current_span) else {
+        return;
+    };
+
+    let mut context = header.take().unwrap_or_default();
+    context.set_span(span);
+    *header = MessageHeader::context(Some(context));
+}
+
+fn current_span() -> Option<Arc<Span>> {
+    let span = Span::current();
+    (!span.is_disabled()).then(|| Arc::new(span))
+}
+
 impl<M> From<M> for Envelope<M> {
     fn from(message: M) -> Self {
         Self::bare(message)
@@ -63,6 +87,8 @@ pub struct MessageContext {
     request_id: Option<NonZeroU64>,
     trace_parent: Option<Arc<str>>,
     trace_state: Option<Arc<str>>,
+    /// The sender's span; see [`SystemBuilder::propagate_spans`](crate::SystemBuilder).
+    span: Option<Arc<Span>>,
     sender: Sender,
     /// Notified of the message's outcome.
     receipt: Option<Receipt>,
@@ -226,6 +252,18 @@ impl MessageContext {
         self.receipt.is_some()
     }
 
+    pub(crate) fn span(&self) -> Option<&Span> {
+        self.span.as_deref()
+    }
+
+    fn set_span(self: &mut Arc<Self>, span: Arc<Span>) {
+        // A shared context is cloned here, which resets its sender.
+        let sender = self.sender;
+        let context = Arc::make_mut(self);
+        context.sender = sender;
+        context.span = Some(span);
+    }
+
     pub(crate) fn sender(&self) -> Sender {
         self.sender
     }
@@ -233,6 +271,13 @@ impl MessageContext {
     /// Returns the context for an ask. It is marked as an ask only if it has a trace parent, so
     /// that untraced asks need no copy.
     pub(crate) fn of_ask(mut self: Arc<Self>) -> Arc<Self> {
+        // The asker may have entered further spans inside the one that it has received.
+        if self.span.is_some()
+            && let Some(span) = current_span()
+        {
+            self.set_span(span);
+        }
+
         if self.sender == Sender::Asks || self.trace_parent.is_none() {
             return self;
         }
@@ -350,6 +395,7 @@ impl Clone for MessageContext {
             request_id: self.request_id,
             trace_parent: self.trace_parent.clone(),
             trace_state: self.trace_state.clone(),
+            span: self.span.clone(),
             sender: Sender::Tells,
             receipt: None,
             reservation: None,

@@ -197,6 +197,11 @@ impl HostHandle {
         self.target.discard_queue(reason);
     }
 
+    /// Drops the factory between incarnations, and keeps the address. A later start fails.
+    pub fn release(&self) {
+        self.target.release();
+    }
+
     /// Ends the address between incarnations. Queued messages become dead letters, monitors are
     /// notified that the address is gone, and its task exits.
     pub fn retire(&self) {
@@ -259,6 +264,7 @@ pub(crate) trait Hosted: Send + Sync {
     fn inject(&self, is_on: bool);
     fn mark(&self, state: AddressState);
     fn discard_queue(&self, reason: DeadLetterReason);
+    fn release(&self);
     fn retire(&self);
     fn state(&self) -> AddressState;
     fn queue_depth(&self) -> usize;
@@ -350,6 +356,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         });
     }
 
+    fn release(&self) {
+        self.order(order::RELEASE);
+    }
+
     fn retire(&self) {
         self.order(order::RETIRE);
     }
@@ -393,14 +403,19 @@ impl<M: Send + 'static> Hosted for Cell<M> {
             restarts: self.core.incarnation().saturating_sub(1),
             last_exits: self.core.last_exit().into_iter().collect(),
             since_last_exit: None,
-            children: self.core.running_tasks().map_or_else(Vec::new, |tasks| {
-                let state = format!("{} of {} running", tasks.running(), tasks.max());
-                vec![TreeSnapshot::new(
-                    format!("{}/tasks", self.core.path()),
-                    "tasks",
-                    state,
-                )]
-            }),
+            children: inspect_details(&self.core, self.address()),
         }
     }
+}
+
+/// Returns the nodes that a snapshot shows below an actor: its tasks, and its deadlock.
+fn inspect_details(core: &crate::cell::Core, address: usize) -> Vec<TreeSnapshot> {
+    let mut details = Vec::new();
+    if let Some(tasks) = core.running_tasks() {
+        let path = format!("{}/tasks", core.path());
+        let state = format!("{} of {} running", tasks.running(), tasks.max());
+        details.push(TreeSnapshot::new(path, "tasks", state));
+    }
+    details.extend(core.system.deadlock_detector().asks.inspect(address));
+    details
 }

@@ -6,6 +6,9 @@
 //! a root has ended and the memory of its address remains. The list is swept every
 //! [`SWEEP_INTERVAL`]: an entry that has handled no message since the previous sweep frees its
 //! memory and leaves the list. The sweeper task runs only while the list is not empty.
+//!
+//! An actor that takes no messages may also be stuck, so the sweep starts the search for
+//! [cycles of asks](crate::deadlock::asks).
 
 use std::{
     sync::{Arc, Mutex, Weak},
@@ -17,8 +20,9 @@ use treewarden_base::sync::MutexExt;
 
 use crate::cell::{Cell, order};
 
-/// An idle actor frees its memory after at most two intervals.
-const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
+/// An idle actor frees its memory after at most two intervals, and a cycle of asks is reported
+/// within the same time.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(4);
 
 /// The memory holders of one system that may have memory to free.
 #[derive(Default)]
@@ -60,9 +64,19 @@ impl<M: Send + 'static> MemoryHolder for Cell<M> {
 
     /// Asks the run loop to free the block, which the run loop owns.
     fn trim(&self) -> bool {
-        self.core.give_order(order::TRIM);
+        self.core.give_order(order::TRIM | order::PROBE);
         self.queue.signal().wake();
         true
+    }
+}
+
+impl<M: Send + 'static> Cell<M> {
+    /// Adds this address to its system's list, unless it is listed already.
+    #[cold]
+    pub(crate) fn join_idle_list(self: &Arc<Self>) {
+        if !self.core.set_listed(true) {
+            self.core.system.idle_list().add(self);
+        }
     }
 }
 

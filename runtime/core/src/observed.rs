@@ -28,7 +28,8 @@ pub(crate) mod own_parent;
 /// It is transparent: it has the messages, labels, address and exit reasons of the inner actor.
 ///
 /// Each handler runs in a span `handle` (level `INFO`, target `treewarden::handle`) without a
-/// parent. The span has these fields:
+/// parent, unless the system [propagates spans](crate::SystemBuilder::propagate_spans).
+/// The span has these fields:
 ///
 /// - `actor` is the type of the actor, and `path` is its path.
 /// - `label` is the label of the message.
@@ -115,7 +116,7 @@ impl<A: Actor> Observed<A> {
         let make = || {
             tracing::info_span!(
                 target: "treewarden::handle",
-                parent: None,
+                parent: context.and_then(MessageContext::span).and_then(Span::id),
                 "handle",
                 actor = type_name::<A>(),
                 path,

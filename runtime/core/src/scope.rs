@@ -15,6 +15,7 @@ use std::{
     cell::{Cell, RefCell},
     sync::Arc,
 };
+use tracing::span::EnteredSpan;
 use treewarden_base::local::LocalExt;
 
 use crate::{
@@ -34,10 +35,13 @@ thread_local! {
     /// Whether the handler was interrupted instead of returning, so its dropped replies count as a
     /// crash and not as forgotten.
     static INTERRUPTED: Cell<bool> = const { Cell::new(false) };
+    static IS_PROBED: Cell<bool> = const { Cell::new(false) };
     static IS_FENCED: Cell<bool> = const { Cell::new(false) };
     static FENCE: RefCell<Option<Fence>> = const { RefCell::new(None) };
     static INHERITS: Cell<bool> = const { Cell::new(false) };
     static INHERITED: RefCell<Option<Arc<MessageContext>>> = const { RefCell::new(None) };
+    /// The sender's span, while the handler of its message is being polled.
+    static SENDER_SPAN: RefCell<Option<EnteredSpan>> = const { RefCell::new(None) };
 }
 
 /// The watchdog entry of the actor being polled, and the generation of its run loop.
@@ -99,6 +103,9 @@ pub(crate) fn inherit(context: &Arc<MessageContext>) {
     if context.reservation.is_none() {
         INHERITS.store(true);
         INHERITED.set(Some(context.clone()));
+        if let Some(span) = context.span() {
+            SENDER_SPAN.set(Some(span.clone().entered()));
+        }
     }
 }
 
@@ -108,6 +115,7 @@ pub(crate) fn inherit(context: &Arc<MessageContext>) {
 pub(crate) fn inherit_nothing() {
     INHERITS.store(false);
     INHERITED.set(None);
+    drop(SENDER_SPAN.take());
 }
 
 /// Replaces the context that asks inherit, and returns the previous one.
@@ -132,6 +140,20 @@ pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
     } else {
         None
     }
+}
+
+/// Makes the pending asks of this poll [register themselves](crate::deadlock::asks).
+#[cold]
+pub(crate) fn begin_probe() {
+    IS_PROBED.store(true);
+    defer(|_| IS_PROBED.store(false));
+}
+
+/// Returns whether the code on this thread is being probed. A guest is not, because its host keeps
+/// running while the guest waits.
+#[inline]
+pub(crate) fn is_probed() -> bool {
+    IS_PROBED.load() && current() & 1 == 0
 }
 
 /// Sets the fence while a handler that the watchdog may abandon is being polled.

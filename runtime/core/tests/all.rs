@@ -2,6 +2,7 @@
 #![allow(missing_docs)]
 
 mod ask;
+mod ask_cycles;
 mod blocking;
 mod common;
 mod deadlock;
@@ -16,6 +17,7 @@ mod panic_locations;
 mod protection;
 mod router;
 mod shared;
+mod spans;
 mod stash;
 mod streams;
 mod system;

@@ -7,8 +7,8 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Notify;
 use tokio::task::{block_in_place, spawn_blocking};
 use treewarden_runtime::{
-    ActorRef, AskError, BlockingAskError, BlockingTellError, DeadLetterReason, Mailbox,
-    SpawnOptions, System, TellError,
+    Actor, ActorRef, AskError, BlockingAskError, BlockingTellError, Context, DeadLetterReason,
+    Failure, Mailbox, Reply, Router, Routing, SpawnOptions, System, TellError,
 };
 
 use crate::common::{Msg, Puppet};
@@ -101,4 +101,73 @@ fn calls_fail_at_once_when_the_runtime_is_gone() {
     }
     let asked = actor.blocking_ask(Msg::Total, LONG);
     assert_eq!(asked, Err(BlockingAskError::Failed(AskError::Dead)));
+}
+
+/// Calls another actor from its handler, first directly and then in `block_in_place`.
+struct Caller(ActorRef<Msg>);
+
+impl Actor for Caller {
+    type Msg = Reply<u64>;
+    type Error = Failure;
+
+    async fn handle(&mut self, reply: Reply<u64>, cx: &mut Context<Self>) -> Result<(), Failure> {
+        assert_refused(&self.0);
+        let to_myself = block_in_place(|| cx.myself().blocking_ask(|reply| reply, LONG));
+        assert_eq!(to_myself, Err(BlockingAskError::Failed(AskError::SelfAsk)));
+        reply.send(block_in_place(|| add_and_read(&self.0)));
+        Ok(())
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn handler_may_block_only_in_block_in_place() {
+    let system = System::new("test");
+    let caller = system.spawn(Caller(system.spawn(Puppet::default())));
+    assert_eq!(caller.ask(|reply| reply).await, Ok(200));
+}
+
+#[tokio::test]
+async fn router_spreads_blocking_calls_and_keeps_a_key_on_one_worker() {
+    let system = System::new("test");
+    let router = Router::new(Routing::RoundRobin);
+    for _ in 0..2 {
+        let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+        router.add(system.spawn_with(options, Puppet::default()).unwrap());
+    }
+    let in_async = router.blocking_tell(Msg::Add(1), LONG);
+    assert!(matches!(
+        in_async,
+        Err(BlockingTellError::InAsyncContext(_))
+    ));
+
+    let calls = spawn_blocking(move || {
+        for _ in 0..20 {
+            router.blocking_tell_by("key", Msg::Add(1), LONG).unwrap();
+        }
+        assert_eq!(router.blocking_ask_by("key", Msg::Total, LONG), Ok(20));
+        router.blocking_tell(Msg::Add(1), LONG).unwrap();
+        let total = || router.blocking_ask(Msg::Total, LONG).unwrap();
+        assert_eq!(total() + total(), 21);
+    });
+    calls.await.unwrap();
+}
+
+#[test]
+fn empty_or_full_router_returns_the_message() {
+    let router = Router::new(Routing::RoundRobin);
+    let told = router.blocking_tell(Msg::Add(1), LONG);
+    assert!(matches!(
+        told,
+        Err(BlockingTellError::NobodyEligible(Msg::Add(1)))
+    ));
+    assert_eq!(
+        router.blocking_ask(Msg::Total, LONG),
+        Err(BlockingAskError::NotEligible)
+    );
+
+    let (_runtime, actor) = idle_runtime();
+    router.add(actor);
+    router.blocking_tell(Msg::Add(1), SHORT).unwrap();
+    let told = router.blocking_tell(Msg::Add(2), SHORT);
+    assert!(matches!(told, Err(BlockingTellError::Timeout(Msg::Add(2)))));
 }

@@ -145,7 +145,7 @@ impl<M: Send + 'static> DetachedAddress<M> {
             None => Phase::Between,
         };
         let cell = self.cell.clone();
-        let task = host_in(phase, cell, running, Factory(factory), Unwatched);
+        let task = host_in(phase, cell, running, Factory::new(factory), Unwatched);
         self.cell
             .core
             .system

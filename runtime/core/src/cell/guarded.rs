@@ -114,12 +114,17 @@ impl<F: Future> Code for Running<'_, F> {
 
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
-    if core.orders() & order::KILL != 0 {
+    if core.orders() & (order::KILL | order::PROBE) != 0 {
         crate::cold_path();
-        let ended = end(code, Ended::Killed);
-        settle(core, AskError::CrashedWhileHandling);
-        return Poll::Ready(ended);
+        if core.orders() & order::KILL != 0 {
+            let ended = end(code, Ended::Killed);
+            settle(core, AskError::CrashedWhileHandling);
+            return Poll::Ready(ended);
+        }
+        core.take_orders(order::PROBE);
+        scope::begin_probe();
     }
+
     let (ended, error) = match panics::contain(|| code.poll(cx)) {
         Ok(Poll::Pending) => {
             if scope::is_unsettled() {

@@ -4,6 +4,7 @@
 use std::{
     future::Future,
     pin::Pin,
+    sync::Arc,
     task::{Context as TaskContext, Poll},
 };
 
@@ -12,6 +13,7 @@ use pin_project_lite::pin_project;
 use super::serve_guard::ServeGuard;
 use crate::{
     ask::AskError,
+    envelope::MessageContext,
     scope,
     watchdog::{HandlerControl, HandlerOverran, Watch},
 };
@@ -73,7 +75,7 @@ where
             this.handler.poll(cx)
         };
         if this.serving.inherited.is_some() {
-            scope::inherit_nothing();
+            leave_context(&mut this.serving.inherited, polled.is_ready());
         }
         if this.serving.watch.leave(polled.is_ready()) == HandlerControl::GivenUp {
             scope::begin_interruption();
@@ -91,6 +93,17 @@ where
             Poll::Ready(_) => {}
         }
         polled.map_err(Interrupted::Failed)
+    }
+}
+
+/// Ends a poll of a handler whose message has a context.
+#[cold]
+#[inline(never)]
+fn leave_context(inherited: &mut Option<Arc<MessageContext>>, has_returned: bool) {
+    scope::inherit_nothing();
+    // The context may hold the sender's span, which must not stay open until the next message.
+    if has_returned {
+        *inherited = None;
     }
 }
 

@@ -172,8 +172,9 @@ impl Core {
         self.listed.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn set_listed(&self, listed: bool) {
-        self.listed.store(listed, Ordering::Relaxed);
+    /// Sets whether the address is on the idle list, and returns the previous value.
+    pub(crate) fn set_listed(&self, listed: bool) -> bool {
+        self.listed.swap(listed, Ordering::Relaxed)
     }
 
     /// Sets the root key. Must be called before the address is hosted.

@@ -47,6 +47,12 @@ pub(crate) const INJECT: u32 = 1 << 14;
 /// With `SHUTDOWN`: pass all unhandled messages to the next incarnation, including stashed ones.
 pub(crate) const RENEW: u32 = 1 << 15;
 
+/// Poll the running code once, so that its [pending asks](crate::deadlock::asks) are registered.
+pub(crate) const PROBE: u32 = 1 << 16;
+
+/// Drop the factory, between incarnations.
+pub(crate) const RELEASE: u32 = 1 << 17;
+
 /// A flag, not a request: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
 

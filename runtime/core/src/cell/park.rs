@@ -35,8 +35,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
             if !self.cell.queue.holds_memory() {
                 return Parked::WithoutMemory;
             }
-            core.set_listed(true);
-            core.system.idle_list().add(self.shared);
+            self.shared.join_idle_list();
         }
         Parked::WithMemory
     }

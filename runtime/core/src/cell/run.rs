@@ -62,6 +62,10 @@ where
             } else {
                 match poll_fn(|cx| Poll::Ready(serving.next_order(cx.waker()))).await {
                     Some(Order::Start) => {}
+                    Some(Order::Release) => {
+                        release_factory(&cell.core, &mut || starter.release());
+                        continue;
+                    }
                     Some(Order::Retire) => break 'lives,
                     None => break 'serving,
                 }
@@ -100,6 +104,14 @@ where
         serving.end(false);
     }
     address
+}
+
+/// Drops a factory. Its destructor is the user's code.
+#[cold]
+fn release_factory(core: &Core, release: &mut dyn FnMut()) {
+    if let Err(panic) = contain(release) {
+        core.path().blame(panic);
+    }
 }
 
 /// The reason why `incarnation` returned.

@@ -15,6 +15,7 @@ use crate::{
 
 pub(super) enum Order {
     Start,
+    Release,
     Retire,
 }
 
@@ -48,7 +49,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         self.cell.queue.signal().register(waker);
         let tell = order::TELL_RESTARTING | order::TELL_STOPPED;
         let discard = order::DISCARD_GROUP | order::DISCARD_STOPPED;
-        let taken = core.take_orders(order::START | discard | tell);
+        let taken = core.take_orders(order::START | order::RELEASE | discard | tell);
         if taken & tell != 0 {
             core.tell_down(taken & order::TELL_STOPPED == 0);
         }
@@ -62,6 +63,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             Some(Order::Retire)
         } else if taken & order::START != 0 {
             Some(Order::Start)
+        } else if taken & order::RELEASE != 0 {
+            Some(Order::Release)
         } else {
             self.consumer.publish();
             None

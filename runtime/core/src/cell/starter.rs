@@ -10,6 +10,9 @@ pub(crate) trait Starter<A: Actor>: Send {
         &mut self,
         init: Init<A::Msg>,
     ) -> impl Future<Output = Result<Option<A>, A::Error>> + Send;
+
+    /// Drops the user's values, because no further incarnation will start.
+    fn release(&mut self) {}
 }
 
 /// The starter of an actor that was created in advance and has only one incarnation.
@@ -24,8 +27,14 @@ impl<A: Actor> Starter<A> for Once {
     }
 }
 
-/// A function that makes an instance for each incarnation.
-pub(crate) struct Factory<F>(pub(crate) F);
+/// A function that makes an instance for each incarnation, until it is released.
+pub(crate) struct Factory<F>(Option<F>);
+
+impl<F> Factory<F> {
+    pub(crate) fn new(make: F) -> Self {
+        Self(Some(make))
+    }
+}
 
 impl<A, F, Fut> Starter<A> for Factory<F>
 where
@@ -37,6 +46,14 @@ where
         &mut self,
         init: Init<A::Msg>,
     ) -> impl Future<Output = Result<Option<A>, A::Error>> + Send {
-        (self.0)(init)
+        let make = self
+            .0
+            .as_mut()
+            .expect("an actor cannot start after its permanent stop");
+        make(init)
+    }
+
+    fn release(&mut self) {
+        drop(self.0.take());
     }
 }

@@ -51,7 +51,7 @@ where
     /// Returns a run loop for the current generation.
     pub(crate) fn host(self: &Arc<Self>) -> impl Future<Output = ()> + Send + use<A, F, Fut> {
         let address = self.clone();
-        let factory = Factory(move |init| (address.factory.locked())(init));
+        let factory = Factory::new(move |init| (address.factory.locked())(init));
         let watch = self.entry.as_ref().map(WatchEntry::take);
         host::<A, _, _>(self.cell.clone(), None, factory, watch)
     }

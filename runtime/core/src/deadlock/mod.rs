@@ -14,8 +14,9 @@
 //!    wait that closed the cycle is refused and its message is returned to the sender, as for an
 //!    actor that tells itself. The cycle is logged.
 //!
-//! The `cycle` module finds the cycles.
+//! The `cycle` module finds the cycles. The `asks` module reports actors that wait for replies.
 
+pub(crate) mod asks;
 mod cycle;
 
 use std::{
@@ -50,6 +51,7 @@ const TOLD_AGAIN_AFTER: Duration = Duration::from_secs(60);
 #[derive(Default)]
 pub(crate) struct DeadlockDetector {
     state: Mutex<State>,
+    pub(crate) asks: asks::PendingAsks,
 }
 
 #[derive(Default)]

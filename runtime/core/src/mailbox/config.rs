@@ -283,7 +283,7 @@ pub(crate) struct QueueConfig<T> {
 /// Feeds the key of a message to a hasher.
 pub(super) type KeyOf<T> = Box<dyn Fn(&T, &mut DefaultHasher) + Send + Sync>;
 
-/// The functions that a shedding or fair queue uses to read and mark its messages. None of them
+/// The functions that a locked queue uses to read and mark its messages. Only `on_send`
 /// runs foreign code.
 #[derive(Clone, Copy)]
 pub(crate) struct Accessors<T> {
@@ -293,6 +293,9 @@ pub(crate) struct Accessors<T> {
     pub(crate) criticality_of: fn(&T) -> Criticality,
     /// Marks a message so that the code that dequeues it discards it.
     pub(crate) mark_discarded: fn(&mut T, DeadLetterReason),
+    /// Completes each message on its sender's thread, outside the queue's lock. Only a locked queue
+    /// calls it, so that the senders of a lock-free queue need no check.
+    pub(crate) on_send: Option<fn(&mut T)>,
 }
 
 /// The weight limit and the function that weighs a message.
@@ -309,6 +312,7 @@ impl<T> Accessors<T> {
             now: Instant::now,
             criticality_of: |_| Criticality::Default,
             mark_discarded: |_, _| {},
+            on_send: None,
         }
     }
 }

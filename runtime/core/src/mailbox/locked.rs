@@ -124,7 +124,10 @@ impl<T> Locked<T> {
 
     // Senders.
 
-    pub(super) fn try_push(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
+    pub(super) fn try_push(&self, mut value: T) -> Result<Pushed<T>, Rejected<T>> {
+        if let Some(on_send) = self.accessors.on_send {
+            on_send(&mut value);
+        }
         let pushed = self.push_if_room(value)?;
         self.notify();
         Ok(pushed)

@@ -120,10 +120,14 @@ enum Kind<T> {
 impl<T> Queue<T> {
     pub(crate) fn new(config: QueueConfig<T>) -> Self {
         let kind = match (&config.policy, &config.weigher) {
-            (&Policy::BuiltIn(overflow), None) if overflow != Overflow::DropOldest => Kind::Fifo {
-                fifo: Fifo::new(config.capacity),
-                overflow,
-            },
+            (&Policy::BuiltIn(overflow), None)
+                if overflow != Overflow::DropOldest && config.accessors.on_send.is_none() =>
+            {
+                Kind::Fifo {
+                    fifo: Fifo::new(config.capacity),
+                    overflow,
+                }
+            }
             _ => Kind::Locked(Box::new(Locked::new(config))),
         };
         Self { kind }

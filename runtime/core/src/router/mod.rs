@@ -24,6 +24,7 @@
 //! queued. A router never starts or stops workers, which is the job of a pool.
 
 mod balancer;
+mod blocking;
 mod ejection;
 mod error;
 mod gather;

@@ -39,7 +39,7 @@ pub type UnroutedOf<T> = Unrouted<<T as Target>::Message, <T as Target>::TellErr
 type MessageOf<R> = <<R as Routes>::Target as Target>::Message;
 
 /// The result of an attempt to queue a message without waiting.
-enum Tried<T: Target> {
+pub(super) enum Tried<T: Target> {
     Queued,
     /// The targets are full. Contains the index of the first choice.
     Full(usize, T::Message),
@@ -103,7 +103,7 @@ pub async fn tell<R: Routes>(
 /// Queues the message at the first selected target that has capacity. A keyed message moves to
 /// another target only if its owner has ended or is unreachable. Targets whose identity is in
 /// `unreachable` are skipped.
-fn queue<R: Routes>(
+pub(super) fn queue<R: Routes>(
     router: &R,
     key: Option<u64>,
     targets: &[R::Target],

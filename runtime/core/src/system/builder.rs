@@ -25,6 +25,7 @@ pub struct SystemBuilder {
     dispatchers: HashMap<Arc<str>, Handle>,
     hung_max: usize,
     seed: Option<u64>,
+    propagates_spans: bool,
     task_scheduler: Option<Arc<dyn TaskScheduler>>,
 }
 
@@ -35,6 +36,7 @@ impl SystemBuilder {
             dispatchers: HashMap::new(),
             hung_max: HUNG_MAX,
             seed: None,
+            propagates_spans: false,
             task_scheduler: None,
         }
     }
@@ -64,6 +66,25 @@ impl SystemBuilder {
     /// each process has a different seed.
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
+        self
+    }
+
+    /// Runs each handler inside the `tracing` span of its message's sender, so that the handler's
+    /// logs carry the fields of that span. By default, a handler runs outside any span.
+    ///
+    /// ```
+    /// let system = treewarden_runtime::System::builder("shop").propagate_spans().build();
+    /// ```
+    ///
+    /// It applies to tells and asks within the process, but not to timers and monitors. A span
+    /// stays open until the handler has returned. A tell from a handler passes on the span that the
+    /// handler has received.
+    ///
+    /// With this setting, mailboxes take a lock for each message, and a message with a span needs
+    /// two allocations. Without it, messages pay nothing.
+    #[doc(alias = "instrument")]
+    pub fn propagate_spans(mut self) -> Self {
+        self.propagates_spans = true;
         self
     }
 
@@ -111,6 +132,7 @@ impl SystemBuilder {
                     .seed
                     .or_else(env::seeded)
                     .unwrap_or_else(|| std::process::id().into()),
+                propagates_spans: self.propagates_spans,
                 task_scheduler: self.task_scheduler,
                 closed: AtomicBool::new(false),
             }),

@@ -83,6 +83,7 @@ pub(crate) struct Inner {
     deadlock_detector: Arc<DeadlockDetector>,
     wheels: Wheels,
     seed: u64,
+    propagates_spans: bool,
     task_scheduler: Option<Arc<dyn TaskScheduler>>,
     closed: AtomicBool,
 }

@@ -17,7 +17,7 @@ use crate::{
         watched::WatchedAddress,
     },
     context::Init,
-    envelope::Envelope,
+    envelope::{Envelope, attach_span},
     host::{HostHandle, HostSpec, Hosted, Observer},
     id::ActorId,
     mailbox::{Accessors, Mailbox, Queue, WeighsOtherMessages},
@@ -130,7 +130,7 @@ impl System {
     pub fn spawn<A: Actor>(&self, actor: A) -> ActorRef<A::Msg> {
         let queue = Queue::new(
             Mailbox::default()
-                .queue_config(message_of, accessors())
+                .queue_config(message_of, accessors(self))
                 .expect("the default mailbox weighs nothing"),
         );
         let id = self.next_id();
@@ -171,7 +171,7 @@ impl System {
         let dispatcher = self.resolve(&options.dispatcher)?;
         let queue = options
             .mailbox
-            .queue_config(message_of, accessors())
+            .queue_config(message_of, accessors(self))
             .map_err(SpawnError::WeighsOtherMessages)?;
         let id = self.next_id();
         let path = options.name.as_ref().map(|name| format!("/{name}").into());
@@ -213,14 +213,14 @@ impl System {
         let dispatcher = self.resolve(&spec.dispatcher)?;
         let queue = spec
             .mailbox
-            .queue_config(message_of, accessors())
+            .queue_config(message_of, accessors(self))
             .map_err(SpawnError::WeighsOtherMessages)?;
         let cell = self.cell(self.next_id(), Some(spec.path), Queue::new(queue), 0);
         cell.core.set_observer(observer);
         // An actor without a budget is faster in a separate run loop. A debug build does not compile
         // that second loop.
         if !cfg!(debug_assertions) && spec.budget.is_none() {
-            let host = host::<A, _, _>(cell.clone(), None, Factory(factory), Unwatched);
+            let host = host::<A, _, _>(cell.clone(), None, Factory::new(factory), Unwatched);
             self.run_at(dispatcher, &cell, host)?;
         } else {
             let watchdog = &self.inner.watchdog;
@@ -355,7 +355,7 @@ impl System {
         id: ActorId,
         path: Arc<str>,
     ) -> Arc<Cell<M>> {
-        let config = Mailbox::default().queue_config(message_of, accessors());
+        let config = Mailbox::default().queue_config(message_of, accessors(self));
         Arc::new(Cell {
             queue: Queue::new(config.expect("the default mailbox weighs nothing")),
             core: Core::new(id, Some(path), self.clone(), 0),
@@ -409,8 +409,12 @@ fn message_of<M>(envelope: &Envelope<M>) -> &M {
 }
 
 /// Returns the functions with which a shedding or fair mailbox reads and marks envelopes.
-fn accessors<M>() -> Accessors<Envelope<M>> {
+fn accessors<M>(system: &System) -> Accessors<Envelope<M>> {
     Accessors {
+        on_send: system
+            .inner
+            .propagates_spans
+            .then_some(|envelope| attach_span(&mut envelope.header)),
         now: || tokio::time::Instant::now().into_std(),
         criticality_of: |envelope| envelope.criticality(),
         mark_discarded: |envelope, reason| envelope.mark_discarded(reason),

@@ -51,6 +51,7 @@ fn queue(mailbox: &Mailbox) -> Queue<Letter> {
         now: || BEGIN.with(|begin| *begin + Duration::from_millis(MS.get())),
         criticality_of: |letter: &Letter| letter.class,
         mark_discarded: |letter, reason| letter.discard_reason = Some(reason),
+        on_send: None,
     };
     let config = mailbox.queue_config::<Letter, Letter>(|letter| letter, accessors);
     Queue::new(config.expect("these are its messages"))
