@@ -65,10 +65,14 @@ pub(crate) struct SupervisorCell {
     /// The number of handler budget overruns among the children. It is atomic because the watchdog
     /// increments it without locking the core.
     pub(crate) overruns: AtomicU64,
-    /// Set once the program shuts this incarnation down, or a root ends on its own.
+    /// Set once the program shuts this incarnation down, or has learned that it ends.
     pub(crate) grace: Mutex<Option<Arc<GracePeriod>>>,
     /// Whether the parent is stopping this incarnation because of a failure.
-    pub(crate) restart_follows: AtomicBool,
+    pub(crate) parent_has_failure: AtomicBool,
+    /// Whether no incarnation can follow this one.
+    pub(crate) is_last: AtomicBool,
+    /// Each of these cancels a token of the program when it is dropped.
+    pub(crate) token_guards: Mutex<Vec<Box<dyn Send>>>,
     /// A copy of the setting, which descendants read without locking the core.
     pub(crate) abandons_hung: AtomicBool,
 }
@@ -100,13 +104,15 @@ impl SupervisorCell {
             myself: myself.clone(),
             strategy: supervisor.flags.strategy,
             state: watch::Sender::new(State::Starting),
+            is_last: AtomicBool::new(parent.is_none()),
+            token_guards: Mutex::default(),
             parent,
             above,
             incarnation: AtomicU64::new(0),
             attachment: Mutex::new(None),
             overruns: AtomicU64::new(0),
             grace: Mutex::default(),
-            restart_follows: AtomicBool::new(false),
+            parent_has_failure: AtomicBool::new(false),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
         });
         let view = place.and_then(|place| place.view.as_ref());
@@ -126,6 +132,12 @@ impl SupervisorCell {
 
     pub(crate) fn path_of(&self, id: &str) -> Arc<str> {
         format!("{}/{id}", self.path).into()
+    }
+
+    /// Returns the last part of `path`, if it is directly below this supervisor.
+    pub(crate) fn name_of_child<'p>(&self, path: &'p str) -> Option<&'p str> {
+        let name = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
+        (!name.contains('/')).then_some(name)
     }
 
     pub(crate) fn is_dynamic(&self) -> bool {
@@ -177,6 +189,11 @@ impl SupervisorCell {
     pub(crate) fn announce_end(&self, end: End) {
         *self.attachment.locked() = None;
         let reason = end.reason.clone();
+        self.cancel_tokens();
+        if self.is_root() {
+            // The exit must be announced even if a log subscriber panics.
+            let _ = contain(|| self.log.repeats().summarize());
+        }
         self.log.end_shutdown(&self.path);
         self.set_state(State::Ended(end));
         if self.is_root() {
@@ -202,7 +219,9 @@ impl SupervisorCell {
             )
         {
             self.log.begin_shutdown(&self.path);
-            self.begin_grace_period();
+            if matches!(event.report, Report::AutoShutdown { .. }) {
+                self.begin_grace_period();
+            }
         }
         self.log.record_with(event, exceeded);
     }
@@ -240,9 +259,13 @@ impl SupervisorCell {
             .last()
     }
 
-    /// Returns whether a command to shut down is part of a restart.
-    pub(crate) fn is_stopped_for_restart(&self) -> bool {
-        self.restart_follows.load(Ordering::SeqCst) && self.grace_period().is_none()
+    /// Cancels the program's tokens. Its futures have then been asked to return, so they get their
+    /// time even after a failure.
+    pub(crate) fn cancel_tokens(&self) {
+        let guards = std::mem::take(&mut *self.token_guards.locked());
+        if !guards.is_empty() {
+            self.begin_grace_period();
+        }
     }
 
     // Commands and requests.

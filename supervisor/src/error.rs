@@ -97,3 +97,29 @@ impl fmt::Display for GaveUp {
 }
 
 impl Error for GaveUp {}
+
+/// The error of [`Tree::run_until`](crate::Tree::run_until): the tree gave up, crashed or was
+/// killed.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct TreeFailed {
+    /// The path of the tree.
+    pub path: Arc<str>,
+    /// Why the tree ended, and what became of its children.
+    pub report: Box<crate::ShutdownReport>,
+}
+
+impl fmt::Display for TreeFailed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.path, self.report)
+    }
+}
+
+/// Writes the same text as `Display`, because a `main` that returns an error prints this form.
+impl fmt::Debug for TreeFailed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl std::error::Error for TreeFailed {}

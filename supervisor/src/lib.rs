@@ -6,10 +6,9 @@
 //! in reverse order. Its strategy decides which siblings are restarted too. If children fail too
 //! often, the supervisor gives up and fails itself, and its parent decides what happens next.
 //!
-//! Children can be actors, tasks, plain futures, blocking functions, other supervisors, and
-//! anything that implements [`ChildKind`]. They can [use each other](Child::using), and
-//! [wait](Child::waits_for) for their dependencies. In an existing program, [`Tree::spawn`]
-//! replaces `tokio::spawn`.
+//! A new program needs three ways to supervise a future: [`Tree::spawn`] for a background loop,
+//! [`Tree::spawn_once`] for a job, and [`Tree::serve`] for a listener and its connections. This
+//! program lists its children instead, which gives them a start order and a restart limit:
 //!
 //! ```
 //! use std::time::Duration;
@@ -54,10 +53,34 @@
 //! # }
 //! ```
 //!
+//! # Tasks
+//!
+//! | To | Use |
+//! |---|---|
+//! | restart a loop when it fails | [`Tree::spawn`], or [`Child::spawned`] in a start order |
+//! | run a job, and wait for it at the shutdown | [`Tree::spawn_once`] |
+//! | serve TCP or Unix connections | [`Tree::serve`], or [`Child::server`] in a start order |
+//! | supervise an actor, and call it | [`Child::actor`], [`Tree::actor`] |
+//! | pass one child to another | [`Child::using`] |
+//! | limit or delay restarts | [`Supervisor::intensity`], [`Child::backoff`], [`Child::waits_for`] |
+//! | add and remove children at run time | [`Tree::start_child`], [`Tree::terminate_child`] |
+//! | spread work over identical actors | [`Pool`], [`PartitionSupervisor`] |
+//! | end `main`, with a failure if the tree gives up | [`Tree::run_until`], [`run`] |
+//! | see what is running | [`Tree::inspect`], [`Tree::events`] |
+//!
+//! # Items by purpose
+//!
+//! - **Describing a tree:** [`Supervisor`], [`Child`], [`Restart`], [`Shutdown`], [`Backoff`],
+//!   [`Need`], [`Recycle`].
+//! - **Handles:** [`Tree`], [`Spawned`], [`ChildHandle`], [`Workers`], [`Partitions`].
+//! - **Inside a child:** [`TaskContext`], [`BlockingContext`], [`Kept`].
+//! - **Reports and errors:** [`ShutdownReport`], [`TreeEvent`], [`StartError`], [`TreeFailed`].
+//! - **Extension points:** [`ChildKind`], [`Listener`].
+//!
 //! # Guarantees
 //!
 //! - **Order.** Children start one at a time, each after the previous one has started. They stop in
-//!   reverse order.
+//!   reverse order, after the [intake and the work in flight](Tree::shutdown).
 //! - **Restarts.** The old incarnation is cleaned up and dropped before the next one starts.
 //! - **References** stay valid when the actor or the supervisors above it restart.
 //! - **Messages.** A child that failed keeps its queued messages. The queued messages of siblings
@@ -95,6 +118,7 @@
 //! |---|---|
 //! | `signal` | [`run`] runs a tree as a program; [`terminated`] waits for `SIGTERM` or Ctrl-C |
 //! | `cancellation` | tokio-util's `CancellationToken`, for tasks and to shut down a tree |
+//! | `server` | [`Tree::serve`] accepts and drains TCP or Unix connections; includes `cancellation` |
 //! | `process` | OS processes as children (Unix) |
 //! | `config` | [settings](crate::config) of a program and its tree, from TOML and the environment |
 //! | `console` | names the tasks for tokio-console |
@@ -128,6 +152,7 @@ mod pool;
 mod program;
 mod reading;
 mod recycle;
+mod repeats;
 mod report;
 #[cfg(feature = "signal")]
 mod run;
@@ -150,7 +175,7 @@ pub use child::ChildPlace;
 pub use child::{BlockingContext, Child, ChildContext, ChildKind, Found, Kept, TaskContext};
 #[cfg(all(unix, feature = "process"))]
 pub use child::{GroupKilled, Output, Process, ProcessFailed};
-pub use error::{CallError, GaveUp, StartError};
+pub use error::{CallError, GaveUp, StartError, TreeFailed};
 pub use machine::{
     AdminError, AutoShutdown, Backoff, Changed, ChildCounts, ChildInfo, ChildKey, ChildRole, Due,
     Escalation, Exceeded, Limit, QueueFate, Report, Resolution, Restart, Shutdown, SpecError,
@@ -167,6 +192,8 @@ pub use run::run;
 pub use siblings::{SiblingError, Siblings, Using};
 #[cfg(feature = "signal")]
 pub use signal::{Signal, terminated};
+#[cfg(feature = "server")]
+pub use spawn::Listener;
 pub use spawn::{Outcome, Spawned};
 pub use supervisor::Supervisor;
 pub use tree::{ChildHandle, Tree};

@@ -1,6 +1,6 @@
 //! The events of a tree, and the report of a shutdown. [`tree_log`](crate::tree_log) records them.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,6 +9,10 @@ use treewarden_base::plural::counted;
 use treewarden_runtime::{ExitReason, Suspect};
 
 use crate::machine::{Exceeded, Mark, Report};
+use crate::repeats::without_numbers;
+
+/// The number of children of one name that a report's text lists for each kind of problem.
+const NAMESAKES_MAX: usize = 3;
 
 /// A lifecycle event of a child in a tree.
 #[derive(Clone, Debug)]
@@ -122,23 +126,34 @@ pub struct ShutdownReport {
     /// exit of the tree that was not requested.
     pub gave_up: Vec<(Arc<str>, Exceeded)>,
     /// The [spawned](crate::Tree::spawn) futures that were dropped before they had completed. One
-    /// that exceeded its shutdown timeout is also in [`stalled`](Self::stalled). The others do not
-    /// make the report unclean.
+    /// that should have completed is also in [`stalled`](Self::stalled) or
+    /// [`unfinished`](Self::unfinished). The others do not make the report unclean.
     pub dropped: Vec<Arc<str>>,
+    /// The children that did not get their shutdown time, so that their work may be lost. Each was
+    /// waiting for its restart, or was dropped because of a failure or a kill.
+    pub unfinished: Vec<Arc<str>>,
 }
 
 impl ShutdownReport {
-    /// Returns whether all children stopped in time and with the expected reason.
+    /// Returns whether all children got their time, and stopped within it and with the expected
+    /// reason. Whether the tree was asked to stop is in [`reason`](Self::reason).
     #[must_use]
     pub fn is_clean(&self) -> bool {
-        self.stalled.is_empty() && self.ended_badly.is_empty()
+        self.stalled.is_empty() && self.ended_badly.is_empty() && self.unfinished.is_empty()
     }
 }
 
 impl fmt::Display for ShutdownReport {
+    /// Writes a line for each problem, and summarizes many children of one name.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ended ({}) after {:?}", self.reason, self.took)?;
-        for stall in &self.stalled {
+
+        let mut namesakes = Namesakes::default();
+        for stall in self
+            .stalled
+            .iter()
+            .filter(|stall| namesakes.admit(&stall.path))
+        {
             write!(f, "\n{} did not stop within {:?}", stall.path, stall.waited)?;
             if let Some(handling) = stall.handling {
                 write!(f, "; it was handling {handling}")?;
@@ -148,15 +163,72 @@ impl fmt::Display for ShutdownReport {
                 None => write!(f, "; it blocks its thread, and was left behind")?,
             }
         }
-        for (path, reason) in &self.ended_badly {
+        namesakes.summarize(f, "did not stop in time")?;
+
+        for (path, reason) in self
+            .ended_badly
+            .iter()
+            .filter(|(path, _)| namesakes.admit(path))
+        {
             write!(f, "\n{path} exited abnormally: {reason}")?;
         }
+        namesakes.summarize(f, "exited abnormally")?;
+
         for (path, exceeded) in &self.gave_up {
             write!(f, "\n{path} was restarted too often: {exceeded}")?;
         }
-        let stalled: HashSet<_> = self.stalled.iter().map(|stall| &stall.path).collect();
-        for path in self.dropped.iter().filter(|path| !stalled.contains(path)) {
-            write!(f, "\n{path} was dropped")?;
+
+        let dropped: HashSet<_> = self.dropped.iter().collect();
+        for path in self.unfinished.iter().filter(|path| namesakes.admit(path)) {
+            if dropped.contains(path) {
+                write!(f, "\n{path} was dropped without its shutdown time")?;
+            } else {
+                write!(
+                    f,
+                    "\n{path} was waiting for its restart, and did not finish its work"
+                )?;
+            }
+        }
+        namesakes.summarize(f, "did not finish")?;
+
+        // Each child is named only once.
+        let stalled = self.stalled.iter().map(|stall| &stall.path);
+        let named: HashSet<_> = stalled.chain(&self.unfinished).collect();
+        for path in &self.dropped {
+            if !named.contains(path) && namesakes.admit(path) {
+                write!(f, "\n{path} was dropped")?;
+            }
+        }
+        namesakes.summarize(f, "dropped")
+    }
+}
+
+/// Counts the children of each name in one section of a report.
+#[derive(Default)]
+struct Namesakes {
+    counts: HashMap<String, usize>,
+    /// The names with omitted children, in the order of the report.
+    frequent: Vec<String>,
+}
+
+impl Namesakes {
+    /// Counts a child, and returns whether it gets a line.
+    fn admit(&mut self, path: &str) -> bool {
+        let name = without_numbers(path);
+        let count = self.counts.entry(name.clone()).or_default();
+        *count += 1;
+        if *count == NAMESAKES_MAX + 1 {
+            self.frequent.push(name);
+        }
+        *count <= NAMESAKES_MAX
+    }
+
+    /// Writes the numbers of the omitted children, and begins the next section.
+    fn summarize(&mut self, f: &mut fmt::Formatter<'_>, what: &str) -> fmt::Result {
+        let section = std::mem::take(self);
+        for name in &section.frequent {
+            let omitted = section.counts[name] - NAMESAKES_MAX;
+            write!(f, "\n{name}: {omitted} more {what}")?;
         }
         Ok(())
     }

@@ -44,7 +44,7 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
         return;
     }
     *cell.grace.locked() = None;
-    cell.restart_follows.store(false, Ordering::SeqCst);
+    cell.parent_has_failure.store(false, Ordering::SeqCst);
     cell.set_state(State::Starting);
     let mut incarnation = Incarnation {
         cell: Some(cell.clone()),

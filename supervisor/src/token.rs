@@ -2,6 +2,7 @@
 //! token to code that is unaware of supervisors, and an application's token can shut down a tree.
 
 use tokio_util::sync::CancellationToken;
+use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 
 use crate::child::TaskContext;
@@ -39,6 +40,38 @@ impl TaskContext {
 }
 
 impl Tree {
+    /// Cancels `token` as soon as this supervisor begins to stop, for any reason.
+    ///
+    /// The program thus learns at once that its tree gives up. The futures that watch the token
+    /// have then been asked to return, so the supervisor gives all futures their shutdown time.
+    /// Without this call, a supervisor that gives up drops those that lack the tree's token.
+    ///
+    /// A token cannot be reset, so call this on a root, which is never restarted.
+    ///
+    /// ```
+    /// # use tokio_util::sync::CancellationToken;
+    /// # use treewarden_runtime::{Failure, System};
+    /// # use treewarden_supervisor::Supervisor;
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let token = CancellationToken::new();
+    /// let tree = Supervisor::one_for_one("app").start(&System::new("demo")).await?;
+    /// tree.cancel_on_stop(token.clone());
+    /// tree.spawn_once("connection", token.cancelled_owned());
+    /// assert!(tree.shutdown().await.is_clean());
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[cfg(feature = "cancellation")]
+    pub fn cancel_on_stop(&self, token: CancellationToken) {
+        let guard = token.drop_guard();
+        // The lock keeps a stop from beginning between the check and the push.
+        let core = self.cell.core.locked();
+        if core.is_running() && core.machine.stop_cause().is_none() {
+            self.cell.token_guards.locked().push(Box::new(guard));
+        }
+    }
+
     /// Shuts the tree down when `token` is cancelled, and resolves when the tree has exited for any
     /// reason. Returns `None` if the token was not the reason.
     ///

@@ -15,7 +15,7 @@ use treewarden_runtime::{
 use crate::cell::SupervisorCell;
 use crate::child::Child;
 use crate::core::Message;
-use crate::error::{CallError, StartError};
+use crate::error::{CallError, StartError, TreeFailed};
 use crate::machine::{
     AdminError, Answer, Changed, ChildCounts, ChildInfo, ChildKey, Request, Target,
 };
@@ -103,7 +103,8 @@ impl Tree {
 
     /// Finds an actor in this tree by its relative path (`counter`, or `pipeline/parser`), or by
     /// its full path as shown in logs and snapshots. The reference survives restarts of the actor
-    /// and of the supervisors above it.
+    /// and of the supervisors above it. Under a dynamic supervisor, a listed child is found by its
+    /// ID, and any other child by its numbered name, such as `session#17`.
     ///
     /// # Errors
     ///
@@ -330,8 +331,12 @@ impl Tree {
         Reader::below(self.cell.clone())
     }
 
-    /// Stops all children in reverse start order, each with its own deadline, and resolves when all
-    /// have exited. A start in progress is interrupted.
+    /// Stops all children, each with its own deadline, and resolves when all have exited. A start
+    /// in progress is interrupted.
+    ///
+    /// 1. The [intake](Child::intake) stops, such as a server's listener.
+    /// 2. The [one-shot futures](Self::spawn_once) drain, such as its connections.
+    /// 3. The other children stop in reverse start order, or together under a dynamic supervisor.
     ///
     /// If this supervisor is not the root, its parent decides whether to restart it. The parent
     /// sees an unrequested exit with the reason `Shutdown`.
@@ -339,6 +344,48 @@ impl Tree {
     /// Cancel safe: the shutdown continues if you drop the future.
     pub async fn shutdown(&self) -> ShutdownReport {
         self.cell.shut_down().await
+    }
+
+    /// Runs until `signal` resolves, and then shuts the tree down. End `main` with it, so that the
+    /// program exits with a failure if its tree gives up. The output of `signal` is ignored.
+    ///
+    /// ```
+    /// # use treewarden_runtime::{Failure, System};
+    /// # use treewarden_supervisor::Supervisor;
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let ctrl_c = || async {};
+    /// let tree = Supervisor::one_for_one("app").start(&System::new("demo")).await?;
+    /// let report = tree.run_until(ctrl_c()).await?;
+    /// assert!(report.is_clean(), "{report}");
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails without waiting for `signal` if the tree gives up, crashes or is killed. The error's
+    /// text is the report.
+    pub async fn run_until(&self, signal: impl Future) -> Result<ShutdownReport, TreeFailed> {
+        tokio::select! {
+            biased;
+            _ = self.wait() => {}
+            _ = signal => {}
+        }
+
+        // With `Escalation::Shutdown`, the exit reason does not show that the tree gave up.
+        let report = self.shutdown().await;
+        let gave_up = report
+            .gave_up
+            .iter()
+            .any(|(child, _)| self.cell.name_of_child(child).is_some());
+        if report.reason.is_orderly() && !gave_up {
+            return Ok(report);
+        }
+        Err(TreeFailed {
+            path: self.path().clone(),
+            report: Box::new(report),
+        })
     }
 
     /// Kills all children together, without running their cleanup.

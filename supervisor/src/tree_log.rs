@@ -14,6 +14,7 @@ use treewarden_runtime::{ExitReason, Panic, Suspect, System};
 
 use crate::machine::{Exceeded, Report};
 use crate::occurrence;
+use crate::repeats::Repeats;
 use crate::report::{ShutdownReport, Stall, TreeEvent, escalation};
 use crate::tuning::Tune;
 
@@ -32,6 +33,7 @@ struct Inner {
     feed: OnceLock<broadcast::Sender<TreeEvent>>,
     /// The shutdowns that need a report, by supervisor path.
     shutdowns: Mutex<HashMap<Arc<str>, ShutdownRecord>>,
+    repeats: Repeats,
 }
 
 /// The record of a running or completed shutdown of a tree or subtree.
@@ -45,6 +47,7 @@ struct ShutdownRecord {
     ended_badly: Vec<(Arc<str>, ExitReason)>,
     gave_up: Vec<(Arc<str>, Exceeded)>,
     dropped: Vec<Arc<str>>,
+    unfinished: Vec<Arc<str>>,
 }
 
 impl ShutdownRecord {
@@ -93,6 +96,7 @@ impl TreeLog {
             tune,
             feed: OnceLock::new(),
             shutdowns: Mutex::default(),
+            repeats: Repeats::default(),
         }))
     }
 
@@ -115,7 +119,12 @@ impl TreeLog {
     /// Records an event. `exceeded` adds the limit's values to the log line of an escalation.
     pub(crate) fn record_with(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
         // Formatting the user's error may panic, which must not crash the supervisor.
-        if contain(|| log(&event, exceeded)).is_err() {
+        let logged = contain(|| {
+            if self.admit_to_log(&event) {
+                log(&event, exceeded);
+            }
+        });
+        if logged.is_err() {
             tracing::error!(path = %event.path, "its failure cannot be shown: the `Display` of the error panicked");
         }
         if self.0.system.has_event_sink()
@@ -128,6 +137,27 @@ impl TreeLog {
             // This fails only if there are no subscribers.
             let _ = feed.send(event);
         }
+    }
+
+    pub(crate) fn repeats(&self) -> &Repeats {
+        &self.0.repeats
+    }
+
+    /// Counts a warning about a numbered child, and returns whether the event is logged.
+    fn admit_to_log(&self, event: &TreeEvent) -> bool {
+        let what = match &event.report {
+            Report::Exited { reason, .. } | Report::StoppedBadly { reason, .. } => match reason {
+                // Ordinary errors, such as resets, must not hide a panic.
+                ExitReason::Panicked(_) => "panicked",
+                reason if reason.is_orderly() => return true,
+                _ => "exited abnormally",
+            },
+            Report::StartFailed { .. } => "failed to start",
+            Report::Stalled { .. } => "exceeded its time",
+            Report::Hung { .. } => "hung",
+            _ => return true,
+        };
+        !event.path.contains('#') || self.repeats().admit(&event.path, what)
     }
 
     /// Starts recording the shutdown of the supervisor at this path, whether or not it was
@@ -144,6 +174,7 @@ impl TreeLog {
                 ended_badly: Vec::new(),
                 gave_up: Vec::new(),
                 dropped: Vec::new(),
+                unfinished: Vec::new(),
             };
             shutdowns.insert(path.clone(), record);
         }
@@ -198,6 +229,11 @@ impl TreeLog {
         self.for_each_shutdown_above(path, |record| record.dropped.push(path.clone()));
     }
 
+    /// Records that a child did not get its shutdown time.
+    pub(crate) fn note_unfinished(&self, path: &Arc<str>) {
+        self.for_each_shutdown_above(path, |record| record.unfinished.push(path.clone()));
+    }
+
     /// Returns the owner of the user's values in the child at this path.
     pub(crate) fn blame(&self, path: &Arc<str>) -> Blame {
         Blame {
@@ -232,6 +268,9 @@ impl TreeLog {
                 .unwrap_or_default(),
             gave_up: record
                 .map(|record| record.gave_up.clone())
+                .unwrap_or_default(),
+            unfinished: record
+                .map(|record| record.unfinished.clone())
                 .unwrap_or_default(),
             dropped: record
                 .map(|record| record.dropped.clone())

@@ -130,6 +130,7 @@
 //! | send a message later or periodically | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
 //! | have one actor per user or order | [durable entities](#a-durable-service), or the feature `entities` for state in memory |
 //! | spread work over several workers | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
+//! | accept and drain TCP or Unix connections | `Tree::serve` (feature `server`) |
 //! | stop on Ctrl-C or `SIGTERM` | `supervisor::run` or `supervisor::terminated` (feature `signal`) |
 //! | finish an operation after its client disconnects | [`steps`] |
 //! | list the running actors | [`System::snapshot`](runtime::System::snapshot) |

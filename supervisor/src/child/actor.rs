@@ -88,6 +88,14 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
         self.host.discard_queue(DeadLetterReason::GroupRestart);
     }
 
+    fn release(&mut self) {
+        self.host.release();
+    }
+
+    fn may_have_work(&self) -> bool {
+        self.drain && self.host.queue_depth() > 0
+    }
+
     fn retire(&mut self) {
         if self.has_started && !self.is_stopped {
             // Reject messages from now on. The host task removes the address slightly later.

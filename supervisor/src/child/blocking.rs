@@ -21,6 +21,7 @@ use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
 use super::incarnation::IncarnationReporter;
+use super::kind::never_started;
 use super::{ChildContext, ChildKind};
 
 type Function = dyn Fn(&BlockingContext) -> Result<(), Failure> + Send + Sync;
@@ -191,6 +192,11 @@ impl ChildKind for BlockingKind {
 
     fn stop(&mut self) {
         self.stop_sender = None;
+    }
+
+    fn release(&mut self) {
+        self.child
+            .release(&mut self.function, Arc::new(|_| never_started()));
     }
 
     fn kill(&mut self) {

@@ -93,6 +93,10 @@ impl ChildKind for CustomKind {
         logged(&self.path, || self.inner.discard_queue());
     }
 
+    fn release(&mut self) {
+        logged(&self.path, || self.inner.release());
+    }
+
     fn retire(&mut self) {
         logged(&self.path, || self.inner.retire());
     }

@@ -14,6 +14,7 @@ use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::incarnation::{IncarnationReporter, next_order};
+use super::kind::never_started;
 use super::order::{Order, Orders};
 use super::{ChildContext, ChildKind};
 
@@ -62,6 +63,15 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
 
     fn stop(&mut self) {
         self.orders.give(Order::Stop);
+    }
+
+    fn release(&mut self) {
+        self.child
+            .release(&mut self.spawner, Arc::new(Mutex::new(|| never_started())));
+    }
+
+    fn may_have_work(&self) -> bool {
+        false
     }
 
     fn kill(&mut self) {

@@ -11,6 +11,7 @@ use std::panic::Location;
 use std::sync::Arc;
 
 use treewarden_runtime::host::{HostHandle, Observer};
+use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{
     ActorRef, AddressState, Dispatcher, HandlerBudget, LookupError, Mailbox, NodeReading, System,
     TreeSnapshot,
@@ -67,6 +68,20 @@ impl ChildContext {
     pub fn observer(&self) -> &Arc<dyn Observer> {
         &self.observer
     }
+}
+
+impl ChildContext {
+    /// Replaces a closure of the user. It is dropped once the supervisor is unlocked, and a panic
+    /// is reported against this child.
+    pub(super) fn release<T: Send + 'static>(&self, closure: &mut T, placeholder: T) {
+        let released = std::mem::replace(closure, placeholder);
+        drop(Contained::new(released, self.log.blame(&self.path)));
+    }
+}
+
+/// The body of the placeholder for a released closure.
+pub(super) fn never_started() -> ! {
+    panic!("the child has stopped permanently, because its supervisor is shutting down")
 }
 
 impl fmt::Debug for ChildContext {
@@ -129,6 +144,17 @@ pub trait ChildKind: Send + 'static {
 
     /// Turns the queued messages into dead letters. Only kinds with a mailbox need to implement it.
     fn discard_queue(&mut self) {}
+
+    /// Drops what is needed only for another start, such as a factory. The supervisor calls it
+    /// during a shutdown, possibly more than once, if the child will never start again. A sibling
+    /// may be waiting for a channel in those values to close.
+    fn release(&mut self) {}
+
+    /// Returns whether a child that is not running may have work that a stop would have completed.
+    #[doc(hidden)]
+    fn may_have_work(&self) -> bool {
+        true
+    }
 
     /// Reports that the child was removed or its supervisor has exited permanently. No further call
     /// follows. No incarnation is running, unless one was killed and did not exit.

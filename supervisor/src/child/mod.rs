@@ -467,6 +467,15 @@ impl Child {
         self
     }
 
+    /// Declares that this child brings in new work, like a listener or the consumer of a queue.
+    ///
+    /// Such a child is stopped first, wherever it is in the start order. The supervisor then drains
+    /// its [one-shot futures](crate::Tree::spawn_once), and only then stops the other children.
+    pub fn intake(mut self) -> Self {
+        self.spec.extras_mut().is_intake = true;
+        self
+    }
+
     /// Sets the delay before a restart. By default, there is no delay.
     pub fn backoff(mut self, backoff: Backoff) -> Self {
         self.spec.backoff = Some(Arc::new(backoff));

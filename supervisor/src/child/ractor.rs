@@ -19,6 +19,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::incarnation::{IncarnationReporter, next_order};
+use super::kind::never_started;
 use super::order::{Order, Orders};
 use super::task::poll_caught;
 use super::{ChildContext, ChildKind};
@@ -67,6 +68,11 @@ impl ChildKind for RactorKind {
 
     fn stop(&mut self) {
         self.orders.give(Order::Stop);
+    }
+
+    fn release(&mut self) {
+        self.child
+            .release(&mut self.factory, Arc::new(Mutex::new(|_| never_started())));
     }
 
     fn kill(&mut self) {

@@ -58,6 +58,11 @@ impl ChildKind for SupervisorKind {
         self.cell.for_each_child(|entry| entry.kind.discard_queue());
     }
 
+    fn release(&mut self) {
+        self.cell.core.locked().release_specifications();
+        self.cell.for_each_child(|entry| entry.kind.release());
+    }
+
     fn retire(&mut self) {
         self.cell.core.locked().retire();
     }

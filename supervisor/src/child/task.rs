@@ -19,6 +19,7 @@ use treewarden_runtime::host::{Life, Observer};
 use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
+use super::kind::never_started;
 use super::order::{Order, Orders};
 use super::{ChildContext, ChildKind};
 
@@ -236,7 +237,9 @@ impl ChildKind for TaskKind {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
-            let reason = run(&factory, context, orders, style, &readiness).await;
+            let path = context.path().clone();
+            let running = run(&factory, context, orders, style, &readiness);
+            let reason = crate::spawn::as_source(path, running).await;
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(factory);
             reporter.report(reason);
@@ -245,6 +248,15 @@ impl ChildKind for TaskKind {
 
     fn stop(&mut self) {
         self.orders.give(Order::Stop);
+    }
+
+    fn release(&mut self) {
+        self.child
+            .release(&mut self.factory, Arc::new(Mutex::new(|_| never_started())));
+    }
+
+    fn may_have_work(&self) -> bool {
+        self.style == Style::Task
     }
 
     fn kill(&mut self) {

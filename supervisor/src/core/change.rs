@@ -68,6 +68,7 @@ impl Core {
         self.initial = children.into_iter().map(keyed).collect();
         let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
         self.machine.reorder(&order);
+        self.announce_vacancy();
         Ok(changed)
     }
 }

@@ -222,6 +222,7 @@ impl Core {
         }
         let totals = entry.totals(restarts, role);
         self.removed_totals.add(child, totals);
+        self.announce_vacancy();
     }
 
     /// Returns the child with this name, which is the last segment of its path.
@@ -234,7 +235,11 @@ impl Core {
         if !self.is_dynamic() {
             return self.machine.child_by_id(name);
         }
-        let key = self.numbers.get(number_in(name)?)?;
+        let Some(number) = number_in(name) else {
+            let listed = self.listed.get(name).copied();
+            return listed.filter(|key| self.machine.child(*key).is_some());
+        };
+        let key = self.numbers.get(number)?;
         let entry = self.machine.child(key)?.handle();
         (entry.path().rsplit('/').next() == Some(name)).then_some(key)
     }

@@ -9,7 +9,9 @@ use treewarden_runtime::{ExitReason, Failure, NodeReading, Panic};
 use super::{ChildEntry, Core, Message};
 use crate::cell::SupervisorCell;
 use crate::error::{GaveUp, StartError};
-use crate::machine::{Answer, ChildKey, Command, Escalation, ExitCause, Mark, Report, Restart};
+use crate::machine::{
+    Answer, ChildKey, Command, DrainCommand, Escalation, ExitCause, Mark, Output, Report, Restart,
+};
 use crate::occurrence::in_words;
 use crate::recycle::Memory;
 use crate::report::{TreeEvent, state_of};
@@ -23,7 +25,15 @@ impl Core {
 
     /// Executes the machine's commands without applying pending changes.
     pub(super) fn execute_commands(&mut self, cell: &SupervisorCell) {
-        while let Some(command) = self.machine.poll_command() {
+        while let Some(output) = self.machine.poll_output() {
+            let command = match output {
+                Output::Command(command) => command,
+                Output::Drain(command) => {
+                    self.execute_drain(cell, command);
+                    continue;
+                }
+            };
+
             match command {
                 Command::Start { child, generation } => self.start(child, generation),
                 Command::Stop { child, .. } => self.stop(cell, child),
@@ -36,7 +46,7 @@ impl Core {
                 Command::Look { child, generation } => self.look(cell, child, generation),
                 Command::Renew { child, .. } => self.with(child, |entry| entry.kind.renew()),
                 Command::Measure { child, generation } => self.measure(cell, child, generation),
-                Command::Mark { child, mark } => self.mark(child, mark),
+                Command::Mark { child, mark } => self.mark(cell, child, mark),
                 Command::DiscardQueue { child } => {
                     self.with(child, |entry| entry.kind.discard_queue())
                 }
@@ -45,7 +55,10 @@ impl Core {
                     handle,
                     restarts,
                     role,
-                } => self.remove_entry(child, handle, restarts, role),
+                } => {
+                    self.release_specification(cell, child);
+                    self.remove_entry(child, handle, restarts, role);
+                }
                 Command::SetTimer { timer } => {
                     self.timers.insert((timer.at, timer.sequence), timer);
                 }
@@ -73,6 +86,20 @@ impl Core {
         }
     }
 
+    fn execute_drain(&mut self, cell: &SupervisorCell, command: DrainCommand) {
+        match command {
+            DrainCommand::StopWork => {
+                // The tokens come first, because they decide whether the work gets its time.
+                cell.cancel_tokens();
+                self.release_removed(cell);
+                self.stop_work(cell);
+            }
+            DrainCommand::AwaitWork => self.await_work(cell),
+            DrainCommand::DropWork => self.drop_work(),
+            DrainCommand::CancelRestart { child } => self.note_unfinished(cell, child),
+        }
+    }
+
     /// Sets the restart policy that applies when this supervisor exits.
     pub(crate) fn set_own_restart(&mut self, cell: &SupervisorCell, restart: Restart) {
         self.machine.set_own_restart(restart);
@@ -85,21 +112,12 @@ impl Core {
         }
     }
 
-    fn mark(&mut self, child: ChildKey, mark: Mark) {
-        let is_last = mark == Mark::Stopped
-            && (self.machine.exit_cause().is_some() || self.machine.has_ended());
-        self.with(child, |entry| {
-            // Drop the closure now: a sibling may be waiting for a channel in it to close.
-            if is_last
-                && entry
-                    .kind
-                    .spawned()
-                    .is_some_and(|control| control.has_handle)
-            {
-                entry.kind.retire();
-            }
-            entry.kind.mark(state_of(mark));
-        });
+    fn mark(&mut self, cell: &SupervisorCell, child: ChildKey, mark: Mark) {
+        // The release comes first, so that the handle of a spawned child learns of a panic in it.
+        if mark == Mark::Stopped {
+            self.release_if_last(cell, child);
+        }
+        self.with(child, |entry| entry.kind.mark(state_of(mark)));
     }
 
     fn start(&mut self, child: ChildKey, generation: u64) {

@@ -9,16 +9,19 @@
 //! | `numbers` | finding dynamic children by their path |
 //! | `spawned` | the requests of spawned children's handles, and how those children are stopped |
 //! | `one_shots` | the table of one-shot futures, and their drain |
+//! | `release` | dropping the values of children that will not start again |
 
 mod change;
 mod entry;
 mod execute;
 mod numbers;
 pub(crate) mod one_shots;
+mod release;
 mod spawned;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
+use std::task::Waker;
 
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -110,6 +113,12 @@ pub(crate) struct Core {
     /// The children of the specification in start order, with their keys unless they were deleted.
     initial: Vec<(Child, Option<ChildKey>)>,
     numbers: Numbers,
+    /// The listed children of a dynamic supervisor, which are also found by their ID.
+    listed: HashMap<Arc<str>, ChildKey>,
+    /// Takes over from `initial` in the supervisor's last incarnation; see `release`.
+    unreleased: HashMap<ChildKey, Child>,
+    /// The servers that wait until the supervisor is no longer full.
+    pub(crate) waiting_servers: Vec<Waker>,
     pub(crate) one_shots: OneShots,
     /// The counters of removed children.
     pub(crate) removed_totals: RemovedTotals,
@@ -144,6 +153,9 @@ impl Core {
             machine,
             initial: Vec::new(),
             numbers: Numbers::default(),
+            listed: HashMap::new(),
+            unreleased: HashMap::new(),
+            waiting_servers: Vec::new(),
             one_shots: OneShots::default(),
             removed_totals: RemovedTotals::default(),
             outcomes: Totals::default(),
@@ -176,6 +188,7 @@ impl Core {
         self.timers.clear();
         self.cut_one_shots();
         self.one_shots = OneShots::default();
+        self.machine.set_has_work(false);
         if self.is_beyond_restart() {
             self.abandon();
         }
@@ -250,6 +263,9 @@ impl Core {
             .add(child.spec.clone(), entry)
             .map_err(refused)?;
         self.assign_key(key);
+        if self.is_dynamic() && self.key_of(&child.spec.id).is_none() {
+            self.listed.insert(child.spec.id.clone(), key);
+        }
         Ok(key)
     }
 
@@ -294,7 +310,7 @@ impl Core {
         if !self.machine.has_ended() {
             self.abandon();
         }
-        self.initial.clear();
+        self.release_specifications();
         self.machine.renew(&[]);
         self.execute_removals();
     }
@@ -414,8 +430,7 @@ impl Core {
             },
             Message::Requested(control) => return self.apply_requests(&control),
             Message::Begin => Event::Begin,
-            Message::Shutdown if self.begin_drain(cell) => Event::Shutdown,
-            Message::Shutdown => return,
+            Message::Shutdown => Event::Shutdown,
             Message::Kill => {
                 self.cut_one_shots();
                 Event::Kill

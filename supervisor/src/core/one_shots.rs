@@ -1,9 +1,9 @@
 //! The table of a supervisor's [one-shot futures](crate::Tree::spawn_once), and their drain.
 //!
-//! They are the supervisor's latest children, so an ordered shutdown waits for them before it stops
-//! the others. A listener may still add one while it is being stopped, so the supervisor accepts
-//! them until its other children have exited and the table is empty. Each phase has a deadline, so
-//! a steady supply of new futures cannot prolong a shutdown forever.
+//! They are the supervisor's work in flight. The state machine decides when they are stopped,
+//! awaited or dropped; see its module `draining`. Code outside the tree may add one at any time, so
+//! the supervisor accepts them until its other children have exited and the table is empty. Each
+//! phase has a deadline, so a steady supply of new futures cannot prolong a shutdown forever.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -24,10 +24,10 @@ const SPARE: usize = 1024;
 enum Phase {
     #[default]
     Serving,
-    /// The state machine has not been told of the shutdown yet.
-    BeforeChildren { until: Option<Instant> },
-    /// The state machine is stopping the other children.
+    /// The state machine is stopping other children.
     WithChildren,
+    /// The state machine is waiting for the futures.
+    Awaited { until: Option<Instant> },
     /// The other children have exited.
     AfterChildren { until: Option<Instant> },
     /// New futures are rejected. At `until`, the remaining ones are abandoned.
@@ -78,7 +78,7 @@ impl OneShots {
     }
 
     /// Removes a future, unless it was abandoned. Returns `true` if that completes a drain.
-    pub(crate) fn remove(&mut self, slot: usize, future: &Arc<OneShot>) -> bool {
+    fn remove(&mut self, slot: usize, future: &Arc<OneShot>) -> bool {
         let is_it = |present: &mut Arc<OneShot>| Arc::ptr_eq(present, future);
         let entry = self.slots.get_mut(slot);
         if entry.and_then(|entry| entry.take_if(is_it)).is_none() {
@@ -108,9 +108,9 @@ impl OneShots {
     fn timer(&self) -> Option<Instant> {
         match self.phase {
             Phase::Serving | Phase::WithChildren => None,
-            Phase::BeforeChildren { until }
-            | Phase::AfterChildren { until }
-            | Phase::Closed { until } => until,
+            Phase::Awaited { until } | Phase::AfterChildren { until } | Phase::Closed { until } => {
+                until
+            }
         }
     }
 
@@ -128,50 +128,94 @@ impl Core {
         timer.filter(|_| !is_closed || self.machine.has_ended())
     }
 
-    /// Returns the number of a new one-shot future, or `None` if it is rejected.
-    pub(crate) fn admit_one_shot(&mut self) -> Option<u64> {
-        let is_closed = matches!(self.one_shots.phase, Phase::Closed { .. });
-        let is_full = self.machine.flags().children_max.is_some_and(|most| {
+    /// Returns whether `children_max` leaves no slot for another one-shot future.
+    pub(crate) fn is_full(&self) -> bool {
+        self.machine.flags().children_max.is_some_and(|most| {
             let counts = self.machine.counts();
             counts.workers + counts.supervisors + self.one_shots.len() >= most
-        });
-        if !self.is_running || is_closed || is_full {
+        })
+    }
+
+    /// Returns the number of a new one-shot future, or `None` if the supervisor takes no more.
+    pub(crate) fn admit_one_shot(&mut self) -> Option<u64> {
+        if !self.is_running || matches!(self.one_shots.phase, Phase::Closed { .. }) {
             return None;
         }
+        self.machine.set_has_work(true);
         self.dynamic_children_made += 1;
         Some(self.dynamic_children_made)
     }
 
-    /// Starts the drain for a shutdown command. Returns whether the state machine gets the command
-    /// now. Otherwise [`advance_drain`](Self::advance_drain) passes it on.
-    pub(super) fn begin_drain(&mut self, cell: &SupervisorCell) -> bool {
-        if self.one_shots.phase != Phase::Serving {
-            return !matches!(self.one_shots.phase, Phase::BeforeChildren { .. });
+    /// Removes a future that has exited.
+    pub(crate) fn remove_one_shot(
+        &mut self,
+        cell: &SupervisorCell,
+        slot: usize,
+        future: &Arc<OneShot>,
+    ) {
+        if self.one_shots.remove(slot, future) {
+            cell.inbox.wake();
         }
-        if cell.is_stopped_for_restart() {
-            self.cut_one_shots();
-            return true;
+        self.machine.set_has_work(!self.one_shots.is_empty());
+        self.announce_vacancy();
+    }
+
+    /// Wakes the servers that wait for a free slot.
+    pub(super) fn announce_vacancy(&mut self) {
+        while let Some(server) = self.waiting_servers.pop() {
+            server.wake();
         }
-        let until = self.one_shots.stop_all();
-        if self.one_shots.is_empty() || self.is_dynamic() || self.machine.exit_cause().is_some() {
-            self.one_shots.phase = Phase::WithChildren;
-            return true;
+    }
+
+    /// Records that the child with this name has spawned a one-shot future.
+    pub(crate) fn note_source_of_work(&mut self, cell: &SupervisorCell, name: &str) {
+        if let Some(key) = self.key_of(name) {
+            self.machine.change_stop(key, self.now(), |spec| {
+                spec.extras_mut().has_spawned_work = true;
+            });
+            // During a drain, the supervisor's task now has a stop command to execute.
+            cell.inbox.wake();
         }
-        if cell.is_root() {
+    }
+
+    /// Executes `StopWork`.
+    pub(super) fn stop_work(&mut self, cell: &SupervisorCell) {
+        if self.stops_for_failure(cell) {
+            return self.cut_one_shots();
+        }
+        if cell.is_root() && !self.one_shots.is_empty() {
             // The program's own token may make children return during the drain.
             self.machine.wind_down();
         }
-        self.one_shots.phase = Phase::BeforeChildren { until };
-        false
+        self.one_shots.stop_all();
+        self.one_shots.phase = Phase::WithChildren;
     }
 
-    /// Begins to stop the other children once the drain before them is over.
+    /// Executes `AwaitWork`.
+    pub(super) fn await_work(&mut self, cell: &SupervisorCell) {
+        if matches!(self.one_shots.phase, Phase::Closed { .. }) {
+            // The futures are never polled again, so they no longer need any child.
+            return self.machine.handle(Event::WorkAwaited, self.now());
+        }
+        let until = self.one_shots.stop_all();
+        self.one_shots.phase = Phase::Awaited { until };
+        cell.inbox.wake();
+    }
+
+    /// Executes `DropWork`: drops all one-shot futures at their next await.
+    pub(super) fn drop_work(&self) {
+        for future in self.one_shots.all() {
+            future.cut(ExitReason::Killed);
+        }
+    }
+
+    /// Responds to `AwaitWork` once the wait is over.
     pub(super) fn advance_drain(&mut self, cell: &SupervisorCell) {
-        if matches!(self.one_shots.phase, Phase::BeforeChildren { .. })
+        if matches!(self.one_shots.phase, Phase::Awaited { .. })
             && (self.one_shots.is_empty() || self.one_shots.is_due())
         {
             self.one_shots.phase = Phase::WithChildren;
-            self.machine.handle(Event::Shutdown, self.now());
+            self.machine.handle(Event::WorkAwaited, self.now());
             self.execute(cell);
         }
     }
@@ -186,7 +230,6 @@ impl Core {
                 self.close_one_shots(deadline);
             }
             Phase::Closed { .. } | Phase::AfterChildren { .. } => {}
-            _ if self.stops_for_restart(cell) => self.cut_one_shots(),
             _ => {
                 let until = self.one_shots.stop_all();
                 self.one_shots.phase = Phase::AfterChildren { until };
@@ -197,9 +240,7 @@ impl Core {
 
     /// Drops all one-shot futures at their next await, and rejects new ones.
     pub(super) fn cut_one_shots(&mut self) {
-        for future in self.one_shots.all() {
-            future.cut(ExitReason::Killed);
-        }
+        self.drop_work();
         self.close_one_shots(Some(Instant::now()));
     }
 

@@ -16,35 +16,46 @@ impl Core {
         let Some(child) = self.machine.child(key) else {
             return;
         };
+
         if let Some(control) = child.handle().kind.spawned() {
-            let is_aborted = control.requests.locked().is_aborted;
-            control.set_wait(if is_aborted || self.stops_for_restart(cell) {
+            let wait = if control.requests.locked().is_aborted {
                 Wait::No
+            } else if self.stops_for_failure(cell) {
+                Wait::Interrupted {
+                    had_time: child.spec().has_time_to_finish(),
+                }
             } else if child.spec().has_own_deadline() {
                 Wait::UntilKilled
             } else {
                 Wait::IfRecentlyWoken
-            });
+            };
+            control.set_wait(wait);
         } else if child.spec().role == ChildRole::Supervisor
             && let Some(subtree) = child.handle().supervisor()
         {
-            let is_restart = self.stops_for_restart(cell);
-            subtree.restart_follows.store(is_restart, Ordering::SeqCst);
+            let is_failure = self.stops_for_failure(cell);
+            subtree
+                .parent_has_failure
+                .store(is_failure, Ordering::SeqCst);
+            if self.is_last_stop(cell, key) {
+                subtree.is_last.store(true, Ordering::SeqCst);
+                self.release_specification(cell, key);
+            }
         }
+
         self.with(key, |entry| entry.kind.stop());
     }
 
-    /// Returns whether the supervisor is stopping its children because of a failure, and not
-    /// because the program has asked for that or is ending.
-    pub(super) fn stops_for_restart(&self, cell: &SupervisorCell) -> bool {
-        match self.machine.exit_cause().or(self.cause.as_ref()) {
-            None => self.machine.is_stopping_group() && cell.grace_period().is_none(),
-            Some(ExitCause::Shutdown) => cell.is_stopped_for_restart(),
-            Some(ExitCause::Escalated { .. } | ExitCause::StartFailed { .. }) => {
-                !cell.is_root() && cell.grace_period().is_none()
-            }
+    /// Returns whether the supervisor is stopping its children because of a failure that the
+    /// program does not know of. Nothing has then asked the futures without a token to return.
+    pub(super) fn stops_for_failure(&self, cell: &SupervisorCell) -> bool {
+        let is_failure = match self.machine.stop_cause() {
+            None => self.machine.is_stopping_group(),
+            Some(ExitCause::Shutdown) => cell.parent_has_failure.load(Ordering::SeqCst),
+            Some(ExitCause::Escalated { .. } | ExitCause::StartFailed { .. }) => true,
             Some(ExitCause::Killed | ExitCause::AutoShutdown { .. }) => false,
-        }
+        };
+        is_failure && cell.grace_period().is_none()
     }
 
     /// Counts a child of `Tree::spawn` as started as soon as its task exists. Otherwise the next
@@ -71,8 +82,13 @@ impl Core {
             return;
         };
         let requests = *control.requests.locked();
-        if let Some(shutdown) = requests.shutdown {
-            self.machine.set_shutdown(key, shutdown);
+        if requests.shutdown.is_some() || requests.is_intake {
+            self.machine.change_stop(key, self.now(), |spec| {
+                spec.extras_mut().is_intake |= requests.is_intake;
+                if let Some(shutdown) = requests.shutdown {
+                    spec.set_shutdown(shutdown);
+                }
+            });
         }
         if requests.is_aborted {
             let call = self.detached_call(Request::TerminateChild(Target::Key(key)));

@@ -28,6 +28,8 @@ pub(crate) enum TimerSubject {
     Backoff(ChildKey),
     /// The next check of whether a child is due for recycling.
     Renewal(ChildKey),
+    /// The deadline of intake that was asked to stop.
+    Intake(ChildKey),
 }
 
 /// The visible state of a child's address while no incarnation is running.

@@ -32,7 +32,7 @@ impl<H, R: Reason> Machine<H, R> {
                 }
             }
             Activity::StopTogether { cause, .. } => self.overdue_together(cause, deadline, now),
-            Activity::NotBegun | Activity::Idle | Activity::Ended => {}
+            Activity::NotBegun | Activity::Idle | Activity::Drain { .. } | Activity::Ended => {}
         }
     }
 

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use super::draining::DrainCommand;
 use super::stopping::Stopping;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
@@ -14,7 +15,10 @@ impl<H, R: Reason> Machine<H, R> {
     /// starting or stopping is stopped first.
     pub(super) fn begin_shutdown(&mut self, cause: ExitCause<R>, now: Duration) {
         let busy_with = match self.activity {
-            Activity::StopAll { .. } | Activity::StopTogether { .. } | Activity::Ended => return,
+            Activity::Drain { .. }
+            | Activity::StopAll { .. }
+            | Activity::StopTogether { .. }
+            | Activity::Ended => return,
             Activity::NotBegun | Activity::Idle => None,
             Activity::StartAll { starting } | Activity::StartGroup { starting } => Some(starting),
             Activity::RestartOne { child } => Some(child),
@@ -25,11 +29,15 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(child)
             }
         };
+
         self.refuse_waiting_calls();
+        self.begin_drain(cause.clone(), now);
+        self.cancel_restarts();
         self.close_addresses_without_instance(&cause);
-        if self.flags.strategy == Strategy::Dynamic || self.flags.stop_together {
+        if self.stops_together() && self.poll_drain() {
             return self.stop_together(cause, now);
         }
+
         let last = self.children.last();
         if let Some(stopping) = busy_with
             && self.stop(stopping, self.restart_after_end(stopping, &cause), now) == Stopping::Waits
@@ -44,12 +52,39 @@ impl<H, R: Reason> Machine<H, R> {
         self.stop_all_from(last, cause, now);
     }
 
+    /// Returns whether the children have no order, so that they stop concurrently.
+    pub(super) fn stops_together(&self) -> bool {
+        self.flags.strategy == Strategy::Dynamic || self.flags.stop_together
+    }
+
+    /// Names the children that are waiting for a restart, which will not happen now.
+    fn cancel_restarts(&mut self) {
+        let mut next = self.children.first().filter(|_| !self.children.all_run());
+        while let Some(child) = next {
+            next = self.children.later(child);
+            let status = self.children.get(child).map(|child| child.status());
+            if matches!(status, Some(Status::Restarting | Status::AwaitingGroup)) {
+                self.command_drain(DrainCommand::CancelRestart { child });
+            }
+        }
+    }
+
+    /// Stops `next` and the children before it, once no work in flight needs them.
     pub(super) fn stop_all_from(
         &mut self,
         next: Option<ChildKey>,
         cause: ExitCause<R>,
         now: Duration,
     ) {
+        if !self.poll_drain() {
+            self.clear_deadline();
+            self.activity = Activity::Drain { cause, next };
+            return;
+        }
+        if self.stops_together() {
+            return self.stop_together(cause, now);
+        }
+
         let mut next = next;
         while let Some(key) = next {
             next = self.children.earlier(key);
@@ -71,7 +106,8 @@ impl<H, R: Reason> Machine<H, R> {
     fn stop_together(&mut self, cause: ExitCause<R>, now: Duration) {
         self.clear_deadline();
         let mut left = 0;
-        let mut longest: Option<Duration> = None;
+        // Intake that has stopped already still counts for the shared deadline.
+        let mut longest = Some(self.longest_timeout).filter(|longest| !longest.is_zero());
         let mut shortest_own = Duration::MAX;
         let mut next = self.children.first();
         while let Some(key) = next {
@@ -133,6 +169,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.refuse_waiting_calls();
         self.clear_deadline();
         let cause = ExitCause::Killed;
+        self.begin_drain(cause.clone(), now);
         self.close_addresses_without_instance(&cause);
         let mut left = 0;
         let mut next = self.children.first();

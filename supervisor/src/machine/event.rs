@@ -84,6 +84,8 @@ pub enum Event<H, R> {
         /// The request.
         request: Request<H>,
     },
+    /// The work in flight, for which the machine is waiting, has ended or has had its time.
+    WorkAwaited,
     /// Stop the children gracefully and exit. This overtakes queued calls, and interrupts a start.
     Shutdown,
     /// Kill all children together and exit.

@@ -30,6 +30,12 @@ pub struct Extras {
     /// Whether the child's shutdown timeout also applies when children are stopped together.
     /// Otherwise it has the longest timeout among them.
     pub has_own_deadline: bool,
+    /// Whether the child is a spawned future without a token, which a stop command does not reach.
+    pub ignores_stop: bool,
+    /// Whether the child is declared as intake, so that it stops first.
+    pub is_intake: bool,
+    /// Whether the child has spawned a one-shot future under its own supervisor.
+    pub has_spawned_work: bool,
 }
 
 impl ChildSpec {
@@ -41,9 +47,27 @@ impl ChildSpec {
     /// Sets the shutdown explicitly. For a spawned future, such a setting is exact.
     pub(crate) fn set_shutdown(&mut self, shutdown: Shutdown) {
         self.shutdown = shutdown;
-        if self.extras.as_ref().is_some_and(|extras| extras.is_spawned) {
+        if self.is_spawned() {
             self.extras_mut().has_own_deadline = true;
         }
+    }
+
+    pub(super) fn is_spawned(&self) -> bool {
+        self.extras.as_ref().is_some_and(|extras| extras.is_spawned)
+    }
+
+    /// Returns whether the child is known to bring in new work.
+    pub(crate) fn brings_work(&self) -> bool {
+        let extras = self.extras.as_ref();
+        extras.is_some_and(|extras| extras.is_intake || extras.has_spawned_work)
+    }
+
+    /// Returns whether the program expects a stop to let this child finish its work.
+    pub(crate) fn has_time_to_finish(&self) -> bool {
+        let extras = self.extras.as_ref();
+        let lacks_setting =
+            extras.is_some_and(|extras| extras.ignores_stop && !extras.has_own_deadline);
+        self.shutdown != Shutdown::BrutalKill && !lacks_setting
     }
 
     pub(crate) fn has_own_deadline(&self) -> bool {
@@ -72,13 +96,20 @@ impl ChildSpec {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Changes how a child is stopped, unless it is gone or its stop has begun.
-    pub(crate) fn set_shutdown(&mut self, key: ChildKey, shutdown: Shutdown) {
+    /// Changes how a child is stopped, unless it is gone or its stop has begun. Poll the commands
+    /// afterwards.
+    pub(crate) fn change_stop(
+        &mut self,
+        key: ChildKey,
+        now: Duration,
+        change: impl FnOnce(&mut ChildSpec),
+    ) {
         let child = self.children.get(key);
         if let Some(child) = child.filter(|child| child.status() != Status::Stopping) {
             let mut spec = child.spec().clone();
-            spec.set_shutdown(shutdown);
+            change(&mut spec);
             self.children.set_spec(key, spec);
+            self.review_intake(key, now);
         }
     }
 

@@ -5,11 +5,26 @@ use std::time::Duration;
 
 use super::stopping::Stopping;
 use super::supervisor::{Activity, AfterGroupStop};
-use super::{ChildKey, Command, Machine, Mark, Reason, Restart, Status, Strategy};
+use super::{ChildKey, Command, ExitCause, Machine, Mark, Reason, Restart, Status, Strategy};
 
 impl<H, R: Reason> Machine<H, R> {
     /// Stops the siblings that restart with `origin`, in reverse start order.
     pub(super) fn stop_group(&mut self, origin: ChildKey, then: AfterGroupStop, now: Duration) {
+        // A group with a backoff is stopped twice. Work that has arrived in between has never seen
+        // the old children, so it may wait for the new ones.
+        let failure = self
+            .children
+            .get(origin)
+            .map(|child| (origin, child.generation));
+        if std::mem::replace(&mut self.group_failure, failure) != failure {
+            self.drain_group(origin);
+        }
+
+        // The restart would bring back the intake that the shutdown has stopped.
+        if self.is_shutdown_pending() {
+            return self.begin_shutdown(ExitCause::Shutdown, now);
+        }
+
         let last = self.children.last();
         self.stop_group_from(last, origin, then, now);
     }

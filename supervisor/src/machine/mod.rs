@@ -23,6 +23,7 @@
 // - `restart`, `restarting`, `groups`: the policy ([`Restart::decide`]), its execution, and its
 //   effect on siblings.
 // - `starting`, `stopping`, `ending`: starting children, stopping one, and stopping all.
+// - `draining`: the order of intake, work in flight and the other children in every stop.
 // - `needs`: restarts that wait for a child's dependencies.
 // - `renewal`: recycling of children that have not failed.
 // - `own_restart`: closing the addresses of children that will not be restarted.
@@ -38,6 +39,7 @@ mod changing;
 mod children;
 mod command;
 mod deadlines;
+mod draining;
 mod ending;
 mod endurance;
 mod event;
@@ -69,6 +71,7 @@ pub use children::{Child, ChildKey, Failed, Status};
 pub use command::{
     AdminError, Answer, ChildCounts, ChildInfo, Command, ExitCause, Limit, Mark, Report, Timer,
 };
+pub(crate) use draining::DrainCommand;
 pub(crate) use endurance::Crashes;
 pub use event::{CallId, Event, Request, Target};
 pub use exceeded::Exceeded;
@@ -83,3 +86,4 @@ pub use significant::AutoShutdown;
 pub use spec::{ChildRole, ChildSpec, QueueFate, SpecError};
 pub use strategy::Strategy;
 pub use supervisor::Machine;
+pub(crate) use supervisor::Output;

@@ -10,7 +10,6 @@
 //! the specification. With a stop command, *permanent* means that another incarnation follows, and
 //! *temporary* means that none follows automatically.
 
-use super::supervisor::Activity;
 use super::{
     ChildKey, ChildRole, Command, Escalation, ExitCause, ExitClass, Machine, Mark, Reason, Restart,
     RestartDecision,
@@ -21,10 +20,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// it uses [`Restart::Temporary`]. The default is [`Restart::Permanent`].
     pub fn set_own_restart(&mut self, own_restart: Restart) {
         self.own_restart = own_restart;
-        if let Activity::StopAll { cause, .. } | Activity::StopTogether { cause, .. } =
-            &self.activity
-        {
-            let cause = cause.clone();
+        if let Some(cause) = self.exit_cause().cloned() {
             self.close_addresses_without_instance(&cause);
         }
     }
@@ -70,8 +66,8 @@ impl<H, R: Reason> Machine<H, R> {
     /// Closes the address of a child that has exited, if the supervisor is shutting down and the
     /// child will not be restarted.
     pub(super) fn close_address_if_last(&mut self, key: ChildKey) {
-        if let Activity::StopAll { cause, .. } | Activity::StopTogether { cause, .. } =
-            &self.activity
+        if let Some(cause) = self.stop_cause()
+            && self.is_finished_with(key)
             && !self.will_restart(key, cause)
         {
             self.close_address(key);

@@ -77,6 +77,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.clear_deadline();
         if has_extras {
             self.expect_renewal(key, now);
+            self.review_intake(key, now);
         }
         self.report(key, Report::Started { id, generation });
         match self.activity {

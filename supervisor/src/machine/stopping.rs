@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::draining::DrainCommand;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
     Answer, CallId, ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Report,
@@ -69,6 +70,12 @@ impl<H, R: Reason> Machine<H, R> {
 
     pub(super) fn order_to_end(&mut self, key: ChildKey, restart_after: Restart) {
         self.tell_own_restart(key, restart_after);
+        self.children.set_status(key, Status::Stopping);
+        self.command_end(key);
+    }
+
+    /// Commands a stop or a kill, as the child's specification demands.
+    pub(super) fn command_end(&mut self, key: ChildKey) {
         let Some(child) = self.visit(key) else { return };
         let generation = child.generation;
         let command = match child.spec.shutdown {
@@ -81,7 +88,6 @@ impl<H, R: Reason> Machine<H, R> {
                 generation,
             },
         };
-        self.children.set_status(key, Status::Stopping);
         self.command(command);
     }
 
@@ -113,7 +119,13 @@ impl<H, R: Reason> Machine<H, R> {
                 ..
             }
         );
-        let restart = child.spec.restart.in_force(self.winds_down);
+
+        // A consumer may return before its turn, because its producer has released their channel.
+        let has_lost_producer = self.has_released_child && child.status() == Status::Ended;
+        let restart = child
+            .spec
+            .restart
+            .in_force(self.winds_down || has_lost_producer);
         let is_expected = child.spec.shutdown.is_expected(reason.class(), restart);
         let report = if is_expected || is_killed_with_all {
             Report::Stopped { id, generation }
@@ -162,6 +174,14 @@ impl<H, R: Reason> Machine<H, R> {
             } if stopping == key => {
                 self.clear_deadline();
                 let next = self.children.earlier(key);
+                // The child may have spawned more work while it was stopping.
+                if self
+                    .children
+                    .get(key)
+                    .is_some_and(|child| child.spec.brings_work())
+                {
+                    self.command_drain(DrainCommand::DropWork);
+                }
                 self.leave_in_group(key);
                 self.stop_group_from(next, origin, then, now);
             }

@@ -8,6 +8,7 @@ use treewarden_base::random::Random;
 
 use super::children::Children;
 use super::command::TimerSubject;
+use super::draining::{Drain, DrainCommand};
 use super::intensity::RestartLog;
 use super::needs::{Pause, Until};
 use super::renewal::Renewals;
@@ -39,8 +40,13 @@ pub struct Machine<H, R> {
     /// front.
     removed: VecDeque<(ChildKey, Child<H, R>)>,
     pub(super) renewals: Renewals,
+    pub(super) drain: Drain<R>,
+    /// The child and the generation whose failure has caused the latest group restart.
+    pub(super) group_failure: Option<(ChildKey, u64)>,
+    /// Whether a child has stopped permanently during the shutdown, and released its channels.
+    pub(super) has_released_child: bool,
     inbox: VecDeque<Message<H>>,
-    commands: VecDeque<Command<Removed, R>>,
+    commands: VecDeque<Output<Removed, R>>,
     timers_set: u64,
     #[cfg(feature = "unstable-machines")]
     children_visited: u64,
@@ -77,6 +83,11 @@ pub(super) enum Activity<R> {
     StartGroup { starting: ChildKey },
     /// A child is stopped because of a call.
     TerminateForCall { call: CallId, child: ChildKey },
+    /// All children are being stopped, but `next` has to wait for the intake and the work in flight.
+    Drain {
+        cause: ExitCause<R>,
+        next: Option<ChildKey>,
+    },
     /// All children are being stopped sequentially.
     StopAll {
         cause: ExitCause<R>,
@@ -114,6 +125,13 @@ pub(super) enum DeadlinePurpose {
     Stop,
     /// A killed child has still not ended.
     Hung,
+}
+
+/// A command of either type. They share one queue, because their order matters.
+#[derive(Debug)]
+pub(crate) enum Output<H, R> {
+    Command(Command<H, R>),
+    Drain(DrainCommand),
 }
 
 /// A placeholder for the handle of a removed child, until its command is polled.
@@ -166,6 +184,9 @@ impl<H, R: Reason> Machine<H, R> {
             longest_timeout: Duration::ZERO,
             removed: VecDeque::new(),
             renewals: Renewals::default(),
+            drain: Drain::new(),
+            group_failure: None,
+            has_released_child: false,
             inbox: VecDeque::new(),
             commands: VecDeque::new(),
             timers_set: 0,
@@ -214,6 +235,11 @@ impl<H, R: Reason> Machine<H, R> {
     /// an orderly exit, even if it is permanent.
     pub fn wind_down(&mut self) {
         self.winds_down = true;
+    }
+
+    /// Records that the driver has dropped the values of a child that will not start again.
+    pub(crate) fn note_release(&mut self) {
+        self.has_released_child = true;
     }
 
     /// The settings.
@@ -286,7 +312,9 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns why the supervisor is stopping all its children, if it is.
     pub(crate) fn exit_cause(&self) -> Option<&ExitCause<R>> {
         match &self.activity {
-            Activity::StopAll { cause, .. } | Activity::StopTogether { cause, .. } => Some(cause),
+            Activity::Drain { cause, .. }
+            | Activity::StopAll { cause, .. }
+            | Activity::StopTogether { cause, .. } => Some(cause),
             _ => None,
         }
     }
@@ -334,6 +362,9 @@ impl<H, R: Reason> Machine<H, R> {
         self.restart_log = RestartLog::new(self.flags.intensity);
         self.activity = Activity::NotBegun;
         self.is_first_run = false;
+        self.drain = Drain::new();
+        self.has_released_child = false;
+        self.longest_timeout = Duration::ZERO;
     }
 
     /// Handles an event that occurred at `now`. Poll the commands afterwards.
@@ -360,6 +391,7 @@ impl<H, R: Reason> Machine<H, R> {
             }
             Event::TimerFired { timer } => match timer.subject {
                 TimerSubject::Activity => self.handle_deadline(timer, now),
+                TimerSubject::Intake(child) => self.handle_intake_deadline(child),
                 TimerSubject::Backoff(child) => {
                     self.inbox.push_back(Message::BackoffOver { child, timer })
                 }
@@ -383,13 +415,22 @@ impl<H, R: Reason> Machine<H, R> {
                 missing,
             }),
             Event::Call { call, request } => match self.activity {
-                Activity::StopAll { .. } | Activity::StopTogether { .. } | Activity::Ended => {
+                Activity::Drain { .. }
+                | Activity::StopAll { .. }
+                | Activity::StopTogether { .. }
+                | Activity::Ended => {
                     self.reply(call, Err(AdminError::ShuttingDown));
                 }
                 _ => self.inbox.push_back(Message::Call { call, request }),
             },
-            Event::Shutdown => self.begin_shutdown(ExitCause::Shutdown, now),
+            Event::WorkAwaited => self.handle_work_awaited(),
+            Event::Shutdown => self.request_shutdown(now),
             Event::Kill => self.begin_kill(now),
+        }
+
+        // A shutdown overtakes the queued messages.
+        if self.stop_cause().is_some() {
+            self.advance_drain(now);
         }
         self.handle_inbox(now);
         #[cfg(debug_assertions)]
@@ -399,8 +440,22 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns the next command, or `None` if there are no more until the next event.
     #[inline(always)]
     pub fn poll_command(&mut self) -> Option<Command<H, R>> {
-        let command = self.commands.pop_front()?;
-        command.try_map_handle(|Removed| Some(self.removed.pop_front()?.1.handle))
+        loop {
+            if let Output::Command(command) = self.poll_output()? {
+                return Some(command);
+            }
+        }
+    }
+
+    /// Like `poll_command`, for a driver that has work in flight.
+    #[inline(always)]
+    pub(crate) fn poll_output(&mut self) -> Option<Output<H, R>> {
+        match self.commands.pop_front()? {
+            Output::Command(command) => command
+                .try_map_handle(|Removed| Some(self.removed.pop_front()?.1.handle))
+                .map(Output::Command),
+            Output::Drain(command) => Some(Output::Drain(command)),
+        }
     }
 
     #[cfg(debug_assertions)]
@@ -461,8 +516,12 @@ impl<H, R: Reason> Machine<H, R> {
         else {
             return;
         };
-        match child.status() {
+        let status = child.status();
+        let is_stopped_intake = self.note_exit_in_drain(key);
+
+        match status {
             Status::Starting => self.handle_start_failed(key, reason, now),
+            Status::Running if is_stopped_intake => self.handle_stopped(key, reason, now),
             Status::Running => {
                 self.children.set_status(key, Status::Ended);
                 if let Some(child) = self.children.get_mut(key) {
@@ -505,15 +564,19 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     pub(super) fn command(&mut self, command: Command<Removed, R>) {
-        self.commands.push_back(command);
+        self.commands.push_back(Output::Command(command));
+    }
+
+    pub(super) fn command_drain(&mut self, command: DrainCommand) {
+        self.commands.push_back(Output::Drain(command));
     }
 
     pub(super) fn report(&mut self, child: ChildKey, report: Report<R>) {
-        self.commands.push_back(Command::Report { child, report });
+        self.command(Command::Report { child, report });
     }
 
     pub(super) fn reply(&mut self, call: CallId, result: Result<Answer, AdminError<R>>) {
-        self.commands.push_back(Command::Reply { call, result });
+        self.command(Command::Reply { call, result });
     }
 
     pub(super) fn set_timer(&mut self, subject: TimerSubject, at: Duration) -> Timer {

@@ -12,6 +12,8 @@ pub(crate) enum Wait {
     /// It is dropped at once.
     #[default]
     No,
+    /// It is dropped at once because of a failure. A shutdown would have waited if `had_time`.
+    Interrupted { had_time: bool },
     /// It runs until it returns, or until the supervisor kills it at its deadline.
     UntilKilled,
     /// It has no shutdown setting; see [`grace`](super::grace).
@@ -23,6 +25,7 @@ pub(crate) enum Wait {
 pub(crate) struct Requests {
     pub(crate) shutdown: Option<Shutdown>,
     pub(crate) is_aborted: bool,
+    pub(crate) is_intake: bool,
 }
 
 /// The shared state of a spawned child.

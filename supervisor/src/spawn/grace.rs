@@ -79,6 +79,12 @@ pub(super) async fn run(
     }
     match control.wait() {
         Wait::No => return None,
+        Wait::Interrupted { had_time } => {
+            if had_time {
+                supervisor.upgrade()?.log.note_unfinished(cx.path());
+            }
+            return None;
+        }
         Wait::UntilKilled => return Some(watched.await),
         Wait::IfRecentlyWoken => {}
     }
@@ -89,9 +95,17 @@ pub(super) async fn run(
     {
         return Some(result);
     }
-    tracing::warn!(
-        path = %cx.path(),
-        "dropped a spawned future that has no shutdown setting; set `shutdown` to wait for it or to drop it at once"
-    );
+
+    if supervisor
+        .upgrade()?
+        .log
+        .repeats()
+        .admit(cx.path(), "was dropped")
+    {
+        tracing::warn!(
+            path = %cx.path(),
+            "dropped a spawned future that has no shutdown setting; set `shutdown` to wait for it or to drop it at once"
+        );
+    }
     None
 }

@@ -66,11 +66,14 @@ impl Drop for Ending {
 
 /// Reports a future that its supervisor has rejected, and returns the reason for its handle.
 pub(super) fn not_started(log: &TreeLog, supervisor: &str, name: &str) -> ExitReason {
-    tracing::warn!(
-        path = supervisor,
-        "{name:?} was spawned and not started: its supervisor has ended, or has as many children as children_max allows"
-    );
-    log.note_dropped(&format!("{supervisor}/{name}").into());
+    let path: Arc<str> = format!("{supervisor}/{name}").into();
+    if log.repeats().admit(&path, "was not started") {
+        tracing::warn!(
+            path = supervisor,
+            "{name:?} was spawned and not started: its supervisor has ended, or has as many children as children_max allows"
+        );
+    }
+    log.note_dropped(&path);
     ExitReason::Failed(Failure::passed_on_boxed("it was not started".into()))
 }
 
@@ -196,6 +199,14 @@ impl ChildKind for SpawnedKind {
                 ending.tell(last_exit);
             }
         });
+    }
+
+    fn release(&mut self) {
+        self.retire();
+    }
+
+    fn is_gone(&self) -> bool {
+        self.task.is_none()
     }
 
     fn spawned(&self) -> Option<&Arc<Control>> {

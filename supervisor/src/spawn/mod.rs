@@ -8,6 +8,7 @@
 //! | `grace` | how long a future runs after a stop command |
 //! | `kind` | the child kind, which reports its exit to the handle |
 //! | `once` | the task of a one-shot future |
+//! | `server` | the accept loop of a server |
 //!
 //! It is meant for existing programs, so a spawned child must not stop anything that a tokio task
 //! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
@@ -18,6 +19,8 @@ mod grace;
 mod kind;
 mod once;
 mod outcome;
+#[cfg(feature = "server")]
+mod server;
 
 use std::borrow::Cow;
 use std::future::Future;
@@ -36,8 +39,10 @@ use self::control::Requests;
 pub(crate) use self::control::{Control, Wait};
 pub(crate) use self::grace::GracePeriod;
 use self::kind::{Ending, Recipe, SpawnedKind, Stops};
-pub(crate) use self::once::OneShot;
+pub(crate) use self::once::{OneShot, as_source};
 pub use self::outcome::Outcome;
+#[cfg(feature = "server")]
+pub use self::server::Listener;
 use crate::child::{Child, TaskContext, TaskFuture};
 use crate::core::Message;
 use crate::machine::{Backoff, Restart, Shutdown};
@@ -114,6 +119,7 @@ impl Child {
     fn supervised_as_spawned(mut self, stops: Stops) -> Self {
         if stops == Stops::Unaware {
             self.spec.shutdown = AFTER_GRACE;
+            self.spec.extras_mut().ignores_stop = true;
         }
         self.spec.extras_mut().is_spawned = true;
         self.restart(Restart::Transient)
@@ -226,10 +232,11 @@ impl Tree {
     /// - **When it returns**, nothing is logged. An error or a panic is logged and counted like
     ///   that of any child, and has no other effect.
     /// - **When the tree shuts down**, it has five seconds to return, or the time that
-    ///   [`Spawned::shutdown`] sets. A dynamic supervisor stops its other children in the meantime,
-    ///   and any other supervisor stops them afterwards. A future that is spawned during the
+    ///   [`Spawned::shutdown`] sets. It drains after the intake has stopped, and before the other
+    ///   children do; see [`shutdown`](Self::shutdown). A future that is spawned during the
     ///   shutdown still runs, and has the same time.
-    /// - **When its supervisor is restarted or killed**, it is dropped at once.
+    /// - **When its supervisor restarts a group, gives up, or is restarted or killed**, it is
+    ///   dropped at once.
     ///
     /// If the supervisor has exited or is [full](crate::Supervisor::children_max), the future is
     /// dropped, and both the log and [`Spawned`] report that.
@@ -266,7 +273,9 @@ impl Tree {
         });
         let mut child = child.supervised_as_spawned(stops);
         let extras = child.spec.extras_mut();
-        (extras.leaves, extras.stands_alone) = (true, true);
+        extras.leaves = true;
+        extras.stands_alone = true;
+
         // If the supervisor has exited, the message and the child are dropped, and the handle
         // reports that.
         let _ = self.cell.post(Message::Spawn(Box::new(child)));
@@ -315,12 +324,14 @@ impl Spawned {
     /// use `spawn_with_token`. The [report](crate::ShutdownReport) names each dropped future, and
     /// is not clean if one has exceeded its timeout.
     ///
-    /// A restart and [`abort`](Self::abort) never wait for a future without the tree's token,
-    /// because nothing has asked it to return.
+    /// A restart, a supervisor that gives up and [`abort`](Self::abort) do not wait for a future
+    /// without the tree's token, because nothing has asked it to return. `Tree::cancel_on_stop`
+    /// lets the tree cancel your own token, so that such a future also has its time at a failure.
     ///
     /// # Default
     ///
     /// A future with the tree's token and a [one-shot](Tree::spawn_once) future have five seconds.
+    /// Under a dynamic supervisor, the former has the longest time among its siblings instead.
     /// For any other future, the default is not exact, so always choose a setting. At the shutdown
     /// of the tree, those that were woken in the last five seconds share one period of five
     /// seconds, and the others are dropped at once. Each drop is logged as a warning.
@@ -330,6 +341,15 @@ impl Spawned {
                 tree.request(control, |requests| requests.shutdown = Some(shutdown));
             }
             Handle::Once(shared) => shared.set_shutdown(shutdown),
+        }
+        self
+    }
+
+    /// Declares that this loop brings in new work, so that it is stopped first; see
+    /// [`Child::intake`]. It has no effect on a one-shot future.
+    pub fn intake(self) -> Self {
+        if let Handle::Restarted { control, tree, .. } = &self.0 {
+            tree.request(control, |requests| requests.is_intake = true);
         }
         self
     }

@@ -4,6 +4,7 @@
 //! its supervisor's [table](crate::core::one_shots), and it enforces its own shutdown timeout.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::future::Future;
 use std::panic::Location;
 use std::pin::Pin;
@@ -16,11 +17,64 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::plumbing::{Contained, contain, log_drop_panic};
 
+use super::Control;
 use super::kind::not_started;
 use crate::cell::SupervisorCell;
 use crate::child::TaskFuture;
+use crate::core::Core;
 use crate::machine::{Report, Shutdown};
 use crate::report::TreeEvent;
+use crate::turns::Guard;
+
+tokio::task_local! {
+    /// The child that the current task runs.
+    static SOURCE: Source;
+}
+
+/// A child that may spawn one-shot futures.
+struct Source {
+    path: Arc<str>,
+    /// Whether its supervisor knows that it does.
+    is_known: Cell<bool>,
+}
+
+/// Runs the future of the child at `path`, so that its supervisor learns if it spawns work.
+pub(crate) fn as_source<F: Future>(path: Arc<str>, future: F) -> impl Future<Output = F::Output> {
+    let is_known = Cell::new(false);
+    SOURCE.scope(Source { path, is_known }, future)
+}
+
+/// Tells the supervisor if the caller is one of its children.
+fn note_source(cell: &SupervisorCell, core: &mut Core) {
+    // A task outside the tree has no value.
+    let _ = SOURCE.try_with(|source| {
+        if !source.is_known.get()
+            && let Some(name) = cell.name_of_child(&source.path)
+        {
+            source.is_known.set(true);
+            core.note_source_of_work(cell, name);
+        }
+    });
+}
+
+/// The shutdown setting of a one-shot future.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Setting {
+    pub(super) shutdown: Shutdown,
+    /// The server of a connection. The setting of its handle takes precedence, and may arrive after
+    /// the first connection.
+    pub(super) server: Option<Arc<Control>>,
+}
+
+impl Setting {
+    fn get(&self) -> Shutdown {
+        let of_server = self
+            .server
+            .as_ref()
+            .and_then(|server| server.requests.locked().shutdown);
+        of_server.unwrap_or(self.shutdown)
+    }
+}
 
 /// The state that a one-shot future shares with its handle and its supervisor.
 #[derive(Debug)]
@@ -35,7 +89,7 @@ pub(crate) struct OneShot {
 struct State {
     task: Option<Waker>,
     handle: Option<Waker>,
-    shutdown: Shutdown,
+    setting: Setting,
     /// When the supervisor began to wait for the future.
     stopped_at: Option<Instant>,
     /// Set if the future must be dropped now, with this exit reason.
@@ -46,7 +100,7 @@ struct State {
 impl State {
     /// Returns how long the future may run after a stop, or `None` if there is no limit.
     fn timeout(&self) -> Option<Duration> {
-        match self.shutdown {
+        match self.setting.get() {
             Shutdown::BrutalKill => Some(Duration::ZERO),
             Shutdown::Timeout(timeout) => Some(timeout),
             Shutdown::Infinity => None,
@@ -94,7 +148,7 @@ impl OneShot {
     }
 
     pub(super) fn set_shutdown(&self, shutdown: Shutdown) {
-        self.order(|state| state.shutdown = shutdown);
+        self.order(|state| state.setting.shutdown = shutdown);
     }
 
     pub(super) fn is_finished(&self) -> bool {
@@ -143,11 +197,29 @@ pub(super) fn spawn(
     spawned_at: &'static Location<'static>,
 ) -> Arc<OneShot> {
     let mut core = cell.core.locked();
-    let number = core.admit_one_shot();
+    note_source(cell, &mut core);
+    let setting = (!core.is_full()).then(Setting::default);
+    start(cell, core, name, future, setting, spawned_at)
+}
+
+/// Starts a one-shot future, and unlocks the core. Without a `setting`, it rejects the future.
+#[inline]
+pub(super) fn start(
+    cell: &Arc<SupervisorCell>,
+    mut core: Guard<'_, Core>,
+    name: Cow<'static, str>,
+    future: TaskFuture,
+    setting: Option<Setting>,
+    spawned_at: &'static Location<'static>,
+) -> Arc<OneShot> {
+    let number = setting.as_ref().and_then(|_| core.admit_one_shot());
     let shared = Arc::new(OneShot {
         name,
         number: number.unwrap_or_default(),
-        state: Mutex::default(),
+        state: Mutex::new(State {
+            setting: setting.unwrap_or_default(),
+            ..State::default()
+        }),
     });
     let slot = number.map(|_| core.one_shots.insert(shared.clone()));
     // A runtime that shuts down drops the task at once, and its drop takes the lock.
@@ -199,7 +271,7 @@ impl Task {
             if let Some(reason) = state.cut.take() {
                 return Poll::Ready(End::Cut(reason));
             }
-            if state.stopped_at.is_some() && state.shutdown == Shutdown::BrutalKill {
+            if state.stopped_at.is_some() && state.setting.get() == Shutdown::BrutalKill {
                 return Poll::Ready(End::Cut(ExitReason::Killed));
             }
             let known = state.task.as_ref();
@@ -243,6 +315,12 @@ impl Task {
         if !matches!(end, End::Exited(_)) {
             self.cell.log.note_dropped(&path());
         }
+        if matches!(end, End::Cut(ExitReason::Killed))
+            && self.shared.state.locked().setting.get() != Shutdown::BrutalKill
+        {
+            self.cell.log.note_unfinished(&path());
+        }
+
         let (mut reason, mut is_abnormal) = match end {
             End::Exited(ExitReason::Normal) => (ExitReason::Normal, false),
             End::Exited(reason) => (reason, true),
@@ -268,9 +346,8 @@ impl Task {
         if is_abnormal {
             core.outcomes.exits.note(&reason);
         }
-        if core.one_shots.remove(self.slot, &self.shared) {
-            self.cell.inbox.wake();
-        }
+        core.remove_one_shot(&self.cell, self.slot, &self.shared);
+
         // Set this under the core's lock, so that the handle and the supervisor always agree.
         let mut state = self.shared.state.locked();
         state.exit = Some(reason);

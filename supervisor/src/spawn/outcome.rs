@@ -10,7 +10,8 @@ use treewarden_runtime::Failure;
 /// standard error, a string, [`Failure`], or the errors of `anyhow` and `eyre`.
 #[diagnostic::on_unimplemented(
     message = "a spawned future cannot return `{Self}`",
-    note = "it returns `()` or a `Result`, whose error says that it is to be restarted"
+    note = "it returns `()` or a `Result`, whose error says that it is to be restarted",
+    note = "the error must be `Send` and `Sync`: replace `Box<dyn Error>` with `Box<dyn Error + Send + Sync>` or `Failure`"
 )]
 pub trait Outcome {
     #[doc(hidden)]
@@ -23,6 +24,8 @@ impl Outcome for () {
     }
 }
 
+// Without this attribute, the compiler reports the bounds of `Into` instead of the notes above.
+#[diagnostic::do_not_recommend]
 impl<T, E: Into<Box<dyn Error + Send + Sync>>> Outcome for Result<T, E> {
     fn into_result(self) -> Result<(), Failure> {
         match self {

@@ -1,0 +1,320 @@
+//! The order in which a supervisor stops its children. It is the same for a shutdown, a stop by the
+//! parent, giving up and a group restart.
+//!
+//! 1. **Intake** is asked to stop, all at once. These are the children that bring in new work.
+//! 2. **Work in flight** drains. It consists of the one-shot futures, which the driver keeps. After
+//!    a failure the driver drops them instead, because nothing has asked them to return.
+//! 3. **The other children** stop; see `ending` and `groups`. If one of them leaves new work
+//!    behind, step 2 is repeated before the next one stops.
+//!
+//! During steps 1 and 2 of a requested shutdown, the supervisor still restarts its other children
+//! and answers calls, because the work in flight depends on that.
+//!
+//! A supervisor without intake and work goes straight to step 3, which is OTP's behavior.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use super::command::TimerSubject;
+use super::supervisor::Activity;
+use super::{
+    ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Report, Shutdown, Status, Strategy,
+};
+
+/// An action that only a driver with work in flight and a shutdown report has to execute.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum DrainCommand {
+    /// The supervisor has begun to stop. Start the shutdown time of the work in flight, or drop
+    /// that work if a failure is the cause.
+    StopWork,
+    /// Send `WorkAwaited` when no work is in flight, or when the present work has had its time.
+    AwaitWork,
+    /// Drop the work in flight, because a group restarts.
+    DropWork,
+    /// Record that the supervisor stops while this child is waiting for its restart.
+    CancelRestart { child: ChildKey },
+}
+
+/// The state of the steps, for one incarnation of a supervisor.
+#[derive(Debug)]
+pub(super) struct Drain<R> {
+    /// Why the supervisor stops all its children. It is set from step 1 on.
+    cause: Option<ExitCause<R>>,
+    has_work: bool,
+    wait: WaitForWork,
+    /// Whether any child has been declared as intake, or has spawned work.
+    has_had_intake: bool,
+    /// The intake that step 1 has selected, and that was not running at that time.
+    selected: HashSet<ChildKey>,
+    /// The intake that has been asked to stop.
+    asked: HashSet<ChildKey>,
+    /// The part of `asked` that has neither exited nor exceeded its time.
+    awaited: HashSet<ChildKey>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum WaitForWork {
+    Idle,
+    /// The driver has not answered `AwaitWork` yet.
+    Waiting,
+    /// New work has arrived throughout a wait. Another wait is futile until its source has stopped.
+    Expired,
+}
+
+impl<R> Drain<R> {
+    pub(super) fn new() -> Self {
+        Drain {
+            cause: None,
+            has_work: false,
+            wait: WaitForWork::Idle,
+            has_had_intake: false,
+            selected: HashSet::new(),
+            asked: HashSet::new(),
+            awaited: HashSet::new(),
+        }
+    }
+}
+
+impl<H, R: Reason> Machine<H, R> {
+    /// Records whether any work is in flight.
+    pub(crate) fn set_has_work(&mut self, has_work: bool) {
+        self.drain.has_work = has_work;
+    }
+
+    /// Returns why the supervisor stops, from step 1 until it is started again.
+    pub(crate) fn stop_cause(&self) -> Option<&ExitCause<R>> {
+        self.drain.cause.as_ref()
+    }
+
+    /// Returns whether this incarnation of the supervisor will never start the child again.
+    pub(crate) fn is_finished_with(&self, key: ChildKey) -> bool {
+        self.exit_cause().is_some() || self.has_ended() || self.drain.asked.contains(&key)
+    }
+
+    /// Returns whether a requested shutdown is in steps 1 and 2.
+    pub(super) fn is_shutdown_pending(&self) -> bool {
+        self.drain.cause.is_some() && self.exit_cause().is_none() && !self.has_ended()
+    }
+
+    /// Handles a request to shut down.
+    pub(super) fn request_shutdown(&mut self, now: Duration) {
+        // A group restart has dropped the work already, and must not start the intake again.
+        if matches!(
+            self.activity,
+            Activity::StopGroup { .. } | Activity::StartGroup { .. }
+        ) {
+            self.begin_shutdown(ExitCause::Shutdown, now);
+        } else if self.drain.cause.is_none() {
+            self.begin_drain(ExitCause::Shutdown, now);
+        }
+    }
+
+    /// Begins steps 1 and 2. If they have begun already, it only changes the cause.
+    pub(super) fn begin_drain(&mut self, cause: ExitCause<R>, now: Duration) {
+        let is_kill = matches!(cause, ExitCause::Killed);
+        if self.drain.cause.replace(cause).is_some() || is_kill {
+            return;
+        }
+
+        self.command_drain(DrainCommand::StopWork);
+        if self.drain.has_had_intake && self.stops_together() {
+            self.longest_timeout = self.longest_timeout_of_children();
+        }
+        for key in self.intake_after(None) {
+            self.stop_intake(key, now);
+        }
+    }
+
+    /// Performs steps 1 and 2 for the group of a failed child. The exit of the intake is handled
+    /// when its turn in the group comes.
+    pub(super) fn drain_group(&mut self, origin: ChildKey) {
+        let after = (self.flags.strategy == Strategy::RestForOne).then_some(origin);
+        for key in self.intake_after(after) {
+            if self.is_running(key) {
+                self.command_end(key);
+            }
+        }
+        self.command_drain(DrainCommand::DropWork);
+    }
+
+    /// Returns the children that stop in step 1, among all children or those after `after`.
+    fn intake_after(&self, after: Option<ChildKey>) -> Vec<ChildKey> {
+        let mut intake = Vec::new();
+        let mut is_used = false;
+        let mut next = self.children.last().filter(|_| self.drain.has_had_intake);
+
+        while let Some(key) = next.filter(|_| next != after)
+            && let Some(child) = self.children.get(key)
+        {
+            if stops_first(&child.spec, is_used) {
+                intake.push(key);
+            }
+            // In a start order, the cleanup of this child may use any earlier one.
+            is_used |= !self.stops_together() && child.spec.shutdown != Shutdown::BrutalKill;
+            next = self.children.earlier(key);
+        }
+        intake
+    }
+
+    /// Checks whether a child that has just started or changed is intake. During a drain, it is
+    /// then stopped at once.
+    pub(super) fn review_intake(&mut self, key: ChildKey, now: Duration) {
+        let Some(child) = self
+            .children
+            .get(key)
+            .filter(|child| child.spec.brings_work())
+        else {
+            return;
+        };
+        self.drain.has_had_intake = true;
+
+        let is_used = !self.stops_together();
+        let is_intake = stops_first(&child.spec, is_used) || self.drain.selected.contains(&key);
+        if is_intake && self.drain.cause.is_some() {
+            self.stop_intake(key, now);
+        }
+    }
+
+    fn is_running(&self, key: ChildKey) -> bool {
+        let child = self.children.get(key);
+        child.is_some_and(|child| child.status() == Status::Running)
+    }
+
+    /// Asks a child to stop, without making that the supervisor's activity.
+    fn stop_intake(&mut self, key: ChildKey, now: Duration) {
+        if !self.is_running(key) {
+            self.drain.selected.insert(key);
+            return;
+        }
+        if !self.drain.asked.insert(key) {
+            return;
+        }
+
+        if let Some(cause) = &self.drain.cause {
+            self.tell_own_restart(key, self.restart_after_end(key, cause));
+        }
+        self.command_end(key);
+        self.drain.awaited.insert(key);
+        if let Some(timeout) = self.intake_timeout(key) {
+            self.set_timer(TimerSubject::Intake(key), now.saturating_add(timeout));
+        }
+    }
+
+    /// Returns how long step 1 waits for a child, or `None` if there is no limit.
+    fn intake_timeout(&self, key: ChildKey) -> Option<Duration> {
+        let spec = &self.children.get(key)?.spec;
+        match spec.shutdown {
+            Shutdown::BrutalKill => self.flags.hung_after,
+            Shutdown::Timeout(own) if self.stops_together() => {
+                spec.timeout_together(self.longest_timeout.max(own))
+            }
+            Shutdown::Timeout(own) => Some(own),
+            Shutdown::Infinity => None,
+        }
+    }
+
+    fn longest_timeout_of_children(&self) -> Duration {
+        let mut longest = Duration::ZERO;
+        for (_, child) in self.children.iter_in_start_order() {
+            if let Shutdown::Timeout(timeout) = child.spec.shutdown
+                && child.status().is_live()
+            {
+                longest = longest.max(timeout);
+            }
+        }
+        longest
+    }
+
+    /// Kills intake that has exceeded its time. If it hangs even then, step 3 deals with it.
+    pub(super) fn handle_intake_deadline(&mut self, key: ChildKey) {
+        if self.drain.awaited.remove(&key)
+            && let Some(child) = self.children.get(key)
+            && child.spec.shutdown != Shutdown::BrutalKill
+        {
+            let stalled = Report::Stalled {
+                id: child.spec.id.clone(),
+                generation: child.generation,
+                waited: self.intake_timeout(key).unwrap_or_default(),
+                starting: false,
+            };
+            self.report(key, stalled);
+            self.kill(key);
+        }
+    }
+
+    /// Records the exit of a child. Returns whether step 1 had asked for it.
+    pub(super) fn note_exit_in_drain(&mut self, key: ChildKey) -> bool {
+        if self.drain.cause.is_none() {
+            return false;
+        }
+
+        // The source of the work is gone, or it may have been in that subtree.
+        if self.drain.wait == WaitForWork::Expired
+            && let Some(child) = self.children.get(key)
+            && (child.spec.brings_work() || child.spec.role == ChildRole::Supervisor)
+        {
+            self.drain.wait = WaitForWork::Idle;
+        }
+
+        self.drain.awaited.remove(&key);
+        self.drain.asked.contains(&key)
+    }
+
+    /// Handles the response to `AwaitWork`.
+    pub(super) fn handle_work_awaited(&mut self) {
+        self.drain.wait = if self.drain.has_work {
+            WaitForWork::Expired
+        } else {
+            WaitForWork::Idle
+        };
+    }
+
+    /// Returns whether step 3 may proceed. If it may not, a later event resumes it.
+    pub(super) fn poll_drain(&mut self) -> bool {
+        if !self.drain.awaited.is_empty() {
+            return false;
+        }
+        match self.drain.wait {
+            WaitForWork::Waiting => false,
+            WaitForWork::Idle if self.drain.has_work && !self.has_only_unordered_loops() => {
+                self.drain.wait = WaitForWork::Waiting;
+                self.command_drain(DrainCommand::AwaitWork);
+                false
+            }
+            WaitForWork::Idle | WaitForWork::Expired => true,
+        }
+    }
+
+    /// Returns whether the supervisor is a mere set of spawned futures, like a `JoinSet`. Nothing
+    /// relates its loops to its work, so both stop at the same time.
+    fn has_only_unordered_loops(&self) -> bool {
+        let mut children = self.children.iter_in_start_order();
+        self.flags.strategy == Strategy::Dynamic
+            && !self.drain.has_had_intake
+            && children.all(|(_, child)| child.spec.is_spawned())
+    }
+
+    /// Begins or resumes step 3, if the latest event has completed steps 1 and 2.
+    pub(super) fn advance_drain(&mut self, now: Duration) {
+        if let Activity::Drain { cause, next } = &self.activity {
+            self.stop_all_from(*next, cause.clone(), now);
+        } else if self.is_shutdown_pending() && self.poll_drain() {
+            self.begin_shutdown(ExitCause::Shutdown, now);
+        }
+    }
+}
+
+/// Returns whether a child stops in step 1. `is_used` is whether a sibling may still need it.
+fn stops_first(spec: &ChildSpec, is_used: bool) -> bool {
+    let Some(extras) = &spec.extras else {
+        return false;
+    };
+    if extras.is_intake {
+        return true;
+    }
+
+    // A stop does not reach such a loop. It would only use up the loop's time.
+    let is_only_awaited = extras.ignores_stop && extras.has_own_deadline;
+    let has_no_cleanup = spec.shutdown == Shutdown::BrutalKill;
+    extras.has_spawned_work && (has_no_cleanup || !(is_used || is_only_awaited))
+}

@@ -1,0 +1,309 @@
+//! A server in one call (feature `server`): an accept loop that is intake, and a one-shot future
+//! for each connection.
+
+use std::future::{Future, poll_fn};
+use std::io::{self, ErrorKind};
+use std::panic::Location;
+use std::sync::{Arc, Mutex, Weak};
+use std::task::Poll;
+use std::time::Duration;
+
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+use treewarden_base::sync::MutexExt;
+
+use super::kind::{Recipe, SpawnedKind, Stops};
+use super::once::{self, Setting};
+use super::{Outcome, Spawned};
+use crate::cell::SupervisorCell;
+use crate::child::{Child, TaskContext, TaskFuture};
+use crate::core::Core;
+use crate::tree::Tree;
+
+/// The delay after a failed accept. It does not grow, because file descriptors are available again
+/// as soon as any connection closes.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// A source of connections for [`Tree::serve`].
+///
+/// It is implemented for tokio's `TcpListener` and `UnixListener`, and for the receiver of a
+/// channel. Perform a TLS handshake in the handler, where it delays no other connection.
+pub trait Listener: Send + 'static {
+    /// The value that the handler receives.
+    type Connection: Send + 'static;
+
+    /// Waits for the next connection. Returns `None` if there will be no more.
+    ///
+    /// The future is dropped when the server stops, so it must be cancel safe.
+    ///
+    /// # Errors
+    ///
+    /// The server logs an error, and calls this method again after 50 ms.
+    fn accept(&mut self) -> impl Future<Output = io::Result<Option<Self::Connection>>> + Send;
+}
+
+impl Listener for TcpListener {
+    type Connection = TcpStream;
+
+    async fn accept(&mut self) -> io::Result<Option<TcpStream>> {
+        let (socket, _) = TcpListener::accept(self).await?;
+        Ok(Some(socket))
+    }
+}
+
+#[cfg(unix)]
+impl Listener for tokio::net::UnixListener {
+    type Connection = tokio::net::UnixStream;
+
+    async fn accept(&mut self) -> io::Result<Option<Self::Connection>> {
+        let (socket, _) = tokio::net::UnixListener::accept(self).await?;
+        Ok(Some(socket))
+    }
+}
+
+/// Like a socket's backlog, the values that are still queued when the server stops are dropped.
+impl<T: Send + 'static> Listener for mpsc::Receiver<T> {
+    type Connection = T;
+
+    async fn accept(&mut self) -> io::Result<Option<T>> {
+        Ok(self.recv().await)
+    }
+}
+
+impl Tree {
+    /// Accepts connections from `listener`, and runs `handler` for each of them (feature `server`).
+    /// It returns immediately.
+    ///
+    /// ```
+    /// use tokio::net::{TcpListener, TcpStream};
+    /// # use treewarden_runtime::{Failure, System};
+    /// # use treewarden_supervisor::Supervisor;
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    ///
+    /// let listener = TcpListener::bind("127.0.0.1:0").await?;
+    /// let address = listener.local_addr()?;
+    /// let tree = Supervisor::one_for_one("app").start(&System::new("demo")).await?;
+    /// tree.serve("greeter", listener, |socket, _stop| async move {
+    ///     socket.writable().await?;
+    ///     socket.try_write(b"!")
+    /// });
+    ///
+    /// let client = TcpStream::connect(address).await?;
+    /// assert_eq!(client.peek(&mut [0; 8]).await?, 1);
+    /// assert!(tree.shutdown().await.is_clean());
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// - **Each connection** is a [one-shot future](Self::spawn_once) named `name-connection`. Its
+    ///   error or panic is logged, and has no other effect.
+    /// - **While the supervisor is [full](crate::Supervisor::children_max)**, the server accepts
+    ///   nothing, so clients wait in the socket's backlog. That limit also counts the server and
+    ///   the other children. By default, there is no limit.
+    /// - **When an accept fails**, for example for lack of file descriptors, the server logs the
+    ///   error and tries again after 50 ms.
+    /// - **When the tree shuts down**, the server stops first, and closes the listener. The token
+    ///   of each handler is cancelled, so that an idle connection can return. The connections have
+    ///   five seconds, or the time that [`Spawned::shutdown`] sets. Then the other children stop.
+    /// - **In a group restart**, the connections are dropped, and the listener stays open.
+    ///
+    /// A restart of the supervisor itself restores only its listed children, so use
+    /// [`Child::server`] below the root.
+    #[track_caller]
+    #[doc(alias = "accept", alias = "ranch")]
+    pub fn serve<L, F, Fut>(&self, name: impl Into<Arc<str>>, listener: L, handler: F) -> Spawned
+    where
+        L: Listener,
+        F: FnMut(L::Connection, CancellationToken) -> Fut + Send + 'static,
+        Fut: Future<Output: Outcome> + Send + 'static,
+    {
+        let name = name.into();
+        let recipe = Server::new(&name, listener, handler).recipe(self.cell.myself.clone());
+        self.spawn_task(name, recipe).intake()
+    }
+}
+
+impl Child {
+    /// Creates a child from the arguments of [`Tree::serve`] (feature `server`). The listener stays
+    /// open while the child or its supervisors restart. [`shutdown`](Self::shutdown) sets the time
+    /// of the connections.
+    #[track_caller]
+    pub fn server<L, F, Fut>(id: impl Into<Arc<str>>, listener: L, handler: F) -> Self
+    where
+        L: Listener,
+        F: FnMut(L::Connection, CancellationToken) -> Fut + Send + 'static,
+        Fut: Future<Output: Outcome> + Send + 'static,
+    {
+        let id = id.into();
+        let server = Server::new(&id, listener, handler);
+        let child = Self::placed(id, move |context, site| {
+            let recipe = server.clone().recipe(site.supervisor());
+            Ok(SpawnedKind::build(
+                context,
+                site,
+                recipe,
+                Arc::default(),
+                None,
+            ))
+        });
+        child.supervised_as_spawned(Stops::ByToken).intake()
+    }
+}
+
+type Handler<C> = dyn FnMut(C, CancellationToken) -> TaskFuture + Send;
+
+/// The parts of a server that outlive the incarnations of its accept loop.
+struct Server<L: Listener> {
+    listener: tokio::sync::Mutex<L>,
+    handler: Arc<Mutex<Handler<L::Connection>>>,
+    connection_name: String,
+    created_at: &'static Location<'static>,
+}
+
+impl<L: Listener> Server<L> {
+    #[track_caller]
+    fn new<F, Fut>(name: &str, listener: L, mut handler: F) -> Arc<Self>
+    where
+        F: FnMut(L::Connection, CancellationToken) -> Fut + Send + 'static,
+        Fut: Future<Output: Outcome> + Send + 'static,
+    {
+        let handler = move |connection, stop| -> TaskFuture {
+            let handling = handler(connection, stop);
+            Box::pin(futures_util::FutureExt::map(handling, Outcome::into_result))
+        };
+        Arc::new(Server {
+            listener: tokio::sync::Mutex::new(listener),
+            handler: Arc::new(Mutex::new(handler)),
+            connection_name: format!("{name}-connection"),
+            created_at: Location::caller(),
+        })
+    }
+
+    fn recipe(self: Arc<Self>, supervisor: Weak<SupervisorCell>) -> Recipe {
+        Recipe::new(Stops::ByToken, move |cx| {
+            self.clone().run(cx, supervisor.clone())
+        })
+    }
+
+    /// Accepts connections until the child is stopped or the listener has no more.
+    async fn run(self: Arc<Self>, cx: TaskContext, supervisor: Weak<SupervisorCell>) {
+        let Some(cell) = supervisor.upgrade() else {
+            return;
+        };
+        let mut listener = self.listener.lock().await;
+
+        loop {
+            let accepted = tokio::select! {
+                biased;
+                () = cx.cancelled() => None,
+                accepted = accept(&mut *listener, &cell, cx.path()) => accepted,
+            };
+            let Some(connection) = accepted else {
+                return;
+            };
+
+            // The handler is called in the connection's task, so that its panic ends only that task.
+            let handler = self.handler.clone();
+            let stop = cx.cancellation_token();
+            let begin = move || {
+                let handler = handler;
+                (handler.locked())(connection, stop)
+            };
+            self.start_connection(&cx, &cell, Box::pin(async move { begin().await }))
+                .await;
+        }
+    }
+
+    /// Starts an accepted connection. Another server may have taken its slot in the meantime. It
+    /// then waits for the next slot, or exceeds the limit at a shutdown, but it is never refused.
+    async fn start_connection(
+        &self,
+        cx: &TaskContext,
+        cell: &Arc<SupervisorCell>,
+        future: TaskFuture,
+    ) {
+        loop {
+            {
+                let core = cell.core.locked();
+                if !core.is_full() || cx.is_cancelled() {
+                    let setting = setting_of(&core, cell, cx.path()).unwrap_or_default();
+                    let name = self.connection_name.clone().into();
+                    once::start(cell, core, name, future, Some(setting), self.created_at);
+                    return;
+                }
+            }
+            tokio::select! {
+                biased;
+                () = cx.cancelled() => {}
+                () = vacancy(cell, cx.path()) => {}
+            }
+        }
+    }
+}
+
+/// Returns the shutdown setting that the server at `path` passes on to its connections.
+fn setting_of(core: &Core, cell: &SupervisorCell, path: &str) -> Option<Setting> {
+    let name = path.strip_prefix(&*cell.path)?.strip_prefix('/')?;
+    let server = core.machine.child(core.key_of(name)?)?;
+    Some(Setting {
+        shutdown: server.spec().shutdown,
+        server: server.handle().kind.spawned().cloned(),
+    })
+}
+
+/// Waits for a free slot, and then for a connection. It retries after every error.
+async fn accept<L: Listener>(
+    listener: &mut L,
+    cell: &SupervisorCell,
+    path: &str,
+) -> Option<L::Connection> {
+    loop {
+        vacancy(cell, path).await;
+        let error = match listener.accept().await {
+            Ok(connection) => return connection,
+            Err(error) => error,
+        };
+
+        // A client that has given up in the backlog must not delay those behind it.
+        if matches!(
+            error.kind(),
+            ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset
+        ) {
+            tokio::task::yield_now().await;
+            continue;
+        }
+
+        if cell.log.repeats().admit(path, "failed to accept") {
+            tracing::warn!(
+                path,
+                "{path} failed to accept a connection: {error}; retrying in {ACCEPT_PAUSE:?}"
+            );
+        }
+        tokio::time::sleep(ACCEPT_PAUSE).await;
+    }
+}
+
+/// Waits until the supervisor has a free slot.
+async fn vacancy(cell: &SupervisorCell, path: &str) {
+    if !cell.core.locked().is_full() {
+        return;
+    }
+    if cell.log.repeats().admit(path, "waited for a free slot") {
+        tracing::warn!(
+            path,
+            "{path} waits for a free slot: its supervisor has as many children as children_max allows"
+        );
+    }
+
+    poll_fn(|cx| {
+        let mut core = cell.core.locked();
+        if !core.is_full() {
+            return Poll::Ready(());
+        }
+        core.waiting_servers.push(cx.waker().clone());
+        Poll::Pending
+    })
+    .await;
+}

@@ -1,0 +1,160 @@
+//! `Tree::serve` and `Child::server`.
+
+use std::future::pending;
+use std::io;
+use std::time::Duration;
+
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep};
+use tracing::Level;
+use treewarden_supervisor::{Child, Listener, Shutdown, Supervisor, Tree};
+use treewarden_testkit::LogCapture;
+
+use crate::common::{Log, Order, actor, puppet, settle, system};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+async fn start(supervisor: Supervisor) -> Tree {
+    supervisor.start(&system()).await.expect("it starts")
+}
+
+/// Returns a listener that has the connections `0..count`, and then ends.
+fn backlog(count: usize) -> mpsc::Receiver<usize> {
+    let (clients, listener) = mpsc::channel(count);
+    (0..count).for_each(|number| clients.try_send(number).unwrap());
+    listener
+}
+
+#[tokio::test]
+async fn port_closes_while_a_connection_still_drains() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let server = Child::server("tcp", listener, move |socket, stop| async move {
+        socket.writable().await?;
+        socket.try_write(b"!")?;
+        stop.cancelled().await;
+        while TcpStream::connect(address).await.is_ok() {}
+        io::Result::Ok(())
+    });
+    let front =
+        Supervisor::one_for_one("front").child(server.shutdown(Shutdown::Timeout(60 * SECOND)));
+    let tree = start(Supervisor::one_for_one("app").child(front)).await;
+
+    let client = TcpStream::connect(address).await.unwrap();
+    assert_eq!(client.peek(&mut [0]).await.unwrap(), 1);
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
+}
+
+#[cfg(unix)]
+#[tokio::test]
+async fn unix_socket_is_served() {
+    let path = std::env::temp_dir().join(format!("treewarden-serve-{}", std::process::id()));
+    let listener = tokio::net::UnixListener::bind(&path).unwrap();
+    let client = tokio::net::UnixStream::connect(&path).await.unwrap();
+    std::fs::remove_file(path).unwrap();
+
+    let tree = start(Supervisor::dynamic("app")).await;
+    tree.serve("unix", listener, |socket, _| async move {
+        socket.writable().await?;
+        socket.try_write(b"!")
+    });
+    client.readable().await.unwrap();
+    assert_eq!(client.try_read(&mut [0; 8]).unwrap(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn full_servers_wait_and_refuse_nothing() {
+    let tree = start(Supervisor::dynamic("app").children_max(2 + 5)).await;
+    let (served, mut has_served) = mpsc::unbounded_channel();
+    let clients = ["a", "b"].map(|name| {
+        let (clients, listener) = mpsc::channel(50);
+        let served = served.clone();
+        tree.serve(name, listener, move |(), _| {
+            let served = served.clone();
+            async move {
+                sleep(SECOND).await;
+                served.send(())
+            }
+        });
+        clients
+    });
+    settle().await;
+
+    let began = Instant::now();
+    for number in 0..100 {
+        clients[number % 2].try_send(()).unwrap();
+    }
+    for _ in 0..100 {
+        has_served.recv().await.unwrap();
+    }
+    assert_eq!(began.elapsed(), 100 / 5 * SECOND);
+}
+
+/// A listener whose process has no file descriptors until the given time.
+struct Exhausted(Instant);
+
+impl Listener for Exhausted {
+    type Connection = ();
+
+    async fn accept(&mut self) -> io::Result<Option<()>> {
+        if Instant::now() < self.0 {
+            return Err(io::Error::other("too many open files"));
+        }
+        Ok(None)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn failing_accepts_neither_grow_a_backoff_nor_flood_the_log() {
+    let log = LogCapture::start(Level::WARN);
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let recovery = Instant::now() + 55 * SECOND;
+    let exit = tree
+        .serve("tcp", Exhausted(recovery), |(), _| async {})
+        .await;
+    assert_eq!(exit.kind(), "normal");
+    assert!(recovery.elapsed() <= Duration::from_millis(50));
+    assert_eq!(log.take().len(), 12);
+}
+
+#[tokio::test(start_paused = true)]
+async fn panic_in_the_call_of_a_handler_ends_only_its_connection() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    tree.serve("tcp", backlog(3), |number, _| {
+        assert_ne!(number, 1, "injected");
+        pending::<()>()
+    });
+    settle().await;
+    assert_eq!(tree.inspect().children.len(), 2);
+    assert_eq!(tree.read().totals().exits.panicked, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn setting_of_the_handle_applies_to_earlier_connections() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let server = tree.serve("tcp", backlog(1), |_, _| sleep(20 * SECOND));
+    settle().await;
+    server.shutdown(Shutdown::Timeout(30 * SECOND));
+    assert_eq!(
+        tree.shutdown().await.to_string(),
+        "ended (shutdown) after 20s"
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn listed_server_keeps_its_listener_when_its_supervisor_restarts() {
+    let (clients, listener) = mpsc::channel(1);
+    let front = Supervisor::one_for_one("front")
+        .intensity(0, SECOND)
+        .child(puppet("room", &Log::default()))
+        .child(Child::server("tcp", listener, |(), _| pending::<()>()));
+    let tree = start(Supervisor::one_for_one("app").child(front)).await;
+    actor(&tree, "front/room").tell(Order::Fail).await.unwrap();
+    sleep(SECOND).await;
+
+    clients.send(()).await.unwrap();
+    settle().await;
+    assert!(tree.inspect().to_string().contains("tcp-connection#1"));
+}
