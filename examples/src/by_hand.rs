@@ -249,12 +249,15 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
             }
         }
     };
-    tokio::select! {
-        () = watch => println!("membership ended"),
-        () = stop => println!("stopping: leaving the cluster"),
-    }
-    tree.shutdown().await;
+    let leave = async {
+        tokio::select! {
+            () = watch => println!("membership ended"),
+            () = stop => println!("stopping: leaving the cluster"),
+        }
+    };
+    let ended = tree.run_until(leave).await;
     node.shutdown().await;
+    ended?;
     Ok(())
 }
 

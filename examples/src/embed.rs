@@ -119,7 +119,8 @@ async fn tree(State(app): State<App>) -> String {
 ///
 /// # Errors
 ///
-/// Fails if the tree cannot start or the listener fails. The tree is stopped before this returns.
+/// Fails if the tree cannot start or gives up, or if the listener fails. The tree is stopped before
+/// this returns.
 pub async fn serve(
     listener: TcpListener,
     stop: impl Future<Output = ()> + Send + 'static,
@@ -147,14 +148,19 @@ pub async fn serve(
         .route("/crash", post(crash))
         .route("/tree", get(self::tree))
         .with_state(app);
-    let served = axum::serve(listener, router)
-        .with_graceful_shutdown(async {
-            stop.await;
-            println!("stopping: no new requests");
-        })
-        .await;
-    println!("all requests are answered");
-    let report = tree.shutdown().await;
+
+    // The tree stops after the server. If it gives up earlier, the server is dropped.
+    let mut served = Ok(());
+    let serving = async {
+        served = axum::serve(listener, router)
+            .with_graceful_shutdown(async {
+                stop.await;
+                println!("stopping: no new requests");
+            })
+            .await;
+        println!("all requests are answered");
+    };
+    let report = tree.run_until(serving).await?;
     println!("the tree {report}");
     served
         .map_err(|error: io::Error| error.into())

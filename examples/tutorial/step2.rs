@@ -2,13 +2,14 @@
 
 mod stock;
 
+use std::process::ExitCode;
 use std::time::Duration;
 
 use stock::{Stock, StockMsg};
 use treewarden::prelude::*;
 
 #[tokio::main]
-async fn main() -> Result<(), Failure> {
+async fn main() -> Result<ExitCode, Failure> {
     let system = System::new("stockroom");
     let tree = Supervisor::one_for_one("stockroom")
         .intensity(2, Duration::from_secs(60))
@@ -28,5 +29,5 @@ async fn main() -> Result<(), Failure> {
         stock.tell(StockMsg::Add(units)).await?;
     }
     println!("the tree stopped: {}", tree.wait().await);
-    Ok(())
+    Ok(ExitCode::FAILURE)
 }

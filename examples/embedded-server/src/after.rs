@@ -1,14 +1,13 @@
-//! The same server in a tree. The listener and the writer are restarted after a panic.
+//! The same server in a tree. The writer is restarted after a panic, and a failed accept is retried.
 
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
 
 use tokio::net::TcpListener;
-use tokio_util::sync::CancellationToken;
 use treewarden::prelude::*;
 
-use crate::service::{Server, Store, open};
+use crate::service::{Store, open};
 
 const DRAIN: Shutdown = Shutdown::Timeout(std::time::Duration::from_secs(30));
 
@@ -18,27 +17,15 @@ pub async fn run(
     store: Arc<dyn Store>,
     signal: impl Future<Output = io::Result<()>>,
 ) -> Result<(), Box<dyn Error + Send + Sync>> {
-    let token = CancellationToken::new();
-    let (server, writer) = open(listener, store, token.clone());
+    let (server, writer) = open(store);
     let system = System::new("collector");
-    let tree = Supervisor::dynamic("server").start(&system).await?;
-    let parent = tree.clone();
+    let tree = Supervisor::one_for_one("server").start(&system).await?;
     let write = move || writer.clone().run();
-    let accept = move || listen(server.clone(), parent.clone());
     tree.spawn("writer", write).shutdown(DRAIN);
-    tree.spawn("listener", accept).shutdown(DRAIN);
 
-    signal.await?;
-    token.cancel();
-    eprintln!("the tree {}", tree.shutdown().await);
-    Ok(())
-}
+    let serve = move |socket, _| server.clone().serve(socket);
+    tree.serve("tcp", listener, serve).shutdown(DRAIN);
 
-async fn listen(server: Server, tree: Tree) -> io::Result<()> {
-    while let Some(socket) = server.accept().await? {
-        let connection = server.clone().serve(socket);
-        tree.spawn_once("connection", connection).shutdown(DRAIN);
-        server.store.count_connection();
-    }
+    eprintln!("the tree {}", tree.run_until(signal).await?);
     Ok(())
 }

@@ -1,14 +1,13 @@
-//! The server on plain tokio. A panic ends the listener or the writer permanently.
+//! The server on plain tokio. A panic ends the writer, and a failed accept ends the server.
 
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
 
 use tokio::net::TcpListener;
-use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::service::{Server, Store, open};
+use crate::service::{Store, open};
 
 /// Serves until `signal` resolves, and then completes the accepted requests.
 pub async fn run(
@@ -16,23 +15,20 @@ pub async fn run(
     store: Arc<dyn Store>,
     signal: impl Future<Output = io::Result<()>>,
 ) -> Result<(), Box<dyn Error + Send + Sync>> {
-    let token = CancellationToken::new();
-    let (server, writer) = open(listener, store, token.clone());
+    let (server, writer) = open(store);
     let tasks = TaskTracker::new();
     tasks.spawn(writer.run());
-    tasks.spawn(listen(server, tasks.clone()));
 
-    signal.await?;
-    token.cancel();
+    let mut signal = std::pin::pin!(signal);
+    loop {
+        tokio::select! {
+            accepted = listener.accept() => tasks.spawn(server.clone().serve(accepted?.0)),
+            received = &mut signal => break received?,
+        };
+    }
+
+    drop((listener, server));
     tasks.close();
     tasks.wait().await;
-    Ok(())
-}
-
-async fn listen(server: Server, tasks: TaskTracker) -> io::Result<()> {
-    while let Some(socket) = server.accept().await? {
-        tasks.spawn(server.clone().serve(socket));
-        server.store.count_connection();
-    }
     Ok(())
 }

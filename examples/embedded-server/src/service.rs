@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::sync::{Mutex, mpsc};
 use tokio::time::timeout;
-use tokio_util::sync::CancellationToken;
 
 const QUEUE_CAPACITY: usize = 1024;
 const RECORD_BYTES_MAX: u64 = 4096;
@@ -16,7 +15,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The application behind the server.
 pub trait Store: Send + Sync + 'static {
-    /// Counts an accepted connection. The listener calls it.
+    /// Counts an accepted connection.
     fn count_connection(&self);
 
     /// Converts a request to a record. Each connection calls it.
@@ -29,12 +28,8 @@ pub trait Store: Send + Sync + 'static {
 /// The state that the listener shares with its connections.
 #[derive(Clone)]
 pub struct Server {
-    /// The listening socket.
-    pub listener: Arc<TcpListener>,
-    /// The application.
-    pub store: Arc<dyn Store>,
+    store: Arc<dyn Store>,
     queue: mpsc::Sender<String>,
-    stop: CancellationToken,
 }
 
 /// The receiving end of the queue. Its mutex is tokio's, which a panic does not poison.
@@ -48,12 +43,8 @@ struct Backlog {
     current: Option<String>,
 }
 
-/// Creates the parts of a server that stops accepting connections when `stop` is cancelled.
-pub fn open(
-    listener: TcpListener,
-    store: Arc<dyn Store>,
-    stop: CancellationToken,
-) -> (Server, Writer) {
+/// Creates the parts of a server.
+pub fn open(store: Arc<dyn Store>) -> (Server, Writer) {
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
     let backlog = Backlog {
         store: store.clone(),
@@ -61,25 +52,17 @@ pub fn open(
         current: None,
     };
     let server = Server {
-        listener: Arc::new(listener),
         store,
         queue: sender,
-        stop,
     };
     (server, Writer(Arc::new(Mutex::new(backlog))))
 }
 
 impl Server {
-    /// Returns the next connection, or `None` once the server is stopping.
-    pub async fn accept(&self) -> io::Result<Option<TcpStream>> {
-        let accepted = self.stop.run_until_cancelled(self.listener.accept()).await;
-        Ok(accepted.transpose()?.map(|(socket, _)| socket))
-    }
-
     /// Serves the request of one connection.
     pub async fn serve(self, mut socket: TcpStream) -> io::Result<()> {
-        // A connection must not keep the port open during the shutdown.
-        drop(self.listener);
+        self.store.count_connection();
+
         let mut request = String::new();
         let mut reader = BufReader::new((&mut socket).take(RECORD_BYTES_MAX));
         timeout(READ_TIMEOUT, reader.read_line(&mut request)).await??;

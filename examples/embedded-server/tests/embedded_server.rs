@@ -22,7 +22,6 @@ use treewarden_test_support::{in_own_process, soon, until};
 struct Seen {
     accepted: AtomicUsize,
     written: Mutex<Vec<String>>,
-    breaks_listener: AtomicBool,
     breaks_writer: AtomicBool,
     has_panicked_in_drop: AtomicBool,
 }
@@ -38,7 +37,6 @@ struct Faulty(Arc<Seen>);
 impl Store for Faulty {
     fn count_connection(&self) {
         self.0.accepted.fetch_add(1, SeqCst);
-        assert!(!self.0.breaks_listener.swap(false, SeqCst), "injected");
     }
 
     fn parse(&self, request: &str) -> String {
@@ -67,7 +65,7 @@ struct Running {
 }
 
 impl Running {
-    /// Starts the server, and makes a connection, the listener and the writer panic.
+    /// Starts the server, and makes a connection and the writer panic.
     async fn after_panics() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -78,13 +76,12 @@ impl Running {
             after::run(listener, store, signal).await.unwrap();
         });
         assert_eq!(request(address, "poison").await.unwrap(), "");
-        seen.breaks_listener.store(true, SeqCst);
         seen.breaks_writer.store(true, SeqCst);
         for record in ["first", "second"] {
             assert_eq!(request(address, record).await.unwrap(), "ok\n");
         }
         until("the restart of the writer", || seen.written().len() == 2).await;
-        assert!(!seen.breaks_listener.load(SeqCst) && !seen.breaks_writer.load(SeqCst));
+        assert!(!seen.breaks_writer.load(SeqCst));
         Running {
             address,
             seen,
@@ -171,7 +168,7 @@ async fn sigterm_after_a_quiet_minute_loses_no_accepted_request() {
 }
 
 #[test]
-fn embedding_changes_at_most_15_lines() {
+fn embedding_takes_at_most_10_new_lines_and_shortens_the_program() {
     let code = |source: &'static str| -> Vec<_> {
         let lines = source.lines();
         lines.filter(|line| !line.starts_with("//!")).collect()
@@ -180,5 +177,5 @@ fn embedding_changes_at_most_15_lines() {
     let after = code(include_str!("../src/after.rs"));
     let added = after.iter().filter(|line| !before.contains(line)).count();
     let removed = before.iter().filter(|line| !after.contains(line)).count();
-    assert!(added.max(removed) <= 15, "+{added} -{removed}");
+    assert!(added <= 10 && added <= removed, "+{added} -{removed}");
 }

@@ -148,8 +148,8 @@ async fn all(pages: &[u16], dir: PathBuf) -> Result<(), Failure> {
     println!("log: {}", log.display());
     println!("certificates: {}", certificates::folder(&dir).display());
     println!("the shop is open");
-    treewarden::supervisor::terminated().await?;
-    tree.shutdown().await;
+    let ended = tree.run_until(treewarden::supervisor::terminated()).await;
     std::fs::remove_dir_all(&dir)?;
+    ended?;
     Ok(())
 }

@@ -68,9 +68,9 @@ pub(crate) async fn run(name: &str, page: u16, dir: &Path) -> Result<(), Failure
     let customers = customers::child(&operate, &chaos, &tree, &store)?;
     tree.start_child(customers).await?;
     println!("{name} is open");
-    treewarden::supervisor::terminated().await?;
-    tree.shutdown().await;
+    let ended = tree.run_until(treewarden::supervisor::terminated()).await;
     node.shutdown().await;
     store.close().await?;
+    ended?;
     Ok(())
 }
