@@ -15,7 +15,7 @@ use std::{
 
 use tokio::task_local;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{ExitReason, Failure};
+use treewarden_runtime::{ExitReason, Failure, plumbing::HeldRoots};
 
 use crate::error::{CallError, StartError};
 use crate::report::ShutdownReport;
@@ -29,6 +29,13 @@ task_local! {
 
 /// Records a tree that is being launched, if the caller is the program's `start` future.
 pub(crate) fn begins(tree: &Tree) {
+    // The tree may own the last handle of a node that was started before `run`. Once a tree runs,
+    // a node may belong to one of its children instead, and must release its port at a restart.
+    let is_first = BEGUN.try_with(|begun| begun.locked().is_empty()) == Ok(true);
+    if is_first && let Some(nodes) = HeldRoots::current() {
+        nodes.add_from(tree.system());
+    }
+
     let _ = BEGUN.try_with(|begun| begun.locked().push(tree.clone()));
 }
 
@@ -58,6 +65,10 @@ pub(crate) fn begins(tree: &Tree) {
 ///   started are stopped in reverse order. The exit code is 0.
 /// - **On another signal during the shutdown**, everything is killed. The exit code is 1.
 /// - **If the tree exits on its own**, the exit code is 0 for an orderly exit and 1 otherwise.
+///
+/// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
+/// if the program drops it. That applies to each node that `start` starts, and to those that the
+/// system of the first tree already has.
 ///
 /// The reason for the exit is written to standard error. A `start` that returns `Ok(None)` has
 /// nothing to run: the exit code is 0.
@@ -152,6 +163,8 @@ where
     T: Into<Option<Tree>>,
 {
     let begun = Arc::default();
+    let nodes = HeldRoots::default();
+    let start = nodes.during(start);
     let mut first = pin!(signal());
     // Poll the signal first, so that its handlers are installed before anything runs.
     let started = tokio::select! {
@@ -171,23 +184,28 @@ where
                 .iter()
                 .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
             let trees = trees.into_iter().chain((!is_known).then_some(tree));
-            stop(trees.collect(), &signal).await
+            stop(trees.collect(), &nodes, &signal).await
         }
-        Ok(_) => stop(trees, &signal).await,
+        Ok(_) => stop(trees, &nodes, &signal).await,
         Err(failure) => End {
             failure: Some(failure),
-            ..stop(trees, &signal).await
+            ..stop(trees, &nodes, &signal).await
         },
     }
 }
 
-async fn stop(trees: Vec<Tree>, signal: &impl AsyncFn() -> io::Result<()>) -> End {
+async fn stop(
+    trees: Vec<Tree>,
+    nodes: &HeldRoots,
+    signal: &impl AsyncFn() -> io::Result<()>,
+) -> End {
     let mut end = End::default();
     let in_order = async {
         for tree in trees.iter().rev() {
             end.reports
                 .push((tree.path().clone(), tree.shutdown().await));
         }
+        nodes.shutdown().await;
     };
     tokio::select! {
         () = in_order => {}

@@ -205,4 +205,10 @@ impl Supervisor {
     pub fn launch(self, system: &System) -> Result<Tree, StartError> {
         crate::tree::launch(self, system)
     }
+
+    /// Returns the path that this supervisor has when it is started as a root.
+    #[doc(hidden)]
+    pub fn root_path(&self) -> Arc<str> {
+        format!("/{}", self.id).into()
+    }
 }

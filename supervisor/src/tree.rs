@@ -24,7 +24,7 @@ use crate::supervisor::Supervisor;
 use crate::tree_log::TreeLog;
 
 pub(crate) fn launch(supervisor: Supervisor, system: &System) -> Result<Tree, StartError> {
-    let path = format!("/{}", supervisor.id).into();
+    let path = supervisor.root_path();
     // Outside a runtime this panics, as documented, and is not mistaken for missing timers.
     drop(Handle::current());
     if let Err(missing) = MissingDriver::Timers.detect(|| sleep(Duration::ZERO)) {

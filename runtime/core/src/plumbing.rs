@@ -9,6 +9,7 @@
 //! | [`guest`] | many lightweight actors inside one actor |
 //! | [`injection`] | fault injection for messages |
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
+//! | [`HeldRoots`] | cluster nodes that outlive the trees of a program |
 //! | [`routing`] | routers whose targets are not local actors |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
 //! | [`spans`] | subscriber layers that assign span IDs, and code that creates spans |
@@ -21,7 +22,7 @@ pub use crate::{
     mailbox::Standing,
     monitor::{MonitorFeed, MonitorRequest},
     panics::contain::{Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked},
-    system::{Root, RootAttachment},
+    system::{HeldRoots, Root, RootAttachment},
     task_scheduler::{Task, TaskScheduler},
 };
 

@@ -10,6 +10,7 @@
 mod builder;
 mod coop_budget;
 mod heap;
+mod held;
 mod root;
 mod spawn;
 
@@ -49,6 +50,7 @@ use crate::{
 };
 
 pub use builder::SystemBuilder;
+pub use held::HeldRoots;
 pub use root::{Root, RootAttachment};
 pub(crate) use spawn::task_of;
 pub use spawn::{Dispatcher, SpawnError, SpawnOptions};

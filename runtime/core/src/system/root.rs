@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::System;
+use super::{HeldRoots, System};
 use crate::{
     action::Action,
     cell::{Cell, order},
@@ -29,6 +29,13 @@ const ROOTS_AT_ONCE: usize = 256;
 pub trait Root: Inspect {
     /// Stops the root in an orderly way, and resolves when it has ended.
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
+
+    /// Asks the root to keep running without its handles, because the caller will shut it down after
+    /// the program's trees. Returns `false` if the root declines, or is already held.
+    #[doc(hidden)]
+    fn hold(&self) -> bool {
+        false
+    }
 
     /// Returns the [`ActorRef`] at this path and the name of its message type. The path may be
     /// outside this root.
@@ -95,6 +102,12 @@ impl System {
     /// This is for implementing supervisors.
     #[doc(hidden)]
     pub fn attach_root(&self, root: Weak<dyn Root>) -> RootAttachment {
+        if let Some(held) = HeldRoots::current()
+            && let Some(root) = root.upgrade()
+        {
+            held.offer(root);
+        }
+
         let number = self.inner.ids.next();
         let path = root.upgrade().and_then(|root| root.found_at());
         RootAttachment {

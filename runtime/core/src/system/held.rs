@@ -1,0 +1,54 @@
+//! Roots that a program keeps alive until its trees have stopped, such as a cluster node.
+
+use std::sync::{Arc, Mutex};
+
+use treewarden_base::sync::MutexExt;
+
+use super::{Root, System};
+
+tokio::task_local! {
+    static STARTING: HeldRoots;
+}
+
+/// The roots that have agreed to be [held](Root::hold) by a program, oldest first.
+#[derive(Clone, Default)]
+pub struct HeldRoots(Arc<Mutex<Vec<Arc<dyn Root>>>>);
+
+impl HeldRoots {
+    /// Runs the start of a program, and holds the roots that it attaches to any system.
+    pub fn during<F: Future>(&self, start: F) -> impl Future<Output = F::Output> + use<F> {
+        STARTING.scope(self.clone(), start)
+    }
+
+    /// Holds the roots that are attached to this system now.
+    pub fn add_from(&self, system: &System) {
+        for root in system.inner.roots.all() {
+            self.offer(root);
+        }
+    }
+
+    /// Shuts the roots down, newest first.
+    pub async fn shutdown(&self) {
+        let roots = std::mem::take(&mut *self.0.locked());
+        for root in roots.iter().rev() {
+            root.shutdown().await;
+        }
+    }
+
+    /// Returns the roots of the program that the current task is starting, if there is one.
+    pub fn current() -> Option<Self> {
+        STARTING.try_with(Self::clone).ok()
+    }
+
+    pub(super) fn offer(&self, root: Arc<dyn Root>) {
+        if root.hold() {
+            self.0.locked().push(root);
+        }
+    }
+}
+
+impl std::fmt::Debug for HeldRoots {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("HeldRoots").finish_non_exhaustive()
+    }
+}
