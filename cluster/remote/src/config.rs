@@ -43,7 +43,8 @@ pub struct LinkConfig {
     pub backoff_min: Duration,
     /// The maximum delay between two connection attempts. The default is 2 seconds.
     pub backoff_max: Duration,
-    /// The timeout for closing a link gracefully. The default is 2 seconds.
+    /// The timeout for closing a link gracefully. The default is 2 seconds. Before that, a node
+    /// that leaves waits up to five times as long for its tells to reach their mailboxes.
     pub close_timeout: Duration,
 }
 

@@ -44,6 +44,8 @@ pub(crate) struct Overrun;
 pub(crate) struct SendCredit {
     messages: u32,
     bytes: i64,
+    /// The messages of all grants after the first, which may only have widened the window.
+    returned: Option<u64>,
 }
 
 impl SendCredit {
@@ -51,6 +53,7 @@ impl SendCredit {
         Self {
             messages: Window::INITIAL.messages,
             bytes: Window::INITIAL.bytes as i64,
+            returned: None,
         }
     }
 
@@ -64,7 +67,16 @@ impl SendCredit {
         self.bytes = self.bytes.saturating_sub(bytes as i64);
     }
 
+    /// Returns a lower bound of the messages that the receiver has passed on.
+    pub(crate) fn returned(&self) -> u64 {
+        self.returned.unwrap_or(0)
+    }
+
     pub(crate) fn add(&mut self, messages: u32, bytes: u64) {
+        self.returned = Some(
+            self.returned
+                .map_or(0, |sum| sum.saturating_add(messages.into())),
+        );
         self.messages = self.messages.saturating_add(messages);
         self.bytes = self
             .bytes

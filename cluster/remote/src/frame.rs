@@ -33,6 +33,10 @@ pub(crate) use encoding::{encode_fragment_head, encode_reply_fragment_head, enco
 pub use messages::{Messages, MessagesIter};
 pub(crate) use messages::{Run, SHARED_CHANNEL, varint};
 
+/// The pseudo-channel of a [`Frame::Credit`] with which an acceptor announces its shutdown. `bytes`
+/// is the number of [`Frame::TellWith`] that it has read. Dialers up to release 0.1.5 ignore it.
+pub(crate) const SHUTDOWN_CHANNEL: u32 = SHARED_CHANNEL - 1;
+
 /// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
 pub const FRAMING: u8 = 1;
 

@@ -56,6 +56,12 @@ use crate::transport::{Arriving, Transport};
 /// The delay after `accept` fails, for example for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
+/// The timeout of a flush, as a multiple of the `close_timeout`.
+const FLUSH_TIMEOUT_FACTOR: u32 = 5;
+
+/// The interval at which a flush checks for confirmations.
+const FLUSH_CHECK_INTERVAL: Duration = Duration::from_millis(5);
+
 /// The incoming and outgoing links of one node.
 ///
 /// Dropping this value releases the listening address immediately and closes all links in the
@@ -96,9 +102,23 @@ pub struct Shared {
     deliveries: Arc<Mutex<Deliveries<Awaited>>>,
     handshakes: Arc<Semaphore>,
     closed: AtomicBool,
+    /// The number of flushes in progress. It changes only under the lock of `peers`.
+    flushes: AtomicU64,
     stop: StopSender,
     runtime: Handle,
     tasks: Mutex<JoinSet<()>>,
+}
+
+/// Keeps the links from accepting the application's messages until it is dropped.
+struct Flush<'l>(&'l Shared);
+
+impl Drop for Flush<'_> {
+    fn drop(&mut self) {
+        let peers = self.0.peers.locked();
+        if self.0.flushes.fetch_sub(1, Ordering::Relaxed) == 1 {
+            peers.values().for_each(|peer| peer.end_flush());
+        }
+    }
 }
 
 /// A link that is being served.
@@ -161,6 +181,7 @@ impl Links {
             next_delivery: AtomicU64::new(1),
             deliveries: Arc::default(),
             closed: AtomicBool::new(false),
+            flushes: AtomicU64::new(0),
             stop: watch::Sender::new(None),
             runtime,
             tasks: Mutex::default(),
@@ -380,12 +401,44 @@ impl Links {
         self.shared.local.locked().keys = keys;
     }
 
-    /// Closes all links gracefully, and waits until their tasks have stopped.
+    /// Waits until the accepted tells have reached their mailboxes, as [`shutdown`](Self::shutdown)
+    /// does. New messages are rejected until the result is dropped.
+    #[doc(hidden)]
+    pub async fn flush(&self) -> impl Send + Sync + '_ {
+        let peers: Vec<_> = {
+            let peers = self.shared.peers.locked();
+            self.shared.flushes.fetch_add(1, Ordering::Relaxed);
+            peers.values().cloned().collect()
+        };
+        let flush = Flush(&self.shared);
+        peers.iter().for_each(|peer| peer.start_flush());
+
+        let confirmed = async {
+            while !peers.iter().all(|peer| peer.is_flushed()) {
+                sleep(FLUSH_CHECK_INTERVAL).await;
+            }
+        };
+        let close_timeout = self.shared.config.close_timeout;
+        // After a timeout, the peers report what is left.
+        let _ = timeout(
+            close_timeout.saturating_mul(FLUSH_TIMEOUT_FACTOR),
+            confirmed,
+        )
+        .await;
+        peers.iter().for_each(|peer| peer.report_flush());
+        flush
+    }
+
+    /// Delivers the accepted tells, closes all links, and waits until their tasks have stopped.
     ///
-    /// New messages are rejected, and asks in flight fail. Queued messages are written if the peers
-    /// read them within the [`close_timeout`](LinkConfig::close_timeout).
+    /// New messages are rejected. Accepted tells have five times the
+    /// [`close_timeout`](LinkConfig::close_timeout), 10 seconds by default, to reach their
+    /// mailboxes. A warning names the receivers that have not confirmed them by then. After that,
+    /// queued replies are written, and asks in flight fail.
     pub async fn shutdown(&self) {
+        let _flush = self.flush().await;
         self.shared.close();
+
         let mut tasks = std::mem::take(&mut *self.shared.tasks.locked());
         let all_ended = async { while tasks.join_next().await.is_some() {} };
         // Allow one `close_timeout` for the goodbye, and another for a busy machine.
@@ -458,6 +511,9 @@ impl Shared {
             &self.counters,
             Arc::downgrade(self),
         );
+        if self.flushes.load(Ordering::Relaxed) > 0 {
+            peer.start_flush();
+        }
         if self.closed.load(Ordering::SeqCst) {
             peer.end(Unsent::ShutDown);
         } else {

@@ -8,7 +8,10 @@ use std::{
     future::poll_fn,
     io::{self, IoSlice},
     pin::Pin,
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -24,7 +27,7 @@ use super::{
     coalescing::Coalescing,
     config::LinkConfig,
     error::LinkError,
-    frame::Frame,
+    frame::{Frame, SHUTDOWN_CHANNEL},
     outbox::Batch,
     queue::Queue,
 };
@@ -49,6 +52,11 @@ pub(crate) trait HasQueue: Send + Sync + 'static {
     fn with_queue<R>(&self, change: impl FnOnce(&mut Queue) -> R) -> R;
 
     fn signals(&self) -> &Signals;
+
+    /// Closes the queue because this node shuts down. The link reads no more frames by then.
+    fn close(&self) {
+        self.with_queue(Queue::close);
+    }
 }
 
 /// Notifications to and from the writer of a link.
@@ -65,6 +73,8 @@ pub(crate) struct Signals {
 pub(crate) struct Pipe {
     queue: Mutex<Queue>,
     signals: Signals,
+    /// The number of `TellWith` frames that the link has read.
+    pub(crate) tells_with_context: AtomicU64,
 }
 
 impl HasQueue for Pipe {
@@ -81,6 +91,15 @@ impl HasQueue for Pipe {
 
     fn signals(&self) -> &Signals {
         &self.signals
+    }
+
+    fn close(&self) {
+        self.push(&Frame::Credit {
+            channel: SHUTDOWN_CHANNEL,
+            messages: 0,
+            bytes: self.tells_with_context.load(Ordering::Relaxed),
+        });
+        self.with_queue(Queue::close);
     }
 }
 
@@ -210,7 +229,7 @@ pub(crate) async fn run(
         why = stopped(stop) => why,
     };
     if let LinkError::ShutDown = why {
-        of.with_queue(Queue::close);
+        of.close();
         // A peer that does not read within the timeout misses the goodbye.
         let _ = timeout(config.close_timeout, &mut writing).await;
     }

@@ -27,6 +27,8 @@ pub(crate) struct Queue {
     was_used: bool,
     /// Whether the frames are for the next link. The writer of the current one gets a `Goodbye`.
     pub(crate) is_for_next_link: bool,
+    /// The number of `TellWith` frames that were queued for this link.
+    pub(crate) tells_with_context: u64,
 }
 
 #[derive(Debug, Default, PartialEq)]

@@ -253,6 +253,15 @@ impl<M> Drop for Forwarder<M> {
             .answering
             .counters()
             .add(LinkCount::MessagesDiscarded, backlog.len() as u64);
+        if let Receiver::Actor(actor) = &self.mailbox.target
+            && !backlog.is_empty()
+        {
+            tracing::warn!(
+                path = %actor.path(), node = %self.mailbox.answering.caller, messages = backlog.len(),
+                "messages from another node were discarded: their link ended while the mailbox was full"
+            );
+        }
+
         // The sending node fails these asks when it loses the link.
         for waiting in backlog {
             if let Message::Decoded(message) = waiting.message {

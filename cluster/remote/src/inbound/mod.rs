@@ -217,7 +217,11 @@ impl InboundLink<'_> {
                 channel,
                 context,
                 payload,
-            } => self.deliver(channel, payload, Some(&context)),
+            } => {
+                let read = &self.answering.pipe.tells_with_context;
+                read.fetch_add(1, Ordering::Relaxed);
+                self.deliver(channel, payload, Some(&context))
+            }
             Frame::TellBegin {
                 channel,
                 bytes,

@@ -16,6 +16,7 @@
 //!   operations that depend on it are notified. The next operation dials again, after a backoff
 //!   that grows with the number of failures.
 
+mod leaving;
 mod locked;
 mod places;
 mod state;
@@ -45,7 +46,7 @@ use super::{
     counters::{LinkCount, LinkCounters},
     deliveries::DeliveryId,
     error::{LinkError, RemoteAskError},
-    frame::{Frame, Nack, SHARED_CHANNEL},
+    frame::{Frame, Nack, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
     lane::Lane,
     links::Shared,
     message::{error_from_wire, next_number},
@@ -287,6 +288,8 @@ impl Peer {
         if state.queue.longest_message_bytes() > message_bytes_max {
             return Err(LinkError::QueuedTooLong);
         }
+
+        state.read_at_shutdown = None;
         if let Phase::Dialing = state.phase {
             state.phase = Phase::Open {
                 since: Instant::now(),
@@ -324,6 +327,7 @@ impl Peer {
             Phase::Open { since } if since.elapsed() >= self.config.backoff_max => 0,
             _ => state.failures.saturating_add(1),
         };
+        state.return_unread(&mut aftermath);
         state.return_unsent_asks(&mut aftermath);
         state.phase = Phase::Idle;
         let messages = state.queue.end();
@@ -349,6 +353,7 @@ impl Peer {
             return;
         }
         if cause == Unsent::NodeDown {
+            state.return_unread(&mut aftermath);
             state.return_unsent_asks(&mut aftermath);
         }
         let had_link = !matches!(state.phase, Phase::Idle);
@@ -460,6 +465,11 @@ impl Peer {
                 channel: SHARED_CHANNEL,
                 ..
             } => self.locked().queue.can_share = true,
+            Frame::Credit {
+                channel: SHUTDOWN_CHANNEL,
+                bytes: read,
+                ..
+            } => self.locked().read_at_shutdown = Some(read),
             Frame::Credit {
                 channel,
                 messages,

@@ -11,6 +11,7 @@ use treewarden_base::env::HashMap;
 use treewarden_runtime::AskError;
 
 use super::{
+    leaving::Unconfirmed,
     places::{Place, Places},
     target::{Target, TargetKey},
 };
@@ -60,6 +61,10 @@ pub(super) struct State {
     pub(super) warned_at: Option<Instant>,
     /// The trials by message type.
     pub(super) trials: HashMap<&'static str, Arc<Trials>>,
+    /// Set during a flush. It collects the tells of links that are lost in the meantime.
+    pub(super) flush: Option<Unconfirmed>,
+    /// Set once the other node has shut down: how many `TellWith` frames of the last link it read.
+    pub(super) read_at_shutdown: Option<u64>,
 }
 
 pub(super) enum Phase {
@@ -91,16 +96,20 @@ pub(super) struct Channel {
     pub(super) credit: SendCredit,
     /// The number of messages sent since the channel was opened.
     pub(super) sent: u64,
+    /// How many of those were asks.
+    pub(super) asked: u64,
     pub(super) line: VecDeque<Waiting>,
     pub(super) is_waiting_for_room: bool,
     /// Whether a fragmented message is being written. Later messages wait for it.
-    is_sending_large: bool,
+    pub(super) is_sending_large: bool,
 }
 
 pub(super) struct AskInFlight {
     pub(super) sink: Sink,
     pub(super) channel: u32,
     pub(super) sequence: u64,
+    /// The position among the link's `TellWith` frames, from 1, if the ask was sent in one.
+    pub(super) position: Option<u64>,
 }
 
 /// Deferred actions that run after the lock is released.
@@ -129,6 +138,8 @@ impl State {
             silence: None,
             warned_at: None,
             trials: HashMap::default(),
+            flush: None,
+            read_at_shutdown: None,
         }
     }
 
@@ -140,6 +151,7 @@ impl State {
             is_closing: false,
             credit: SendCredit::new(),
             sent: 0,
+            asked: 0,
             line: VecDeque::new(),
             is_waiting_for_room: false,
             is_sending_large: false,
@@ -256,6 +268,10 @@ impl State {
         if let Phase::Ended(cause) = self.phase {
             return Err(cause);
         }
+        if self.is_flushing(slot) {
+            return Err(Unsent::ShutDown);
+        }
+
         let asks = outgoing.replies().len();
         if asks > 0 && self.asks.len() + asks > config.asks_max {
             return Err(Unsent::TooManyAsks);
@@ -317,8 +333,10 @@ impl State {
             });
             channel.credit = SendCredit::new();
             channel.sent = 0;
+            channel.asked = 0;
             number
         });
+
         let bytes = payload.len();
         let context = cold.as_ref().and_then(|cold| {
             let context = cold.context.as_ref()?;
@@ -327,6 +345,7 @@ impl State {
                 ..context_to_wire(context, Instant::now())
             })
         });
+        let mut position = None;
         match context {
             context if bytes > FRAGMENT_BYTES => {
                 channel.is_sending_large = true;
@@ -345,20 +364,29 @@ impl State {
                 is_queued
             }
             None => self.queue.push_tell(number, payload),
-            Some(context) => self.queue.push(&Frame::TellWith {
-                channel: number,
-                context,
-                payload: &payload.into_vec(),
-            }),
+            Some(context) => {
+                self.queue.tells_with_context += 1;
+                position = Some(self.queue.tells_with_context);
+                self.queue.push(&Frame::TellWith {
+                    channel: number,
+                    context,
+                    payload: &payload.into_vec(),
+                })
+            }
         };
+
         channel.credit.spend(bytes);
         let sequence = channel.sent;
         channel.sent += 1;
-        for Exported { number: ask, sink } in cold.map_or_else(Vec::new, |cold| cold.replies) {
+
+        let replies = cold.map_or_else(Vec::new, |cold| cold.replies);
+        channel.asked += u64::from(!replies.is_empty());
+        for Exported { number: ask, sink } in replies {
             let in_flight = AskInFlight {
                 sink,
                 channel: number,
                 sequence,
+                position,
             };
             self.asks.insert(ask, in_flight);
             self.silence.get_or_insert(0);
@@ -459,6 +487,7 @@ impl State {
             return;
         };
         self.channel(slot).is_sending_large = false;
+        self.close_if_flushing(slot);
         self.serve_channel(slot, config, aftermath);
     }
 
@@ -506,6 +535,8 @@ impl State {
         cause: Unsent,
         aftermath: &mut Aftermath,
     ) -> Vec<Arc<MonitorInbox>> {
+        self.note_unconfirmed();
+
         self.slot_of_number.clear();
         self.waiting_for_room.clear();
         for channel in self.channels.values_mut() {
@@ -515,17 +546,16 @@ impl State {
             channel.sent = 0;
             channel.is_waiting_for_room = false;
             channel.is_sending_large = false;
-            for waiting in channel.line.drain(..) {
-                aftermath.handed_back.push(waiting.outgoing);
-                aftermath.wakers.extend(waiting.ticket.settle(Err(cause)));
-            }
+            channel.return_waiting(cause, aftermath);
         }
+
         self.idle.clear();
         self.answers.clear();
         self.channels
             .retain(|channel| channel.target.strong_count() > 0);
         self.slot_of_key
             .retain(|_, slot| self.channels.get(*slot).is_some());
+
         let asks = std::mem::take(&mut self.asks);
         let failed = asks
             .into_values()
@@ -536,6 +566,14 @@ impl State {
 }
 
 impl Channel {
+    /// Returns the messages of the waiting senders to them.
+    pub(super) fn return_waiting(&mut self, cause: Unsent, aftermath: &mut Aftermath) {
+        for waiting in self.line.drain(..) {
+            aftermath.handed_back.push(waiting.outgoing);
+            aftermath.wakers.extend(waiting.ticket.settle(Err(cause)));
+        }
+    }
+
     fn can_take(&self) -> bool {
         !self.is_closing && !self.is_sending_large && self.credit.is_left()
     }

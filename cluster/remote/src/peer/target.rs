@@ -23,6 +23,14 @@ pub(crate) struct TargetKey {
     pub(crate) is_endpoint: bool,
 }
 
+impl TargetKey {
+    /// Returns whether the messages are the application's. Treewarden's own protocols, whose names
+    /// have a reserved prefix, and its endpoints have their own ways to recover from a lost link.
+    pub(super) fn is_of_application(&self) -> bool {
+        !self.is_endpoint && !self.message.starts_with("treewarden/")
+    }
+}
+
 /// What all references to one remote actor share.
 pub(crate) struct Target {
     pub(crate) peer: Arc<Peer>,

@@ -8,6 +8,7 @@ mod delivery;
 mod handshake;
 mod hostile;
 mod large;
+mod leaving;
 mod loss;
 mod monitoring;
 mod nesting;

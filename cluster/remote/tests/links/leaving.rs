@@ -1,0 +1,94 @@
+//! A graceful shutdown with messages in flight.
+
+use std::sync::Arc;
+
+use tokio::sync::Semaphore;
+use tracing::Level;
+use treewarden_remote::{LinkCount, RemoteAskError, RemoteTellError};
+use treewarden_runtime::AskError;
+use treewarden_testkit::LogCapture;
+
+use super::support::*;
+
+const BACKLOG: u64 = 1500;
+
+/// Returns a recorder that handles no note until the gate gets permits.
+fn blocked_recorder() -> (Recorder, Arc<Semaphore>) {
+    let gate = Arc::new(Semaphore::new(0));
+    let recorder = Recorder {
+        gate: Some(gate.clone()),
+        ..Recorder::default()
+    };
+    (recorder, gate)
+}
+
+#[tokio::test]
+async fn shutdown_delivers_a_backlog_that_ends_with_a_large_message() {
+    let world = World::default();
+    let spec = Spec {
+        config: Default::default(),
+        ..Spec::default()
+    };
+    let a = Node::start_with(&world, id("a", 1), spec).await;
+    let b = Node::start(&world, "b").await;
+    let (recorder, gate) = blocked_recorder();
+    let local = b.expose("busy", recorder);
+    let busy = a.remote(&b, "busy");
+
+    for number in 0..BACKLOG {
+        soon(busy.tell(Msg::Note(number))).await.unwrap();
+    }
+    soon(busy.tell(Msg::Text("x".repeat(500_000))))
+        .await
+        .unwrap();
+
+    let meanwhile = async {
+        let late = busy.tell(Msg::Note(0)).await;
+        assert!(matches!(late, Err(RemoteTellError::ShutDown(_))));
+        until(|| local.queue_depth() > 1000).await;
+        gate.add_permits(Semaphore::MAX_PERMITS);
+    };
+    soon(async { tokio::join!(biased; a.links.shutdown(), meanwhile) }).await;
+
+    let expected = Vec::from_iter((0..BACKLOG).chain([500_000]));
+    assert_eq!(soon(local.ask(Msg::Noted)).await, Ok(expected));
+}
+
+#[tokio::test]
+async fn both_nodes_report_a_backlog_that_outlasts_the_shutdown() {
+    let log = LogCapture::start(Level::WARN);
+    let (a, b, _) = pair().await;
+    b.expose("busy", blocked_recorder().0);
+    let busy = a.remote(&b, "busy");
+    for number in 0..BACKLOG {
+        soon(busy.tell(Msg::Note(number))).await.unwrap();
+    }
+
+    soon(a.links.shutdown()).await;
+    until(|| b.count(LinkCount::MessagesDiscarded) > 1).await;
+
+    let log = format!("{:?}", log.take());
+    assert!(
+        log.contains("may not have reached their mailboxes"),
+        "{log}"
+    );
+    assert!(log.contains("busy (test/msg)"), "{log}");
+    assert!(log.contains("were discarded"), "{log}");
+}
+
+#[tokio::test]
+async fn only_asks_that_a_leaving_node_has_not_read_are_safe_to_retry() {
+    let limit = std::time::Duration::from_secs(600);
+    let (_a, b, r) = pair().await;
+    let read = r.ask(Msg::Hold).timeout(limit);
+    let unread = async {
+        until(|| b.links.counters().asks_in_hand() == 1).await;
+        b.links.close();
+        r.ask(Msg::Hold).timeout(limit).await
+    };
+
+    let (read, unread) = soon(async { tokio::join!(read, unread) }).await;
+    assert_eq!(read, Err(AskError::Disconnected.into()));
+    assert_eq!(unread, Err(RemoteAskError::NodeDown));
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Err(RemoteAskError::NodeDown));
+}
