@@ -17,7 +17,7 @@ use tokio::{
 };
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
-use treewarden_supervisor::{Backoff, Child, ChildKey, Supervisor, TaskContext, Tree};
+use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, TaskContext, Tree};
 
 use super::{
     kinds::Kinds,
@@ -125,6 +125,8 @@ pub fn host(name: impl Into<Arc<str>>, node: Arc<Node>, kinds: Kinds) -> Child {
             last_tree.clone(),
         )
     })
+    // The placed children have their own shutdown timeouts.
+    .shutdown(Shutdown::SUPERVISOR)
 }
 
 async fn serve(

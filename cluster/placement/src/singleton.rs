@@ -8,20 +8,26 @@ use std::sync::{
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::{
     Node,
+    groups::ClusterGroups,
     singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
 };
 use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent};
-use treewarden_supervisor::{Child, ShutdownReport, Supervisor, TaskContext, Tree};
+use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree};
 
 /// Returns a child that runs a supervision tree while this node is the holder of a singleton.
 ///
-/// Every node runs this child. See [`cluster::singleton`](treewarden_cluster::singleton) for the
-/// election and its guarantees.
+/// The nodes that run this child are the singleton's candidates. See
+/// [`cluster::singleton`](treewarden_cluster::singleton) for the election and its guarantees.
 ///
 /// `make` builds the tree for each term. The tree is a separate root beside the tree of this child.
 /// If it exits on its own, this child fails with the same reason and is restarted by its
-/// supervisor. The singleton stays on this node, which is still the oldest. A restarted child waits
-/// until its previous tree has exited.
+/// supervisor. The singleton stays on this node if that happens within the margin. A restarted child
+/// waits until its previous tree has exited.
+///
+/// An actor of the tree can [register](ClusterGroups::register) a cluster-wide name when it starts.
+/// That succeeds even if the entry of its predecessor is still visible.
+///
+/// Like a supervisor, this child has no shutdown timeout, so each child of the tree gets its own.
 ///
 /// When the singleton moves, the tree is shut down gracefully before the election is told that the
 /// work has stopped. For an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive)
@@ -53,9 +59,10 @@ pub fn child(
     let make = Arc::new(make);
     let last_tree = LastTree::default();
     Child::task(name.clone(), move |cx| {
-        let election = node.singleton(&name, config.clone());
-        serve(cx, election, make.clone(), last_tree.clone())
+        let election = node.singleton_of_tree(&name, config.clone());
+        serve(cx, election, node.groups(), make.clone(), last_tree.clone())
     })
+    .shutdown(Shutdown::SUPERVISOR)
 }
 
 /// A guard for a tree that a task runs. Dropping it kills the tree, unless it was shut down.
@@ -128,13 +135,19 @@ impl LastTree {
 async fn serve(
     cx: TaskContext,
     mut election: SingletonElection,
+    groups: ClusterGroups,
     make: Arc<impl Fn(Term) -> Supervisor>,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
-    last_tree.ended().await;
-    cx.ready();
+    tokio::select! {
+        biased;
+        () = last_tree.ended() => cx.ready(),
+        () = cx.cancelled() => return Ok(()),
+    }
+
     let system = cx.system().clone();
     let mut tree = TreeGuard(None);
+    let mut name_precedence = None;
     let held = Held::show(&system, &election);
     loop {
         tokio::select! {
@@ -145,11 +158,17 @@ async fn serve(
                     system.emit_event(|| {
                         SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
                     });
+
+                    // The mark comes first, because an actor may register as soon as it is launched.
+                    let supervisor = make(term);
+                    name_precedence = Some(groups.mark_singleton_tree(&supervisor.root_path()));
+
                     // Do not wait for the start, because a stop may arrive before it completes.
-                    last_tree.set(tree.0.insert(make(term).launch(&system)?));
+                    last_tree.set(tree.0.insert(supervisor.launch(&system)?));
                     held.set(true);
                 }
                 Some(SingletonCommand::Stop) => {
+                    drop(name_precedence.take());
                     stop(&mut tree, &election).await;
                     held.set(false);
                     let path = format!("singleton/{}", election.name());
@@ -173,8 +192,11 @@ async fn serve(
             () = cx.cancelled() => break,
         }
     }
-    stop(&mut tree, &election).await;
-    election.stopped();
+
+    if tree.0.is_some() {
+        stop(&mut tree, &election).await;
+    }
+    election.resign();
     Ok(())
 }
 

@@ -138,7 +138,7 @@ impl Foundation {
             node = node.admission(admission.clone());
             boots = Some((admission, database.service.clone()));
         }
-        let node = Arc::new(Node::start(system, node).await?);
+        let node = Arc::new(Node::start(system, node.stopped_by_owner()).await?);
         dir.record().await?;
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;

@@ -96,7 +96,8 @@ pub(super) async fn start(
     let policy = registry::ByDatabase::default();
     let start = async |node: NodeConfig| {
         let node = node.relay_links().admission(policy.trust.clone());
-        let started = Node::start(system, node.policy(policy.clone())).await;
+        let node = node.policy(policy.clone()).stopped_by_owner();
+        let started = Node::start(system, node).await;
         started.map(Arc::new)
     };
     let node = match given {

@@ -12,7 +12,9 @@ use super::run::Command;
 use super::socket::SocketsGuard;
 use super::view::{SharedView, View, lock};
 use crate::datagram::{Key, Refusals};
-use crate::swim::{Event, Machine, MemberInfo, Metadata, NodeId, NodeName, Notice, State, Stats};
+use crate::swim::{
+    Candidacy, Event, Machine, MemberInfo, Metadata, NodeId, NodeName, Notice, State, Stats,
+};
 
 /// The counters of an agent. They never decrease.
 ///
@@ -331,6 +333,18 @@ impl AgentHandle {
     #[doc(hidden)]
     pub async fn note_epoch(&self, epoch: u64) {
         let _ = self.commands.send(Command::Epoch(epoch)).await; // The agent may have stopped.
+    }
+
+    /// Publishes the singletons for which this node is a candidate.
+    #[doc(hidden)]
+    pub async fn set_candidacies(&self, all: Vec<Candidacy>) {
+        let _ = self.commands.send(Command::Candidacies(all)).await; // The agent may have stopped.
+    }
+
+    /// Returns whether this boot has ever known another member.
+    #[doc(hidden)]
+    pub fn has_met_a_member(&self) -> bool {
+        lock(&self.view).has_met_a_member
     }
 
     /// Returns the agent's counters.

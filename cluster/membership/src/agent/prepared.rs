@@ -82,6 +82,8 @@ impl Prepared {
             random_u64()?,
         )
         .map_err(AgentError::Settings)?;
+        machine.start_without_candidacies();
+
         let known = config.seeds.iter().filter_map(Seed::addr).map(canonical);
         let known: Vec<SocketAddr> = known.collect();
         let patience = machine.config().contact_interval * ALONE_INTERVALS;

@@ -20,6 +20,8 @@ pub(super) struct View {
     pub(super) my_metadata_changed: watch::Sender<()>,
     /// The greatest singleton epoch that this node knows.
     pub(super) epoch_seen: u64,
+    /// Whether this boot has known another member, even one that is forgotten by now.
+    pub(super) has_met_a_member: bool,
     members: BTreeMap<NodeName, MemberInfo>,
     /// An index of `members` by boot, for readers that need only the oldest members.
     by_age: BTreeSet<(BootUid, NodeName)>,
@@ -33,6 +35,7 @@ impl View {
             my_metadata: machine.record().metadata.clone(),
             my_metadata_changed: watch::Sender::new(()),
             epoch_seen: machine.epoch_seen(),
+            has_met_a_member: false,
             members: BTreeMap::new(),
             by_age: BTreeSet::new(),
         }
@@ -40,6 +43,8 @@ impl View {
 
     /// Sets the row of a name, or removes it if `row` is `None`.
     pub(super) fn set(&mut self, name: &NodeName, row: Option<MemberInfo>) {
+        self.has_met_a_member |= row.is_some();
+
         let boot = row.as_ref().map(|row| row.id.boot);
         let before = match row {
             Some(row) => self.members.insert(name.clone(), row),
@@ -58,6 +63,7 @@ impl View {
     }
 
     pub(super) fn clear(&mut self) {
+        self.has_met_a_member = false;
         self.members.clear();
         self.by_age.clear();
     }

@@ -70,6 +70,7 @@
 
 mod address;
 mod broadcasts;
+mod candidacy;
 mod claim;
 mod config;
 mod event;
@@ -87,6 +88,8 @@ pub mod wire;
 
 #[doc(hidden)]
 pub use address::{canonical, for_ipv6_socket};
+#[doc(hidden)]
+pub use candidacy::Candidacy;
 pub use claim::{Claim, DownReason, INCARNATION_MAX, State, Update};
 pub use config::{Config, ConfigError, Lifeguard, PACKET_BYTES_MIN};
 pub use event::{Event, MemberInfo, Stats, StreamCall, Transmit};

@@ -13,6 +13,14 @@ pub const ENTRIES_MAX: usize = 4096;
 /// The maximum length of a group name or a cluster-wide name, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 200;
 
+/// The claim time of a name of a running singleton. It precedes every reading of a clock, so the
+/// claim wins on nodes of all releases.
+pub(super) const CLAIMED_BY_SINGLETON: u64 = 0;
+
+/// A bit that is set in the claim times of a node that was declared down. Its names were free in
+/// the meantime, so its claims must lose against those of the other nodes.
+pub(super) const CLAIMED_BEFORE_REJOIN: u64 = 1 << 63;
+
 /// The location of an actor: one boot of a node, and the name under which that node exposes it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Address {

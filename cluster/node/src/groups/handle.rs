@@ -16,7 +16,7 @@ use treewarden_runtime::{ActorRef, MonitorEvent};
 
 use super::{
     change::Change,
-    entry::{Address, Found, GroupError},
+    entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     reference::ClusterRef,
     replica::Replica,
 };
@@ -38,10 +38,68 @@ pub(crate) struct Directory {
 
 pub(super) struct State {
     pub(super) replica: Replica,
-    /// The local actors that have or had entries, by target. Each value is an `ActorRef<M>`.
-    locals: HashMap<String, Arc<dyn Any + Send + Sync>>,
+    /// The local actors that have or had entries, by target.
+    locals: HashMap<String, Arc<dyn LocalActor>>,
+    /// The paths of the singleton trees that run on this node, each with a trailing slash.
+    singleton_trees: Vec<String>,
     /// `None` after the node has stopped.
     changes: Option<broadcast::Sender<Change>>,
+}
+
+/// An `ActorRef` of any message type.
+trait LocalActor: Any + Send + Sync {
+    fn is_gone(&self) -> bool;
+}
+
+impl<M: Send + 'static> LocalActor for ActorRef<M> {
+    fn is_gone(&self) -> bool {
+        ActorRef::is_gone(self)
+    }
+}
+
+impl State {
+    /// Returns whether this is a local actor that is gone. The task that removes its entries may
+    /// run later than a caller that has awaited `closed`.
+    fn is_gone(&self, address: &Address) -> bool {
+        address.node == *self.replica.id()
+            && self
+                .locals
+                .get(&address.target)
+                .is_some_and(|actor| actor.is_gone())
+    }
+
+    fn register(&mut self, name: &str, target: &str, path: &str) -> Result<(), GroupError> {
+        let claimant = self.replica.local_claimant(name);
+        if claimant.is_some_and(|claimant| self.is_gone(&self.replica.at(claimant))) {
+            self.replica.unregister(name);
+        }
+
+        let is_singleton = self
+            .singleton_trees
+            .iter()
+            .any(|tree| path.starts_with(tree));
+        let claimed_ms = if is_singleton {
+            CLAIMED_BY_SINGLETON
+        } else {
+            clock_ms()
+        };
+        self.replica.register(name, target, claimed_ms)
+    }
+}
+
+/// Marks a tree as a running singleton until it is dropped.
+struct SingletonTree {
+    directory: Arc<Directory>,
+    prefix: String,
+}
+
+impl Drop for SingletonTree {
+    fn drop(&mut self) {
+        let trees = &mut self.directory.locked().singleton_trees;
+        if let Some(position) = trees.iter().position(|tree| *tree == self.prefix) {
+            trees.swap_remove(position);
+        }
+    }
 }
 
 impl Directory {
@@ -50,6 +108,7 @@ impl Directory {
             state: Mutex::new(State {
                 replica,
                 locals: HashMap::new(),
+                singleton_trees: Vec::new(),
                 changes: Some(broadcast::Sender::new(CHANGES_KEPT)),
             }),
             wake: Notify::new(),
@@ -148,7 +207,7 @@ impl ClusterGroups {
         group: &str,
         actor: &ActorRef<M>,
     ) -> Result<(), GroupError> {
-        self.enter(actor, |replica, target| replica.join(group, target))
+        self.enter(actor, |state, target| state.replica.join(group, target))
     }
 
     /// Removes a local actor from a group, and returns whether it was a member.
@@ -164,6 +223,10 @@ impl ClusterGroups {
     /// older node wins. The other claim is withdrawn, and its node receives [`Change::NameLost`]. A
     /// name is therefore a way to find an actor, and not a lock.
     ///
+    /// A node that was declared down loses each name that another node has registered since. An
+    /// actor in the tree of a running `singleton::child` takes its name from any other node, and
+    /// does not lose it.
+    ///
     /// # Errors
     ///
     /// See [`GroupError`]. A name whose node is unreachable stays taken until that node is down.
@@ -172,9 +235,20 @@ impl ClusterGroups {
         name: &str,
         actor: &ActorRef<M>,
     ) -> Result<(), GroupError> {
-        self.enter(actor, |replica, target| {
-            replica.register(name, target, clock_ms())
-        })
+        let path = actor.path();
+        self.enter(actor, |state, target| state.register(name, target, &path))
+    }
+
+    /// Gives precedence to the names that actors below `path` register, until the result is dropped.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn mark_singleton_tree(&self, path: &str) -> impl Send + use<> {
+        let prefix = format!("{path}/");
+        self.directory.locked().singleton_trees.push(prefix.clone());
+        SingletonTree {
+            directory: self.directory.clone(),
+            prefix,
+        }
     }
 
     /// Removes the name of a local actor, and returns whether a local actor held it.
@@ -186,7 +260,10 @@ impl ClusterGroups {
     /// the same view return the same order.
     #[must_use]
     pub fn addresses(&self, group: &str) -> Vec<Found> {
-        self.directory.locked().replica.group(group)
+        let state = self.directory.locked();
+        let mut members = state.replica.group(group);
+        members.retain(|found| !state.is_gone(&found.address));
+        members
     }
 
     /// Returns references to the reachable members of a group.
@@ -211,7 +288,9 @@ impl ClusterGroups {
     /// Returns the location of the actor with this name.
     #[must_use]
     pub fn whereis(&self, name: &str) -> Option<Found> {
-        self.directory.locked().replica.name(name)
+        let state = self.directory.locked();
+        let holder = state.replica.name(name);
+        holder.filter(|found| !state.is_gone(&found.address))
     }
 
     /// Returns a reference to the actor with this name. The reference stays with that actor, so
@@ -256,7 +335,7 @@ impl ClusterGroups {
         let links = self.directory.links()?;
         let address = &found.address;
         if links.id() == address.node {
-            let local = {
+            let local: Arc<dyn Any> = {
                 let state = self.directory.locked();
                 state.locals.get(&address.target)?.clone()
             };
@@ -272,7 +351,7 @@ impl ClusterGroups {
     fn enter<M: RemoteMessage>(
         &self,
         actor: &ActorRef<M>,
-        act: impl FnOnce(&mut Replica, &str) -> Result<(), GroupError>,
+        act: impl FnOnce(&mut State, &str) -> Result<(), GroupError>,
     ) -> Result<(), GroupError> {
         let target = target_of(actor);
         self.directory.with(|state| {
@@ -283,7 +362,7 @@ impl ClusterGroups {
                 state.locals.insert(target.clone(), Arc::new(actor.clone()));
                 self.watch(&links, &target, actor);
             }
-            act(&mut state.replica, &target)
+            act(state, &target)
         })?;
         self.directory.wake.notify_one();
         Ok(())

@@ -13,7 +13,10 @@ use treewarden_base::sort;
 use treewarden_base::sorted::SortedMap;
 
 use super::change::Change;
-use super::entry::{Address, ENTRIES_MAX, Found, GroupError, Key, Standing, check_topic};
+use super::entry::{
+    Address, CLAIMED_BEFORE_REJOIN, CLAIMED_BY_SINGLETON, ENTRIES_MAX, Found, GroupError, Key,
+    Standing, check_topic,
+};
 use super::gossip::Gossip;
 use super::versioned_entries::{Applied, Delta, VersionedEntries};
 use crate::membership::{NodeId, Rng};
@@ -65,6 +68,10 @@ impl Replica {
         }
     }
 
+    pub(crate) fn id(&self) -> &NodeId {
+        &self.me
+    }
+
     /// Returns the number of deltas that were rejected because they exceeded a limit.
     pub(crate) fn refused(&self) -> u64 {
         self.refused
@@ -101,10 +108,17 @@ impl Replica {
         &mut self,
         name: &str,
         target: &str,
-        clock_ms: u64,
+        claimed_ms: u64,
     ) -> Result<(), GroupError> {
         check_topic(name)?;
-        match self.holder(name) {
+
+        // The entry of a singleton's predecessor may still be visible, and must not block it.
+        let rival = match self.local_claimant(name) {
+            Some(claimant) => Some(self.at(claimant)),
+            None if claimed_ms == CLAIMED_BY_SINGLETON => None,
+            None => self.holder(name),
+        };
+        match rival {
             Some(holder) if holder == self.at(target) => return Ok(()),
             Some(holder) => {
                 return Err(GroupError::NameTaken {
@@ -114,14 +128,23 @@ impl Replica {
             }
             None => {}
         }
+
         self.check_room()?;
         let key = Key::Name {
             name: name.to_owned(),
         };
         self.hold(target, &key);
-        self.mine.set(key, target.to_owned(), clock_ms);
+        self.mine.set(key, target.to_owned(), claimed_ms);
         self.settle_name(name);
         Ok(())
+    }
+
+    /// Returns the target of the local actor that claims a name.
+    pub(crate) fn local_claimant(&self, name: &str) -> Option<&str> {
+        let key = Key::Name {
+            name: name.to_owned(),
+        };
+        Some(&self.mine.entry(&key)?.target)
     }
 
     pub(crate) fn unregister(&mut self, name: &str) -> bool {
@@ -306,7 +329,7 @@ impl Replica {
     }
 
     /// Switches to a new boot. All other members are forgotten, and this node keeps its own
-    /// entries.
+    /// entries. It loses the names that other nodes have registered in the meantime.
     pub(crate) fn begin_boot(&mut self, me: NodeId) {
         if me == self.me {
             return;
@@ -331,9 +354,20 @@ impl Replica {
                     let member = self.at(&target);
                     self.changes.push_back(Change::Joined { group, member });
                 }
-                Key::Name { name } => self.settle_name(&name),
+                Key::Name { name } => self.demote_claim(&name),
             }
         }
+    }
+
+    fn demote_claim(&mut self, name: &str) {
+        let key = Key::Name {
+            name: name.to_owned(),
+        };
+        if let Some(claim) = self.mine.entry(&key).cloned() {
+            self.mine
+                .set(key, claim.target, claim.claimed_ms | CLAIMED_BEFORE_REJOIN);
+        }
+        self.settle_name(name);
     }
 
     fn forget(&mut self, node: &NodeId) {
@@ -362,7 +396,7 @@ impl Replica {
     }
 
     /// Emits a change if the name has a new holder, and withdraws this node's claim if it is not
-    /// the oldest.
+    /// the oldest. The claim of a singleton stays, and takes effect when its predecessor's is gone.
     fn settle_name(&mut self, name: &str) {
         let holder = self.holder(name);
         let key = Key::Name {
@@ -370,6 +404,7 @@ impl Replica {
         };
         if let (Some(holder), Some(claim)) = (&holder, self.mine.entry(&key))
             && holder.node != self.me
+            && claim.claimed_ms != CLAIMED_BY_SINGLETON
         {
             let loser = self.at(&claim.target);
             self.take_mine(&key);

@@ -49,6 +49,7 @@ pub struct NodeConfig {
     pub(super) security: Option<LinkSecurity>,
     pub(super) gate: Option<Gate>,
     pub(super) is_secondary: bool,
+    pub(super) is_stopped_by_owner: bool,
     pub(super) consensus: Option<ConsensusSettings>,
     /// The file that this configuration was read from.
     #[cfg(feature = "file")]
@@ -90,6 +91,7 @@ impl NodeConfig {
             security: None,
             gate: None,
             is_secondary: false,
+            is_stopped_by_owner: false,
             consensus: None,
             #[cfg(feature = "file")]
             file: super::file::Origin::default(),
@@ -111,6 +113,10 @@ impl NodeConfig {
     }
 
     /// Adds addresses at which to find the cluster. One live seed is enough.
+    ///
+    /// Give every node the same list, which may include the node itself. A node with seeds runs no
+    /// singleton until it has met another member. A node without seeds is a cluster of its own until
+    /// another node contacts it, so after a restart it can run a second instance of a singleton.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = impl Into<Seed>>) -> Self {
         self.seeds.extend(seeds.into_iter().map(Into::into));
         self
@@ -237,6 +243,13 @@ impl NodeConfig {
     /// actions that declare its members down.
     pub fn secondary(mut self) -> Self {
         self.is_secondary = true;
+        self
+    }
+
+    /// Keeps `supervisor::run` from holding the node, because its owner decides when it leaves.
+    #[doc(hidden)]
+    pub fn stopped_by_owner(mut self) -> Self {
+        self.is_stopped_by_owner = true;
         self
     }
 

@@ -24,16 +24,13 @@ use std::{
     net::SocketAddr,
     pin::Pin,
     sync::{
-        Arc, Weak,
-        atomic::{AtomicU64, Ordering},
+        Arc, OnceLock, Weak,
+        atomic::{AtomicBool, Ordering},
     },
     time::Duration,
 };
 
-use tokio::{
-    sync::{mpsc, watch},
-    time::timeout,
-};
+use tokio::{sync::mpsc, time::timeout};
 use treewarden_base::env::net::{TcpListener, UdpSocket};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::task;
@@ -49,7 +46,7 @@ use crate::{
         ExposeError, LinkConfig, LinkCounters, LinkIdentity, LinkKeys, Links, LinksError,
         RemoteMessage, RemoteRef,
     },
-    singleton::{ActiveWork, SingletonElection, SingletonOptions},
+    singleton::{Elections, SingletonElection, SingletonOptions},
     transport::{Credentials, Gate, GatedLinks, Tcp, Tls, Transport},
 };
 
@@ -71,9 +68,6 @@ const PORT_ATTEMPTS_MAX: usize = 16;
 /// The capacity of the queue of incoming gossip streams. Further streams are closed.
 const CONVERSATIONS_WAITING_MAX: usize = 16;
 
-/// How long a leave waits for the singletons to stop.
-const HAND_OVER_TIME_MAX: Duration = Duration::from_secs(10);
-
 /// The timeout of a leave. The leave is gossiped within the preset's `leave_linger`.
 const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
 
@@ -84,6 +78,8 @@ const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
 ///
 /// Dropping the node without [`shutdown`](Self::shutdown) looks like a crash to the other nodes. It
 /// releases its ports immediately, so a restarted child can start a new node at the same address.
+/// The exception is a node that is started in the `start` future of `supervisor::run`. It runs
+/// without a handle, and shuts down gracefully after the program's trees.
 ///
 /// ```no_run
 /// # use serde::{Deserialize, Serialize};
@@ -114,7 +110,8 @@ const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub struct Node {
     inner: Arc<Inner>,
-    _attachment: RootAttachment,
+    /// `None` only during the drop.
+    attachment: Option<RootAttachment>,
 }
 
 struct Inner {
@@ -123,15 +120,15 @@ struct Inner {
     links: Links,
     agent: AgentHandle,
     local_addr: SocketAddr,
-    /// Whether the node has no seeds, and so waits for other nodes to contact it.
-    founds: bool,
     /// See [`NodeConfig::secondary`].
     is_secondary: bool,
     seeds: setup::Seeds,
-    /// The number of leaves in progress. While it is above zero, the node runs no singletons.
-    leaving: watch::Sender<usize>,
-    active_work: Arc<ActiveWork>,
-    elections_made: AtomicU64,
+    elections: Elections,
+    is_stopped_by_owner: bool,
+    /// Whether `supervisor::run` keeps this node running, and will shut it down.
+    is_held: AtomicBool,
+    /// Keeps a held node attached to its system after its handle was dropped.
+    attachment: OnceLock<RootAttachment>,
     directory: Arc<Directory>,
     consensus: Option<consensus::Kept>,
     /// `None` if the links are not encrypted.
@@ -180,6 +177,7 @@ impl Node {
 
         let metadata = config.metadata_at(local_addr);
         let is_secondary = config.is_secondary;
+        let is_stopped_by_owner = config.is_stopped_by_owner;
         let has_relays = config.has_relays;
         let admission = config.admission.clone();
         let founds = config.seeds.is_empty();
@@ -237,17 +235,17 @@ impl Node {
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");
         let inner = Arc::new(Inner {
+            elections: Elections::new(system, &cluster, &agent, founds),
             system: system.clone(),
             cluster,
             links,
             agent,
             local_addr,
-            founds,
             seeds,
             is_secondary,
-            leaving: watch::Sender::new(0),
-            active_work: Arc::default(),
-            elections_made: AtomicU64::new(0),
+            is_stopped_by_owner,
+            is_held: AtomicBool::new(false),
+            attachment: OnceLock::new(),
             directory: directory.clone(),
             consensus,
             credentials,
@@ -276,7 +274,7 @@ impl Node {
         task::spawn(look_at_suspects(Arc::downgrade(&inner), suspicions));
         let root: Weak<dyn Root> = Arc::downgrade(&inner) as Weak<dyn Root>;
         Ok(Self {
-            _attachment: system.attach_root(root),
+            attachment: Some(system.attach_root(root)),
             inner,
         })
     }
@@ -407,8 +405,8 @@ impl Node {
 
     // Singletons and consensus.
 
-    /// Joins the election for the singleton `name`, which runs on the oldest member with the
-    /// configured role.
+    /// Joins the election for the singleton `name`, which runs on the oldest member that has joined
+    /// this election and has the configured role.
     ///
     /// Every candidate node calls this once for each singleton, with the same configuration, and
     /// follows the [commands](SingletonElection::next) of the election. `config` is a
@@ -419,17 +417,14 @@ impl Node {
     ///
     /// Panics outside a tokio runtime.
     pub fn singleton(&self, name: &str, config: impl Into<SingletonOptions>) -> SingletonElection {
-        let inner = &self.inner;
-        let number = inner.elections_made.fetch_add(1, Ordering::Relaxed);
-        let office = (inner.leaving.subscribe(), inner.active_work.clone(), number);
-        let name = (&*inner.cluster, name);
-        SingletonElection::new(
-            name,
-            inner.agent.clone(),
-            inner.founds,
-            config.into(),
-            office,
-        )
+        SingletonElection::new(&self.inner.elections, name, config.into())
+    }
+
+    /// Like [`singleton`](Self::singleton), for work that is a supervision tree. A leave waits for
+    /// it as long as the shutdown timeouts of its children allow.
+    #[doc(hidden)]
+    pub fn singleton_of_tree(&self, name: &str, options: SingletonOptions) -> SingletonElection {
+        SingletonElection::for_tree(&self.inner.elections, name, options)
     }
 
     /// Returns the configuration of the Raft store, for `treewarden-consensus`. If it is configured
@@ -442,10 +437,10 @@ impl Node {
 
     // Shutdown.
 
-    /// Stops this node's singletons, leaves the cluster, and waits until the leave has been
-    /// gossiped.
+    /// Stops this node's singletons, delivers its accepted tells, leaves the cluster, and waits until
+    /// the leave has been gossiped.
     ///
-    /// The other nodes then close their links to this node, so queued messages may be lost. Prefer
+    /// The other nodes then close their links to this node, so queued replies may be lost. Prefer
     /// [`shutdown`](Self::shutdown), which sends them first.
     ///
     /// # Errors
@@ -454,21 +449,28 @@ impl Node {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped before the singletons have stopped, the node stays in the cluster
-    /// and restarts them.
+    /// If the future is dropped before the tells are delivered, the node stays in the cluster and
+    /// restarts its singletons.
     pub async fn leave(&self) -> Result<(), CallError> {
+        let handed_over = self.inner.elections.hand_over().await;
+        let _flush = self.inner.links.flush().await;
+
         // From here on, the node leaves even if this future is dropped.
-        self.inner.hand_over().await.for_good();
+        handed_over.make_permanent();
         let left = self.inner.agent.leave().await;
         if matches!(left, Err(CallError::Refused(_))) {
             // The node was already declared down, and may rejoin.
-            drop(HandedOver(&self.inner.leaving));
+            self.inner.elections.resume();
         }
         left
     }
 
-    /// Shuts down gracefully: stops the singletons, writes the queued messages, closes the links,
+    /// Shuts down gracefully: stops the singletons, delivers the accepted tells, closes the links,
     /// and leaves the cluster.
+    ///
+    /// A `singleton::child` has the shutdown timeouts of its tree, and other singletons have 10
+    /// seconds. Tells then have 10 seconds by default to reach their mailboxes, and a warning
+    /// reports the rest; see [`Links::shutdown`].
     ///
     /// Asks in flight in both directions fail with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
@@ -479,6 +481,13 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
+        if self.inner.is_held.load(Ordering::SeqCst) {
+            if let Some(attachment) = self.attachment.take() {
+                self.inner.attachment.get_or_init(|| attachment);
+            }
+            return;
+        }
+
         // A system that is shutting down holds the node until it has left the cluster.
         if !self.inner.system.is_closed() {
             self.inner.abort();
@@ -489,22 +498,6 @@ impl Drop for Node {
 impl Drop for Inner {
     fn drop(&mut self) {
         self.abort();
-    }
-}
-
-/// A guard that keeps this node from running singletons. If the node does not leave after all,
-/// dropping the guard lets it resume them, because other members would not take over.
-struct HandedOver<'n>(&'n watch::Sender<usize>);
-
-impl HandedOver<'_> {
-    fn for_good(self) {
-        std::mem::forget(self);
-    }
-}
-
-impl Drop for HandedOver<'_> {
-    fn drop(&mut self) {
-        self.0.send_modify(|leaving| *leaving -= 1);
     }
 }
 
@@ -520,22 +513,8 @@ impl Inner {
         self.credentials.as_ref()?.ends_at()
     }
 
-    /// Stops the singletons, so that other members can start them as soon as they learn of the
-    /// leave.
-    async fn hand_over(&self) -> HandedOver<'_> {
-        self.leaving.send_modify(|leaving| *leaving += 1);
-        let handed_over = HandedOver(&self.leaving);
-        if timeout(HAND_OVER_TIME_MAX, self.active_work.all_stopped())
-            .await
-            .is_err()
-        {
-            tracing::warn!("a singleton did not stop in time; the node is leaving anyway");
-        }
-        handed_over
-    }
-
     async fn end(&self) {
-        self.hand_over().await.for_good();
+        self.elections.hand_over().await.make_permanent();
         self.links.shutdown().await;
         match timeout(LEAVE_TIME_MAX, self.agent.leave()).await {
             Ok(Ok(())) => {}
@@ -550,6 +529,10 @@ impl Inner {
 }
 
 impl Root for Inner {
+    fn hold(&self) -> bool {
+        !self.is_stopped_by_owner && !self.is_held.swap(true, Ordering::SeqCst)
+    }
+
     fn setups(self: Arc<Self>) -> Vec<Setup> {
         if self.is_secondary {
             Vec::new()

@@ -137,7 +137,7 @@ impl Inner {
         // After a timeout, the remaining asks are reported in `asks_left`.
         let _ = tokio::time::timeout(timeout, all_answered).await;
         // Stop the singletons only now, because other members start them only after the leave.
-        let _handed_over = self.hand_over().await;
+        let _handed_over = self.elections.hand_over().await;
         let asks_left = self.links.counters().asks_in_hand();
         self.end().await;
         Drained { asks_left }

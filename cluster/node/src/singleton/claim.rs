@@ -19,7 +19,7 @@ use treewarden_base::lease::Token;
 use treewarden_base::task;
 use treewarden_leases::hold::{Held, hold};
 
-use super::election::ActiveWork;
+use super::elections::ActiveWork;
 use super::machine::Machine;
 use super::options::Right;
 use super::reserve::Reserve;

@@ -1,7 +1,7 @@
 //! [`SingletonElection`], which tells an application when to start and stop a singleton.
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -9,14 +9,16 @@ use tokio::time::Instant;
 use treewarden_base::sort;
 use treewarden_base::task;
 
+use super::candidates::{Candidacies, Participation};
 use super::claim::Claim;
+use super::elections::{ActiveWork, Elections};
 use super::machine::{Machine, SingletonCommand, Term, Voter, age};
 use super::options::SingletonOptions;
 use super::quorum_contact::{Part, QuorumContact};
 use super::reserve::Reserve;
+use super::vacancy::Vacancy;
 use crate::agent::{AgentHandle, Events, wall_clock};
-use crate::membership::{MemberInfo, NodeId, State};
-use treewarden_base::sync::MutexExt;
+use crate::membership::{Candidacy, DownReason, MemberInfo, NodeId, State};
 
 /// The minimum interval at which a member handles membership events unless it is one of the two
 /// oldest candidates.
@@ -44,13 +46,13 @@ const BYSTANDERS_PAUSE: Duration = Duration::from_millis(50);
 /// ```
 pub struct SingletonElection {
     name: Arc<str>,
+    /// The hash of the name, by which members publish their candidacy.
+    hash: u32,
     agent: AgentHandle,
     events: Events,
     /// Signals changes of this node's metadata, which includes its roles.
     metadata: watch::Receiver<()>,
     machine: Machine,
-    /// The latest boot of this node that has found other members.
-    joined_as: Option<NodeId>,
     contact: QuorumContact,
     /// Until when membership events are deferred, if this node is not one of the oldest candidates.
     rests_until: Option<Instant>,
@@ -60,73 +62,56 @@ pub struct SingletonElection {
     leaving: watch::Receiver<usize>,
     has_ended: bool,
     active_work: Arc<ActiveWork>,
+    /// Set if the work is a supervision tree.
+    active_trees: Option<Arc<ActiveWork>>,
+    /// Whether the application was told to start, and has not yet reported that it has stopped.
+    is_running: bool,
+    candidacies: Candidacies,
+    vacancy: Vacancy,
     number: u64,
     /// The lease that the holder needs, if the singleton is exclusive.
     claim: Option<Claim>,
 }
 
-/// The singletons of a node that must stop before it can leave.
-#[derive(Debug, Default)]
-pub(crate) struct ActiveWork {
-    working: Mutex<Vec<u64>>,
-    changed: watch::Sender<()>,
-}
-
-impl ActiveWork {
-    pub(super) fn set(&self, number: u64, works: bool) {
-        let mut working = self.working.locked();
-        working.retain(|other| *other != number);
-        if works {
-            working.push(number);
-        }
-        drop(working);
-        self.changed.send_replace(());
-    }
-
-    /// Resolves when no singleton is running.
-    pub(crate) async fn all_stopped(&self) {
-        let mut changed = self.changed.subscribe();
-        loop {
-            let is_empty = {
-                let working = self.working.locked();
-                working.is_empty()
-            };
-            if is_empty || changed.changed().await.is_err() {
-                return;
-            }
-        }
-    }
-}
-
 impl SingletonElection {
-    pub(crate) fn new(
-        (cluster, name): (&str, &str),
-        agent: AgentHandle,
-        founds: bool,
-        SingletonOptions { config, right }: SingletonOptions,
-        (leaving, active_work, number): (watch::Receiver<usize>, Arc<ActiveWork>, u64),
-    ) -> Self {
+    pub(crate) fn new(node: &Elections, name: &str, options: SingletonOptions) -> Self {
+        let SingletonOptions { config, right } = options;
+        let number = node.next_number();
         let claim = right.map(|right| {
             let reserve = Reserve::new(&config, right.ttl);
-            Claim::new(right, reserve, (cluster, name), number)
+            Claim::new(right, reserve, (&node.cluster, name), number)
         });
-        Self {
+
+        let election = Self {
             name: name.into(),
-            events: agent.subscribe(),
-            metadata: agent.metadata_changes(),
-            joined_as: None,
-            contact: QuorumContact::new(agent.clone(), config.contact),
-            agent,
+            hash: Candidacy::hash(name),
+            events: node.agent.subscribe(),
+            metadata: node.agent.metadata_changes(),
+            contact: QuorumContact::new(node.agent.clone(), config.contact),
+            agent: node.agent.clone(),
+            vacancy: Vacancy::new(&node.system, name, &config),
             machine: Machine::new(config),
             rests_until: None,
-            founds,
+            founds: node.founds,
             started: Instant::now(),
-            leaving,
+            leaving: node.leaving.subscribe(),
             has_ended: false,
-            active_work,
+            active_work: node.active_work.clone(),
+            active_trees: None,
+            is_running: false,
+            candidacies: node.candidacies.clone(),
             number,
             claim,
-        }
+        };
+        election.publish();
+        election
+    }
+
+    /// Creates an election whose work is a supervision tree.
+    pub(crate) fn for_tree(node: &Elections, name: &str, options: SingletonOptions) -> Self {
+        let mut election = Self::new(node, name, options);
+        election.active_trees = Some(node.active_trees.clone());
+        election
     }
 
     /// Returns the name of the singleton.
@@ -135,7 +120,7 @@ impl SingletonElection {
         &self.name
     }
 
-    /// Returns the role that a candidate needs, or `None` if every member is a candidate.
+    /// Returns the role that a candidate needs, or `None` if it needs none.
     #[must_use]
     pub fn role(&self) -> Option<&str> {
         self.machine.config().role.as_deref()
@@ -150,7 +135,7 @@ impl SingletonElection {
     /// Returns the member that runs the singleton according to this node's view, which can be this
     /// node.
     ///
-    /// This is the oldest member with the role that is not down. It may not have started the work
+    /// This is the oldest candidate that is not down. It may not have started the work
     /// yet. For an [exclusive](super::SingletonConfig::exclusive) singleton, another member may be
     /// standing in, and only that member knows.
     #[must_use]
@@ -162,13 +147,15 @@ impl SingletonElection {
         host
     }
 
-    /// Returns the two oldest members with the role that are not down.
+    /// Returns the two oldest candidates that are not down.
     fn first_in_line(&self) -> [Option<NodeId>; 2] {
         let me = self.agent.id();
-        let mine = (self.agent.state() == State::Alive && self.has_role(None)).then_some(me);
+        let mine = (self.agent.state() == State::Alive && self.is_candidate()).then_some(me);
         let mut line: Vec<NodeId> = self.agent.look_by_age(|members| {
             let in_line = members.filter(|member| !member.state.is_down());
             let in_line = in_line.filter(|member| self.has_role(Some(member)));
+            let in_line =
+                in_line.filter(|member| self.participation(member) != Participation::Absent);
             in_line.take(2).map(|member| member.id.clone()).collect()
         });
         line.extend(mine);
@@ -193,16 +180,29 @@ impl SingletonElection {
             } else {
                 self.machine.leave();
             }
+
             let command = self.look();
-            if let Some(command) = self.with_right(command) {
-                self.active_work.set(self.number, true);
-                return Some(command);
+            let command = self.with_right(command);
+            if let Some(SingletonCommand::Begin(_)) = command {
+                self.set_running(true);
             }
+            self.publish();
+            self.vacancy
+                .observe(self.started.elapsed(), self.cause_of_vacancy());
+            if command.is_some() {
+                return command;
+            }
+
             let out_of_turn = self.claim.as_ref().and_then(Claim::poll_timeout);
-            let due = [self.machine.poll_timeout(), out_of_turn];
+            let due = [
+                self.machine.poll_timeout(),
+                self.vacancy.poll_timeout(),
+                out_of_turn,
+            ];
             let due = due.into_iter().flatten().min();
             // A deadline that overflows the clock is never due.
             let due = due.and_then(|due| self.started.checked_add(due));
+
             let events = &mut self.events;
             let rests_until = self.rests_until;
             let claim = &mut self.claim;
@@ -228,9 +228,11 @@ impl SingletonElection {
                 () = sleep_until(due) => false,
                 () = right => false,
             };
+
             if has_ended {
                 // No more decisions are made, but running work must still be stopped.
                 if !self.machine.is_working() {
+                    self.vacancy.observe(self.started.elapsed(), None);
                     return None;
                 }
                 self.has_ended = true;
@@ -281,25 +283,111 @@ impl SingletonElection {
             claim.release(&self.active_work);
         }
         self.machine.stopped();
-        self.active_work.set(self.number, false);
+        self.set_running(false);
+        self.publish();
+    }
+
+    /// Withdraws this node's candidacy, so that the next candidate starts without delay. Call it
+    /// only after the work has stopped.
+    ///
+    /// Dropping the election also withdraws the candidacy, but only after the
+    /// [margin](super::SingletonConfig::margin).
+    pub fn resign(mut self) {
+        self.stopped();
+        self.candidacies.set(self.number, None);
+    }
+
+    fn set_running(&mut self, is_running: bool) {
+        self.is_running = is_running;
+        let active = self.active_trees.as_ref().unwrap_or(&self.active_work);
+        active.set(self.number, is_running);
+    }
+
+    /// Publishes whether this node takes part in the election, and whether it runs the work.
+    fn publish(&self) {
+        let candidacy = Candidacy {
+            singleton: self.hash,
+            is_running: self.is_running,
+        };
+        let takes_part = self.is_running || !self.hands_over_early();
+        self.candidacies
+            .set(self.number, takes_part.then_some(candidacy));
+    }
+
+    /// Returns whether the node is leaving, and its successor need not wait until it has left.
+    ///
+    /// That is true only for a tree. Other work may have names that only the leave releases.
+    fn hands_over_early(&self) -> bool {
+        self.active_trees.is_some() && *self.leaving.borrow() > 0
+    }
+
+    fn is_candidate(&self) -> bool {
+        self.has_role(None) && !self.hands_over_early()
+    }
+
+    fn participation(&self, member: &MemberInfo) -> Participation {
+        Participation::of(&member.record, self.hash)
     }
 
     /// Returns whether this boot has found other members, or this node has no seeds.
-    fn has_joined(&mut self, me: &NodeId) -> bool {
-        if self.founds || self.joined_as.as_ref() == Some(me) {
-            return true;
+    fn has_joined(&self) -> bool {
+        self.founds || self.agent.has_met_a_member()
+    }
+
+    /// Returns whether another member that is not down publishes that it runs the work.
+    fn runs_elsewhere(&self) -> bool {
+        self.agent.look_by_age(|members| {
+            let mut up = members.filter(|member| !member.state.is_down());
+            up.any(|member| self.participation(member) == Participation::Running)
+        })
+    }
+
+    /// Returns why no member runs the singleton, or `None` if one does or may do so.
+    fn cause_of_vacancy(&self) -> Option<String> {
+        if self.is_running || *self.leaving.borrow() > 0 || self.runs_elsewhere() {
+            return None;
         }
-        let has_found = self.agent.look_by_age(|members| members.next().is_some());
-        if has_found {
-            self.joined_as = Some(me.clone());
+        if !self.has_joined() {
+            return Some("this node has found no other member through its seeds".to_owned());
         }
-        has_found
+        let Some(first) = self.host() else {
+            return Some(match self.role() {
+                Some(role) => format!("no candidate with the role {role:?} is up"),
+                None => "no candidate is up".to_owned(),
+            });
+        };
+
+        let member = self.agent.member(first.name.as_str());
+        if member.is_some_and(|member| self.participation(&member) == Participation::Unknown) {
+            // A node of an earlier release waits for every older member, candidate or not.
+            let oldest = self.agent.look_by_age(|members| {
+                let mut up = members.filter(|member| !member.state.is_down());
+                up.find(|member| self.has_role(Some(member)))
+                    .map(|member| member.id.clone())
+            })?;
+            return (oldest != first).then(|| {
+                format!(
+                    "{} runs an earlier release, and waits for {}; restart either",
+                    first.name, oldest.name
+                )
+            });
+        }
+
+        let needs = match self.claim {
+            Some(_) => "contact with a majority of the members, and the lease",
+            None => "contact with a majority of the members",
+        };
+        Some(format!(
+            "the oldest candidate is {}, which needs {needs}",
+            first.name
+        ))
     }
 
     fn look(&mut self) -> Option<SingletonCommand> {
         self.events.skip_waiting();
         let me = self.agent.id();
         let state = self.agent.state();
+
         let line = self.first_in_line();
         let is_my_turn = line[0].as_ref() == Some(&me) || self.machine.stands_in();
         let part = match line {
@@ -310,6 +398,7 @@ impl SingletonElection {
         let rests = part == Part::Bystander && !self.machine.is_working();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
         self.contact.take(part);
+
         let in_touch = if is_my_turn {
             match self.contact.is_kept() {
                 Some(is_kept) => is_kept,
@@ -320,23 +409,31 @@ impl SingletonElection {
         } else {
             true
         };
-        let has_role = self.has_role(None);
-        let has_joined = self.has_joined(&me);
+
+        // A younger holder stops when it learns of this node, but may take long to do so. For an
+        // exclusive singleton, the lease covers that time.
+        let is_occupied = is_my_turn && self.claim.is_none() && self.runs_elsewhere();
+        self.machine.set_occupied(is_occupied);
+
+        let is_candidate = self.is_candidate();
+        let has_joined = self.has_joined();
         let elders = self.elders(&me);
         let command = self.machine.observe(
             self.started.elapsed(),
             epoch_least(self.agent.epoch_seen()),
             (&me, state),
-            (has_role, has_joined && in_touch),
+            (is_candidate, has_joined && in_touch),
             &elders,
         );
+
         if let Some(claim) = &mut self.claim {
-            let could_work = state == State::Alive && has_role && self.machine.is_free();
+            let could_work = state == State::Alive && is_candidate && self.machine.is_free();
             let alive = elders.iter().filter(|elder| !elder.state.is_down());
             let elders = could_work.then(|| alive.count());
             let contact = self.machine.config().contact;
             claim.ask_out_of_turn(self.started.elapsed(), elders, &self.agent, contact);
         }
+
         // Fencing tokens are not gossiped, because they are not comparable with clock-based epochs.
         if let (None, Some(SingletonCommand::Begin(Term { epoch }))) = (&self.claim, command) {
             // Use a task, because an await here would lose the command on cancellation.
@@ -354,7 +451,11 @@ impl SingletonElection {
             let elders = elders.filter(|member| self.has_role(Some(member)));
             let voters = elders.map(|member| Voter {
                 id: member.id.clone(),
-                state: member.state,
+                state: match self.participation(member) {
+                    // Like a member that has left, it has no work for which to wait.
+                    Participation::Absent => State::Down(DownReason::Left),
+                    _ => member.state,
+                },
             });
             voters.collect()
         })
@@ -374,7 +475,10 @@ impl SingletonElection {
 
 impl Drop for SingletonElection {
     fn drop(&mut self) {
-        self.active_work.set(self.number, false);
+        self.set_running(false);
+        // Killed work may still be ending, and a child that is restarted should keep its singleton.
+        let margin = self.machine.config().margin;
+        self.candidacies.withdraw_after(self.number, margin);
     }
 }
 
@@ -405,6 +509,8 @@ async fn sleep_until(at: Option<Instant>) {
 
 #[cfg(test)]
 mod tests {
+    use treewarden_runtime::System;
+
     use super::*;
     use crate::agent::{Agent, AgentConfig, Preset, Seed, skew};
     use crate::datagram::Key;
@@ -426,10 +532,8 @@ mod tests {
             settling: Duration::ZERO,
             ..SingletonConfig::new(LIMIT)
         };
-        let (_node, leaving) = watch::channel(Default::default());
-        let office = (leaving, Arc::default(), 0);
-        let name = ("test", "work");
-        let mut election = SingletonElection::new(name, a.clone(), false, at_once.into(), office);
+        let node = Elections::new(&System::new("a"), "test", &a, false);
+        let mut election = SingletonElection::new(&node, "work", at_once.into());
 
         let mut later = config("b");
         later.seeds = vec![Seed::Addr(a.addr())];
@@ -462,7 +566,7 @@ mod tests {
     async fn host(
         node: &str,
         seeds: &[&AgentHandle],
-    ) -> (AgentHandle, SingletonElection, watch::Sender<usize>) {
+    ) -> (AgentHandle, SingletonElection, Elections) {
         let bind = ([127, 0, 0, 1], 0).into();
         let key = Key::from_bytes([1; 32]);
         let mut config = AgentConfig::new("test", node, bind, key, Preset::Local);
@@ -472,11 +576,8 @@ mod tests {
             settling: Duration::ZERO,
             ..SingletonConfig::new(Duration::from_secs(8))
         };
-        let (node, leaving) = watch::channel(0);
-        let office = (leaving, Arc::default(), 0);
-        let name = ("test", "work");
-        let founds = seeds.is_empty();
-        let election = SingletonElection::new(name, agent.clone(), founds, at_once.into(), office);
+        let node = Elections::new(&System::new(node), "test", &agent, seeds.is_empty());
+        let election = SingletonElection::new(&node, "work", at_once.into());
         (agent, election, node)
     }
 

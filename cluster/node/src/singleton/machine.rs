@@ -14,7 +14,7 @@ use crate::membership::{DownReason, NodeId, State};
 /// The configuration of a singleton election.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SingletonConfig {
-    /// The role that a candidate needs, or `None` if every member is a candidate.
+    /// The role that a candidate needs, or `None` if it needs none.
     pub role: Option<String>,
     /// How long the successor waits after the previous holder was declared down, so that the
     /// previous holder has stopped. It does not wait after a graceful leave, because the work has
@@ -33,7 +33,7 @@ pub struct SingletonConfig {
 }
 
 impl SingletonConfig {
-    /// Creates a configuration in which every member is a candidate. `settling` equals `margin`,
+    /// Creates a configuration in which candidates need no role. `settling` equals `margin`,
     /// and `contact` is three quarters of it.
     #[must_use]
     pub fn new(margin: Duration) -> Self {
@@ -54,7 +54,7 @@ impl SingletonConfig {
 }
 
 impl Default for SingletonConfig {
-    /// Makes every member a candidate, with a margin of 2 seconds, which suits a LAN.
+    /// Requires no role, and has a margin of 2 seconds, which suits a LAN.
     fn default() -> Self {
         Self::new(Duration::from_secs(2))
     }
@@ -117,6 +117,8 @@ pub struct Machine {
     joined_at: Option<Duration>,
     me: Option<NodeId>,
     is_leaving: bool,
+    /// Whether another member is known to still run the work.
+    is_occupied: bool,
     /// Whether this member has the lease, and so runs the singleton although an older member
     /// exists.
     stands_in: bool,
@@ -138,6 +140,7 @@ impl Machine {
             joined_at: None,
             me: None,
             is_leaving: false,
+            is_occupied: false,
             stands_in: false,
             elders: HashSet::new(),
             fell_at: HashMap::new(),
@@ -167,6 +170,11 @@ impl Machine {
     /// Cancels a leave.
     pub fn stay(&mut self) {
         self.is_leaving = false;
+    }
+
+    /// Records whether another member still runs the work, which keeps this one from starting.
+    pub(super) fn set_occupied(&mut self, is_occupied: bool) {
+        self.is_occupied = is_occupied;
     }
 
     /// Returns whether this member could run the singleton if it were the oldest.
@@ -239,7 +247,9 @@ impl Machine {
                 self.phase = Phase::Stopping;
                 Some(SingletonCommand::Stop)
             }
-            Phase::Idle if may_work && is_eldest => self.begin_when_safe(now, clock_ms),
+            Phase::Idle if may_work && is_eldest && !self.is_occupied => {
+                self.begin_when_safe(now, clock_ms)
+            }
             Phase::Idle | Phase::Stopping => None,
         }
     }

@@ -1,8 +1,9 @@
 //! Cluster singletons: work that runs on one member at a time, and fails over to another.
 //!
-//! The *holder* is the **oldest** member with the configured role, which is the one with the
-//! smallest boot. New members are younger, so the singleton moves only when its holder leaves or is
-//! declared down. A [`SingletonElection`] tells the application when to start and stop the work.
+//! A *candidate* is a node that has a [`SingletonElection`] for the singleton, and the configured
+//! role. The *holder* is the **oldest** candidate, which is the one with the smallest boot. New
+//! members are younger, so they do not take the singleton. It moves when its holder leaves, resigns
+//! or is declared down. The election tells the application when to start and stop the work.
 //!
 //! Age depends on clocks. A member that started while its clock was behind counts as older than it
 //! is, and the singleton moves to it.
@@ -58,15 +59,18 @@
 //!
 #![doc = include_str!("../../docs/singletons.md")]
 
+mod candidates;
 mod claim;
 mod election;
+mod elections;
 mod machine;
 mod options;
 mod quorum_contact;
 mod reserve;
+mod vacancy;
 
-pub(crate) use election::ActiveWork;
 pub use election::SingletonElection;
+pub(crate) use elections::Elections;
 pub use machine::{SingletonCommand, SingletonConfig, Term};
 pub use options::SingletonOptions;
 // Internal API for the simulation.

@@ -110,7 +110,7 @@ async fn watch_over(
 async fn play(part: &Part, agent: &AgentHandle, contact: Duration, seeing: &watch::Sender<Seen>) {
     match part {
         Part::Bystander => std::future::pending().await,
-        Part::Heir(host) => watch_host(agent, host, contact / 2).await,
+        Part::Heir(host) => watch_host(agent, host, contact).await,
         Part::Host => watch_contact(agent, contact, seeing).await,
     }
 }
@@ -131,13 +131,18 @@ async fn watch_contact(agent: &AgentHandle, contact: Duration, seeing: &watch::S
     }
 }
 
-async fn watch_host(agent: &AgentHandle, host: &NodeId, patience: Duration) {
+async fn watch_host(agent: &AgentHandle, host: &NodeId, contact: Duration) {
+    let patience = contact / 2;
     let begun = Instant::now();
     loop {
         let is_silent = agent.is_silent(host.clone(), patience).await;
         if is_silent && begun.elapsed() > patience {
             agent.look_whether_gone(host.clone()).await;
         }
+
+        // This keeps the responses of a majority fresh. Otherwise, the first check after a handover
+        // would fail, and the new holder would have to settle again.
+        agent.is_in_touch(contact).await;
         sleep(patience / LOOKS).await;
     }
 }

@@ -13,7 +13,7 @@ use crate::agent::transport::DatagramTransport;
 use crate::agent::view::lock;
 use crate::datagram::{Key, KeyError, Keyring};
 use crate::partition::LeaseAnswer;
-use crate::swim::{Metadata, NodeId, NodeName, canonical};
+use crate::swim::{Candidacy, Metadata, NodeId, NodeName, canonical};
 
 pub(super) type Answer = oneshot::Sender<Result<(), CallError>>;
 
@@ -41,6 +41,7 @@ pub(in crate::agent) enum Command {
     Refused(NodeId),
     /// Publishes the epoch of a singleton term that starts on this node.
     Epoch(u64),
+    Candidacies(Vec<Candidacy>),
 }
 
 impl<T: DatagramTransport> Shell<T> {
@@ -91,6 +92,7 @@ impl<T: DatagramTransport> Shell<T> {
                 self.machine.note_epoch(now, epoch);
                 lock(&self.view).epoch_seen = self.machine.epoch_seen();
             }
+            Command::Candidacies(all) => self.machine.set_candidacies(now, all),
             Command::Lease(number, answer) => self.machine.handle_lease(now, number, answer),
             Command::Heard(from, packets, answer) => {
                 // The state machine counts invalid packets itself.

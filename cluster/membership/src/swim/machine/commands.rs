@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::{Life, Machine};
 use crate::swim::broadcasts::Subject;
+use crate::swim::candidacy::Candidacy;
 use crate::swim::claim::{Claim, DownReason, Update};
 use crate::swim::config::ConfigError;
 use crate::swim::event::{Event, MemberInfo};
@@ -14,7 +15,7 @@ use crate::swim::metadata::{Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 use crate::swim::notice::NoticeError;
 use crate::swim::table::Group;
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Versions, epoch_bytes, record_bytes};
+use crate::swim::wire::{Versions, record_bytes, trailing_bytes};
 
 /// The reason why a command was rejected. The state is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -159,8 +160,12 @@ impl Machine {
         self.timers.clear_all();
         self.probes.stop();
         self.relays.clear();
+
+        // The leave frees this member's names and singletons, so the next gossip round starts now.
         self.broadcasts.add(Subject::Myself, false);
+        self.gossiped_at = None;
         self.arm_gossip();
+
         let linger = if self.table.group(Group::Live).is_empty() {
             Duration::ZERO
         } else {
@@ -204,6 +209,45 @@ impl Machine {
         }
     }
 
+    /// States in the first record that this member runs no singleton. Call it before the join.
+    pub(crate) fn start_without_candidacies(&mut self) {
+        self.candidacies = Some(Vec::new());
+        let mut record = Record::clone(&self.record);
+        self.append_singletons(&mut record);
+        self.record = Arc::new(record);
+    }
+
+    /// Publishes this member's candidacies. A member that is down publishes them when it rejoins.
+    pub(crate) fn set_candidacies(&mut self, now: Duration, candidacies: Vec<Candidacy>) {
+        self.observe(now);
+        self.candidacies = Some(candidacies);
+        let mut record = Record::clone(&self.record);
+        record.version += 1;
+        self.append_singletons(&mut record);
+        self.record = Arc::new(record);
+
+        if matches!(self.life, Life::Up) {
+            // A successor may be waiting for this change, so the next gossip round starts now.
+            self.gossiped_at = None;
+            self.sync.view_changed(self.now);
+            self.broadcast(Subject::Myself, true);
+        }
+    }
+
+    /// Sets a record's trailing bytes to the epoch and the candidacies, as far as they fit.
+    fn append_singletons(&self, record: &mut Record) {
+        // The first protocol version has no trailing bytes.
+        if self.config.versions() != Versions::FIRST {
+            for candidacies in [self.candidacies.as_deref(), None] {
+                record.unknown = trailing_bytes(self.epoch_seen, candidacies);
+                if record_bytes(record) <= RECORD_BYTES_MAX {
+                    return;
+                }
+            }
+        }
+        record.unknown = [].into();
+    }
+
     fn replace_record(&mut self, metadata: Metadata) -> Result<(), MetadataError> {
         let mut record = Record {
             version: self.record.version + 1,
@@ -212,13 +256,8 @@ impl Machine {
             ..Record::clone(&self.record)
         };
         check_record(&record)?;
-        // A member that is pinned to the first protocol version does not append the epoch.
-        if self.config.versions() != Versions::FIRST {
-            record.unknown = epoch_bytes(self.epoch_seen);
-            if record_bytes(&record) > RECORD_BYTES_MAX {
-                record.unknown = [].into();
-            }
-        }
+        self.append_singletons(&mut record);
+
         self.record = Arc::new(record);
         self.sync.view_changed(self.now);
         self.broadcast(Subject::Myself, true);
@@ -290,21 +329,44 @@ mod tests {
     use crate::partition::DownAll;
     use crate::swim::{Config, Identity, NodeId};
 
-    #[test]
-    fn an_epoch_takes_no_room_from_metadata() {
+    fn machine() -> Machine {
         let id = NodeId {
             name: NodeName::new("a").unwrap(),
             boot: BootUid(1),
         };
-        let mut metadata = Metadata::default();
         let identity = Identity {
             id,
             addr: ([127, 0, 0, 1], 1).into(),
-            metadata: metadata.clone(),
+            metadata: Metadata::default(),
         };
         let policy = Box::new(DownAll::new(Duration::ZERO));
+        Machine::new(Duration::ZERO, Config::lan(), identity, policy, 1).unwrap()
+    }
+
+    #[test]
+    fn candidacies_follow_the_epoch_and_are_omitted_if_too_many() {
+        let published = |machine: &Machine| Candidacy::all_of(machine.record()).map(Vec::from_iter);
+        let candidacy = Candidacy {
+            singleton: Candidacy::hash("a"),
+            is_running: true,
+        };
+        let mut machine = machine();
+        machine.note_epoch(Duration::ZERO, 7);
+        assert_eq!(published(&machine), None);
+
+        machine.set_candidacies(Duration::ZERO, vec![candidacy]);
+        assert_eq!(*machine.record().unknown, [7, 4, 0x2d, 0x29, 0x0c, 0xe4]);
+        assert_eq!(published(&machine), Some(vec![candidacy]));
+
+        machine.set_candidacies(Duration::ZERO, vec![candidacy; 128]);
+        assert_eq!(*machine.record().unknown, [7]);
+    }
+
+    #[test]
+    fn an_epoch_takes_no_room_from_metadata() {
         let now = Duration::ZERO;
-        let mut machine = Machine::new(now, Config::lan(), identity, policy, 1).unwrap();
+        let mut metadata = Metadata::default();
+        let mut machine = machine();
         machine.note_epoch(now, u64::MAX);
         let epoch_bytes = machine.record().unknown.len();
         assert!(epoch_bytes > 0);

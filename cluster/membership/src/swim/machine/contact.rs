@@ -21,6 +21,9 @@ use crate::swim::wire::Body;
 const ADDRESSES_MAX: usize = 1024;
 /// The number of addresses that are tried at once while no live member is known.
 const BURST_ALONE: usize = 4;
+/// The number of addresses that are tried at once after seeds were added. If nodes that start
+/// together tried only a few of their seeds, they could form separate clusters.
+const BURST_FIRST: usize = 64;
 /// The number of attempts per lost member and interval, summed over all live members.
 const ATTEMPTS_TOGETHER: f64 = 3.0;
 
@@ -34,15 +37,19 @@ pub(super) struct Contacts {
     /// The addresses of members that earlier boots of this process knew, oldest first.
     former: Vec<SocketAddr>,
     spoke_with_somebody: bool,
+    /// Whether seeds were added since the last attempt.
+    has_new_seeds: bool,
 }
 
 impl Contacts {
     pub(super) fn add(&mut self, addresses: &[SocketAddr]) {
+        self.has_new_seeds = true;
         remember(&mut self.said, addresses);
     }
 
     /// Replaces the addresses from the previous name resolution.
     pub(super) fn replace_resolved(&mut self, addresses: &[SocketAddr]) {
+        self.has_new_seeds |= self.resolved != addresses;
         self.resolved.clear();
         remember(&mut self.resolved, addresses);
     }
@@ -76,11 +83,17 @@ impl Machine {
     pub(super) fn contact(&mut self) {
         self.forget_the_departed();
         self.forget_silent_origins();
+        let has_new_seeds = std::mem::take(&mut self.contacts.has_new_seeds);
+
         // A member outside the cluster has no other work, so it retries more often.
         let interval = match (&self.life, self.table.group(Group::Live).len()) {
             (Life::Downed(_), _) => self.try_to_come_back(),
             (_, 0) => {
-                self.try_some(BURST_ALONE);
+                self.try_some(if has_new_seeds {
+                    BURST_FIRST
+                } else {
+                    BURST_ALONE
+                });
                 self.config.probe_interval.min(self.config.contact_interval)
             }
             // No side of a partition goes down, and the cluster may not serve until they meet.

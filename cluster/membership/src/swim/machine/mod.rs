@@ -73,6 +73,8 @@ pub struct Machine {
     lives: Lives,
     /// The greatest singleton epoch that this member knows.
     epoch_seen: u64,
+    /// `None` if this member does not publish its candidacies.
+    candidacies: Option<Vec<super::Candidacy>>,
     /// Whether another member has known this boot.
     was_member: bool,
 
@@ -144,6 +146,7 @@ impl Machine {
             life: Life::Up,
             lives: Lives::default(),
             epoch_seen: 0,
+            candidacies: None,
             was_member: false,
             table: Table::new(),
             broadcasts: Broadcasts::default(),

@@ -7,7 +7,8 @@
 //! items   = *( length:varint>0 item )           until a length of 0 or the end; what follows a 0 is skipped
 //! item    = update | notice                     a notice from version 2 on
 //! update  = name boot:u64 tag:u8 incarnation:varint [author:name] [length:varint record] trailing
-//! record  = version:varint addr flags:u8 [stream_addr] health:u8 zone roles values [min_and_max_version:u4,u4 [epoch:varint] trailing]
+//! record  = version:varint addr flags:u8 [stream_addr] health:u8 zone roles values [min_and_max_version:u4,u4 [epoch:varint [candidacies]] trailing]
+//! candidacies = length:varint (hash_of_singleton:u31,is_running:u1)*
 //! notice  = 0:u8 name boot:u64 number:varint name length:varint payload trailing
 //! ```
 //!
@@ -19,7 +20,7 @@
 //!
 //! A record omits the version range if its member reads only version 1. Members of version 1
 //! preserve and forward the version byte that other members add. They do the same with the epoch,
-//! which is the greatest singleton epoch that the record's member knows.
+//! which is the greatest singleton epoch that the record's member knows, and with the candidacies.
 //!
 //! Integers are little-endian, and varints are LEB128 of at most 10 bytes. Trailing bytes of
 //! updates and records are preserved and forwarded, so that the fields of a newer version survive a
@@ -37,7 +38,7 @@ mod versions;
 pub use packet::{Body, Header, Packet, PacketWriter, Phase};
 pub use primitives::PacketError;
 pub use update::record_bytes;
-pub(crate) use update::{epoch_bytes, epoch_of};
+pub(crate) use update::{candidacies_of, epoch_of, trailing_bytes};
 pub use versions::Versions;
 
 /// The oldest version this build reads and writes.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::primitives::{PacketError, Reader, put_addr, put_text, put_varint};
 use super::versions::Versions;
+use crate::swim::candidacy::Candidacy;
 use crate::swim::claim::{Claim, DownReason, INCARNATION_MAX, Update};
 use crate::swim::metadata::{Metadata, RECORD_BYTES_MAX, Record};
 
@@ -38,11 +39,34 @@ pub(crate) fn epoch_of(record: &Record) -> u64 {
     Reader::new(&record.unknown).varint().unwrap_or(0)
 }
 
-/// Encodes an epoch as the trailing bytes of a record.
-pub(crate) fn epoch_bytes(epoch: u64) -> Box<[u8]> {
+/// Returns the candidacies that follow the epoch, if the record has a list of them.
+pub(crate) fn candidacies_of(record: &Record) -> Option<impl Iterator<Item = Candidacy>> {
+    let mut trailing = Reader::new(&record.unknown);
+    let _epoch = trailing.varint().ok()?;
+    let mut list = trailing.part(RECORD_BYTES_MAX).ok()?;
+
+    Some(std::iter::from_fn(move || {
+        let word = list.u32().ok()?;
+        Some(Candidacy {
+            singleton: word >> 1,
+            is_running: word & 1 == 1,
+        })
+    }))
+}
+
+/// Encodes an epoch and candidacies as the trailing bytes of a record.
+pub(crate) fn trailing_bytes(epoch: u64, candidacies: Option<&[Candidacy]>) -> Box<[u8]> {
     let mut bytes = Vec::new();
-    if epoch > 0 {
+    if epoch > 0 || candidacies.is_some() {
         put_varint(&mut bytes, epoch);
+    }
+
+    if let Some(candidacies) = candidacies {
+        put_varint(&mut bytes, (candidacies.len() * size_of::<u32>()) as u64);
+        for candidacy in candidacies {
+            let word = candidacy.singleton << 1 | u32::from(candidacy.is_running);
+            bytes.extend_from_slice(&word.to_le_bytes());
+        }
     }
     bytes.into()
 }

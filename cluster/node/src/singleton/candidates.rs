@@ -1,0 +1,125 @@
+//! Which members are candidates for a singleton, and the publication of this node's candidacies.
+//!
+//! A member lists its elections in its gossip record. Members up to release 0.1.5 do not, and they
+//! run a singleton if they are the oldest of all members. Such a member therefore counts as a
+//! candidate for every singleton, so that no younger member starts a second instance.
+
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use treewarden_base::sorted::SortedMap;
+use treewarden_base::task;
+
+use crate::agent::AgentHandle;
+use crate::membership::{Candidacy, Record};
+
+/// What a member's record states about one singleton.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Participation {
+    /// The member is not a candidate, and any work that it had has stopped.
+    Absent,
+    Waiting,
+    Running,
+    /// The member does not publish its candidacies.
+    Unknown,
+}
+
+impl Participation {
+    pub(super) fn of(record: &Record, singleton: u32) -> Self {
+        let Some(candidacies) = Candidacy::all_of(record) else {
+            // The first record of every node has a TCP address, so this member only gossips.
+            let only_gossips = record.version == 0 && record.metadata.stream_addr.is_none();
+            return if only_gossips {
+                Self::Absent
+            } else {
+                Self::Unknown
+            };
+        };
+
+        // After the restart of a child, its old and its new election are both listed for a while.
+        let matching = candidacies.filter(|candidacy| candidacy.singleton == singleton);
+        match matching.map(|candidacy| candidacy.is_running).max() {
+            None => Self::Absent,
+            Some(false) => Self::Waiting,
+            Some(true) => Self::Running,
+        }
+    }
+}
+
+/// The candidacies of this node, by the number of their election.
+#[derive(Clone, Debug)]
+pub(super) struct Candidacies {
+    all: watch::Sender<SortedMap<u64, Candidacy>>,
+    runtime: Handle,
+}
+
+impl Candidacies {
+    /// Starts a task that passes each change to the agent, until all clones are dropped.
+    pub(super) fn publish(agent: AgentHandle) -> Self {
+        let (all, mut changes) = watch::channel(SortedMap::new());
+        task::spawn(async move {
+            while changes.changed().await.is_ok() {
+                let all = changes.borrow_and_update().values().copied().collect();
+                agent.set_candidacies(all).await;
+            }
+        });
+        Self {
+            all,
+            runtime: Handle::current(),
+        }
+    }
+
+    /// Sets or withdraws the candidacy of an election.
+    pub(super) fn set(&self, election: u64, candidacy: Option<Candidacy>) {
+        self.all.send_if_modified(|all| {
+            let before = match candidacy {
+                Some(candidacy) => all.insert(election, candidacy),
+                None => all.remove(&election),
+            };
+            before != candidacy
+        });
+    }
+
+    /// Withdraws the candidacy of an election after a delay.
+    pub(super) fn withdraw_after(&self, election: u64, delay: Duration) {
+        if !self.all.borrow().contains_key(&election) {
+            return;
+        }
+        let candidacies = self.clone();
+        task::spawn_on(&self.runtime, async move {
+            tokio::time::sleep(delay).await;
+            candidacies.set(election, None);
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::membership::{Metadata, wire::Versions};
+
+    #[test]
+    fn node_of_an_earlier_release_may_run_any_singleton() {
+        let addr = ([127, 0, 0, 1], 1).into();
+        let participation = |version, stream_addr, trailing: &[u8]| {
+            let record = Record {
+                version,
+                addr,
+                metadata: Metadata {
+                    stream_addr,
+                    ..Metadata::default()
+                },
+                versions: Versions::up_to(2),
+                unknown: trailing.into(),
+            };
+            Participation::of(&record, Candidacy::hash("work"))
+        };
+
+        assert_eq!(participation(0, Some(addr), &[]), Participation::Unknown);
+        assert_eq!(participation(1, Some(addr), &[7]), Participation::Unknown);
+        assert_eq!(participation(1, None, &[]), Participation::Unknown);
+        assert_eq!(participation(0, None, &[]), Participation::Absent);
+        assert_eq!(participation(0, Some(addr), &[0, 0]), Participation::Absent);
+    }
+}

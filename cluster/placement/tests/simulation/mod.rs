@@ -1,0 +1,32 @@
+//! A seeded simulation of whole nodes that run plain actors, through the public API.
+//!
+//! | File | Subject |
+//! |---|---|
+//! | `process` | A simulated process, with a paused tokio runtime |
+//! | `program` | The program on each node: a singleton with a name, and an actor in a group |
+//! | `cluster` | Starts, stops and faults, and the checks that go with them |
+//! | `cases` | One test for each rule |
+//! | `histories` | Random sequences of operations and faults |
+//!
+//! The network is that of the simulation of `App`. It is included by path, so that these tests do
+//! not have to build that crate.
+
+mod cases;
+mod cluster;
+mod histories;
+#[allow(dead_code, reason = "these tests use only some of its faults")]
+#[path = "../../../../app/src/testkit/simulation/network.rs"]
+mod network;
+mod process;
+mod program;
+#[path = "../../../../app/src/testkit/simulation/socket.rs"]
+mod socket;
+
+mod trace {
+    /// The network reports each packet here. These tests have no use for that.
+    pub(super) struct Trace;
+
+    impl Trace {
+        pub(super) fn record(&self, _event: &str, _socket: u64, _bytes: u64) {}
+    }
+}

@@ -1,0 +1,162 @@
+//! A simulated process. It has its own paused tokio runtime, so it can be paused and killed.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::path::Path;
+use std::sync::Arc;
+use std::task::Waker;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use tokio::runtime::{Builder, Runtime};
+use tokio::time::{Instant, advance, sleep_until};
+use treewarden_base::env::fs::FileSystem;
+use treewarden_base::env::{self, BoxFuture, Datagrams, Listener, Statics, Stream};
+use treewarden_base::random::SharedRandom;
+
+use super::network::Network;
+use super::socket;
+
+/// The wall-clock time at which every run starts: 2030-01-01 00:00 UTC.
+const EPOCH: Duration = Duration::from_secs(1_893_456_000);
+
+/// Returns the virtual time since the start of the run, as the current process sees it.
+pub(super) fn now() -> Duration {
+    env::simulated().map_or(Duration::ZERO, |process| process.uptime())
+}
+
+/// Dropping a process kills it.
+pub(super) struct Process {
+    /// `None` only during the drop.
+    runtime: Option<Runtime>,
+    host: Arc<Host>,
+}
+
+/// The operating system of a process.
+struct Host {
+    network: Arc<Network>,
+    ip: IpAddr,
+    /// The start of the process on its runtime's clock.
+    origin: Instant,
+    /// The start of the process in the run.
+    started_at: Duration,
+    random: SharedRandom,
+    statics: Statics,
+}
+
+impl Process {
+    pub(super) fn start(network: &Arc<Network>, ip: IpAddr, now: Duration, seed: u64) -> Self {
+        let mut builder = Builder::new_current_thread();
+        #[cfg(tokio_unstable)]
+        builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
+        let runtime = builder.enable_time().start_paused(true).build().unwrap();
+
+        let host = Host {
+            network: network.clone(),
+            ip,
+            origin: runtime.block_on(async { Instant::now() }),
+            started_at: now,
+            random: SharedRandom::new(seed),
+            statics: Statics::default(),
+        };
+        Self {
+            runtime: Some(runtime),
+            host: Arc::new(host),
+        }
+    }
+
+    /// Runs a future in this process. No other process runs in the meantime.
+    pub(super) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
+        let _entered = env::enter(self.host.clone());
+        self.runtime.as_ref().unwrap().block_on(future)
+    }
+
+    /// Runs from `start` to `end`. After a pause, the clock first jumps to `start`.
+    pub(super) fn run_round(&self, start: Duration, end: Duration) {
+        let instant = |time: Duration| self.host.origin + (time - self.host.started_at);
+        self.block_on(async {
+            let missed = instant(start) - Instant::now();
+            if !missed.is_zero() {
+                advance(missed).await;
+            }
+            sleep_until(instant(end)).await;
+        });
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let runtime = self.runtime.take().unwrap();
+        let handle = runtime.handle().clone();
+        let _runtime = handle.enter();
+        let _entered = env::enter(self.host.clone());
+
+        // The sockets close first, so that destructors cannot send anything.
+        self.host.network.close_all(self.host.ip);
+        runtime.shutdown_background();
+        self.host.statics.clear();
+    }
+}
+
+const NO_THREADS: &str = "a node of plain actors starts no threads";
+
+impl env::Process for Host {
+    fn now(&self) -> std::time::Instant {
+        Instant::now().into_std()
+    }
+
+    fn uptime(&self) -> Duration {
+        self.started_at + self.origin.elapsed()
+    }
+
+    fn wall_clock(&self) -> SystemTime {
+        UNIX_EPOCH + EPOCH + self.uptime()
+    }
+
+    fn random(&self) -> u64 {
+        self.random.next_u64()
+    }
+
+    fn statics(&self) -> &Statics {
+        &self.statics
+    }
+
+    fn spawn_thread(&self, _: BoxFuture<'static, ()>) {
+        unreachable!("{NO_THREADS}")
+    }
+
+    fn unparker(&self) -> Waker {
+        unreachable!("{NO_THREADS}")
+    }
+
+    fn park(&self, _: Option<std::time::Instant>) {
+        unreachable!("{NO_THREADS}")
+    }
+
+    fn wait_for_lock(&self) {
+        unreachable!("{NO_THREADS}")
+    }
+
+    fn call(self: Arc<Self>, _: &mut dyn FnMut()) {
+        unreachable!("processes share no handles")
+    }
+
+    fn run<'a>(self: Arc<Self>, _: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+        unreachable!("processes share no handles")
+    }
+
+    fn file_system(&self, _: &Path) -> Option<Arc<dyn FileSystem>> {
+        None
+    }
+
+    fn listen(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>> {
+        socket::listen(&self.network, address)
+    }
+
+    fn connect(&self, to: SocketAddr) -> BoxFuture<'static, io::Result<Arc<dyn Stream>>> {
+        Box::pin(socket::connect(self.network.clone(), self.ip, to))
+    }
+
+    fn bind(&self, address: SocketAddr) -> io::Result<Box<dyn Datagrams>> {
+        socket::bind(&self.network, address)
+    }
+}
