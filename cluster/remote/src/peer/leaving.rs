@@ -117,10 +117,8 @@ impl State {
 
         let has_opened = !matches!(self.phase, Phase::Dialing);
         let unread = self.asks.extract_if(|_, ask| {
-            let slot = self.slot_of_number.get(&ask.channel);
-            let channel = slot.and_then(|slot| self.channels.get(*slot));
             let is_unread = !has_opened || ask.position.is_some_and(|position| position > read);
-            is_unread && channel.is_some_and(|channel| channel.key.is_of_application())
+            is_unread && ask.is_of_application
         });
         for (_, ask) in unread {
             let note = Some(RemoteAskError::NodeDown);

@@ -110,6 +110,8 @@ pub(super) struct AskInFlight {
     pub(super) sequence: u64,
     /// The position among the link's `TellWith` frames, from 1, if the ask was sent in one.
     pub(super) position: Option<u64>,
+    /// A copy from the channel's key, because a refused channel is removed before its asks end.
+    pub(super) is_of_application: bool,
 }
 
 /// Deferred actions that run after the lock is released.
@@ -387,6 +389,7 @@ impl State {
                 channel: number,
                 sequence,
                 position,
+                is_of_application: channel.key.is_of_application(),
             };
             self.asks.insert(ask, in_flight);
             self.silence.get_or_insert(0);
