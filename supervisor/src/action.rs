@@ -58,10 +58,12 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
             " {queued} messages wait: they are handled first if the child drains, and lost otherwise."
         ),
     };
+
     if facts.status == Status::Stopped {
         let start = (Verb::Start, format!("Starts {with_whom}."));
         return is_kept.then_some(start).into_iter().collect();
     }
+
     let stop = if is_kept {
         format!(
             "Stops {with_whom}, in order. It stays stopped until it is started explicitly, or its supervisor restarts.{queue}"

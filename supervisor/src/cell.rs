@@ -87,11 +87,13 @@ impl SupervisorCell {
         parent: Option<(Arc<dyn Observer>, &ChildSite<'_>)>,
     ) -> Result<Arc<SupervisorCell>, StartError> {
         let supervisor = tuned(log.tune(), &path, supervisor);
+
         // The jitter seed only has to differ between supervisors and between processes.
         let seed = path.bytes().fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3)
         });
         let seed = seed ^ system.seed();
+
         let (parent, place) = parent.unzip();
         let above = place.map(ChildSite::supervisor).unwrap_or_default();
         let cell = Arc::new_cyclic(|myself| SupervisorCell {
@@ -115,6 +117,9 @@ impl SupervisorCell {
             parent_has_failure: AtomicBool::new(false),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
         });
+
+        // The children need the cell. If one cannot be built, the addresses of the others are
+        // closed.
         let view = place.and_then(|place| place.view.as_ref());
         let added = cell
             .core
@@ -124,6 +129,8 @@ impl SupervisorCell {
             cell.core.locked().retire();
             return Err(error);
         }
+
+        // Nothing restarts a root, so callers must not wait for its children once it has exited.
         if cell.is_root() {
             cell.set_own_restart(Restart::Temporary);
         }

@@ -59,6 +59,8 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
         Report::Escalated { reason, .. } => ("child.escalated", Severity::Error, Some(reason), 0),
         Report::AutoShutdown { .. } => ("child.auto_shutdown", Severity::Info, None, 0),
     };
+
+    // The path has its own field, so the text leaves it out.
     let text = in_words(|| match (&event.report, &exceeded) {
         (Report::Escalated { reason, .. }, Some(exceeded)) => escalation(exceeded, reason),
         _ => {
@@ -67,6 +69,7 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
             without_path.map_or(text.clone(), |text| text.trim_start().into())
         }
     });
+
     let mut occurrence = SystemEvent::new(event.path.clone(), kind, text)
         .severity(severity)
         .reason(reason.map_or("", ExitReason::kind));

@@ -222,15 +222,19 @@ impl<M: Send + 'static> Partitions<M> {
         let _turn = self.inner.resizing.lock().await;
         let before = self.count();
         let after = partitions.max(1);
+
+        // Keys stop going to the surplus partitions before those are stopped.
         if after < before {
             self.write().truncate(after);
             for number in (after..before).rev() {
                 tree.remove_child(&number.to_string()).await?;
             }
         }
+
         // Update the specification that a restart of the supervisor uses. This adds the new
         // partitions without starting them.
         tree.change(plan.of_size(after)).await?;
+
         for number in before..after {
             let id = number.to_string();
             let found = match tree.restart_child(&*id).await {

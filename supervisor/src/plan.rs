@@ -143,6 +143,7 @@ impl Phase {
         // Cap the deadline at a year, so that the addition cannot overflow.
         let year = Duration::from_secs(365 * 24 * 3600);
         let deadline = began + self.deadline.min(year);
+
         let mut unfinished: Vec<_> = self.steps.iter().map(|(name, _)| name.clone()).collect();
         let mut steps: FuturesUnordered<_> = self
             .steps
@@ -155,6 +156,8 @@ impl Phase {
                 (name, outcome)
             })
             .collect();
+
+        // A step counts as unfinished until it has returned, so one that panics stays on that list.
         let mut not_found = Vec::new();
         while let Ok(Some((name, outcome))) = timeout_at(deadline, steps.next()).await {
             if outcome == Outcome::Panicked {
@@ -168,6 +171,7 @@ impl Phase {
                 not_found.push(name);
             }
         }
+
         let report = PhaseReport {
             name: self.name,
             took: began.elapsed(),

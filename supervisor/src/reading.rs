@@ -159,6 +159,9 @@ impl SupervisorCell {
                 }
                 core.machine.slot_count() <= from + SLICE
             };
+
+            // Subtrees are read after the lock is released, so that they do not block this
+            // supervisor.
             for (index, supervisor) in supervisors {
                 slice[index].1.children = supervisor.inspect_children();
             }
@@ -168,12 +171,15 @@ impl SupervisorCell {
             }
             from += SLICE;
         }
+
+        // Slots are reused, so their order is not the start order.
         ranked.sort_by_key(|(rank, _)| *rank);
         let mut children: Vec<_> = ranked.into_iter().map(|(_, node)| node).collect();
+
         let mut next = Some(0);
         while let Some(from) = next {
-            let nodes;
-            (nodes, next) = self.read_one_shots(from);
+            let (nodes, next_slice) = self.read_one_shots(from);
+            next = next_slice;
             let snapshot = |node: NodeReading| TreeSnapshot::new(node.path, node.kind, node.state);
             children.extend(nodes.into_iter().map(snapshot));
         }
@@ -221,6 +227,7 @@ impl Inspect for SupervisorCell {
             }
             return slice;
         }
+
         let core = self.core.locked_fairly();
         for (_, child) in core.machine.children_in_slots(from..from + SLICE) {
             slice.nodes.push(figures(child));
@@ -228,12 +235,16 @@ impl Inspect for SupervisorCell {
                 slice.add_parent(supervisor);
             }
         }
+
+        // Removed children still count, so that no total ever decreases.
         let removed = core.removed_totals.of_slice(from);
-        (slice.left, slice.left_below) = (removed.own, removed.below);
+        slice.left = removed.own;
+        slice.left_below = removed.below;
         if from == 0 {
             slice.left += core.outcomes;
             slice.left.overruns += self.overruns.load(Ordering::Relaxed);
         }
+
         if core.machine.slot_count() > from + SLICE {
             slice.set_next(from + SLICE);
         } else if !core.one_shots.is_empty() {

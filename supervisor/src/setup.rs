@@ -48,7 +48,8 @@ impl Above<'_> {
             if !supervisor.escalates {
                 return None;
             }
-            (supervisor, backoff) = (above, supervisor.backoff.as_deref());
+            backoff = supervisor.backoff.as_deref();
+            supervisor = above;
         }
     }
 }

@@ -132,6 +132,7 @@ impl Guest {
             }
             polled
         }));
+
         let (polled, error) = match polled {
             Ok(Poll::Pending) => (Poll::Pending, AskError::NoReply),
             Ok(Poll::Ready(output)) => {
@@ -148,6 +149,9 @@ impl Guest {
                 (Poll::Ready(Err(panic)), AskError::CrashedWhileHandling)
             }
         };
+
+        // Settle the dropped replies now. Otherwise they would get the outcome of the host's
+        // handler.
         if scope::is_unsettled() {
             scope::settle_unanswered(error);
         }

@@ -113,6 +113,7 @@ impl<A: Actor> Observed<A> {
                 Sender::Asks => None,
                 Sender::AsksFromElsewhere => Some("server"),
             });
+
         let make = || {
             tracing::info_span!(
                 target: "treewarden::handle",
@@ -130,9 +131,12 @@ impl<A: Actor> Observed<A> {
                 message = label,
             )
         };
+
         let Some(context) = context else {
             return (make(), None);
         };
+
+        // In a trace, this span becomes the parent of the handler's own asks.
         let (span, own) = match parent {
             None => (make(), None),
             Some(_) => own_parent::announced(make),

@@ -38,6 +38,8 @@ impl OwnedTask {
         if task.is_over() {
             return task;
         }
+
+        // The future owns the registration, so that it is removed however the task ends.
         let owned = Owned {
             key: cell.core.own(task.clone()),
             cell: cell.clone(),
@@ -48,6 +50,7 @@ impl OwnedTask {
             let _owned = owned;
             work.await;
         };
+
         // See `System::spawn_task`.
         #[cfg(debug_assertions)]
         let work = crate::plumbing::erased(work);

@@ -138,6 +138,8 @@ async fn flow<M, S>(
         .await;
         // Yield cooperatively, because the stream and the mailbox may both always be ready.
         consume_budget().await;
+
+        // The reservation ties the message to this incarnation, so that its successor discards it.
         let is_end = item.is_none();
         let mut context = MessageContext::new();
         context.reservation = Some(ReservationGuard(attached.clone()));
@@ -149,6 +151,7 @@ async fn flow<M, S>(
                 return to.cell.fail_by_panic(attached.incarnation(), place, &panic);
             }
         };
+
         let told = to.tell_with(message, context).await;
         // A rejected message has no sender to return to, so it becomes a dead letter.
         let (unsent, reason) = match told {
@@ -160,6 +163,8 @@ async fn flow<M, S>(
             Err(TellError::Stopped(unsent)) => (unsent, DeadLetterReason::Stopped),
             Err(TellError::Gone(unsent)) => (unsent, DeadLetterReason::Gone),
         };
+
+        // A full mailbox loses one item. A stopped actor ends the stream.
         to.cell.discard(Envelope::bare(unsent), reason);
         if is_end || reason != DeadLetterReason::DroppedNewest {
             return;

@@ -176,6 +176,8 @@ impl<A: Actor> Context<A> {
             entered: Some(place),
             cell: self.cell.clone(),
         };
+
+        // The task is part of the current request, so its asks inherit the message's context.
         let context = self.message.as_ref().map(MessageContext::inherited_context);
         let owner = Arc::downgrade(&self.cell);
         let done = Contained::new(done, owner.clone());
@@ -184,11 +186,13 @@ impl<A: Actor> Context<A> {
             context: context.clone(),
             owner,
         };
+
         OwnedTask::spawn(&self.cell, |task| async move {
             let running = running;
             // The user's values are dropped before the task stops counting as running.
             let done = done;
             let output = output.await;
+
             // Converting the output also runs user code.
             let result = catch_unwind(AssertUnwindSafe(|| done.into_inner()(output)));
             match result.unwrap_or_else(|payload| Err(panics::describe(payload))) {

@@ -110,11 +110,13 @@ where
                 return Ok(());
             }
         }
+
         let wanted = chunk.len();
         cell.push_all(&mut chunk);
         if coop::spend(wanted - chunk.len()) && coop::must_yield() {
             tokio::task::yield_now().await;
         }
+
         // Send the first message that did not fit individually, so that it waits or gets an error.
         if let Some(envelope) = chunk.pop_front()
             && let Err(error) = Tell::new(cell, envelope).await
@@ -275,6 +277,8 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                 Poll::Pending => key,
             },
         };
+
+        // The message is in the wait list. The box is reused for the key.
         *stage = Stage::Waiting(key);
         *self.stage = Some(stage);
         Poll::Pending

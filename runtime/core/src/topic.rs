@@ -125,6 +125,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
             let subscribers = self.inner.subscribers.locked();
             subscribers.all.values().cloned().collect()
         };
+
+        // The first pass never waits, so that a slow subscriber does not delay the others.
         let mut published = Published::default();
         let mut waiting = Vec::new();
         for subscriber in subscribers {
@@ -149,6 +151,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
                 }
             }
         }
+
+        // The full subscribers are awaited concurrently.
         let telling = waiting
             .iter()
             .map(|subscriber| (subscriber, subscriber.recipient.tell(message.clone())));
@@ -302,6 +306,8 @@ impl System {
             type_id: TypeId::of::<T>(),
             message_type: type_name::<T>(),
         });
+
+        // The name may already belong to a topic of another type.
         match named.topic.downcast_ref::<Arc<Inner<T>>>() {
             Some(inner) if named.type_id == TypeId::of::<T>() => Ok(Topic {
                 inner: inner.clone(),

@@ -59,7 +59,8 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
 
     fn start(&mut self, _: u64) {
         // The host counts incarnations as the supervisor does, from 1.
-        (self.has_started, self.is_stopped) = (true, false);
+        self.has_started = true;
+        self.is_stopped = false;
         self.host.start();
     }
 

@@ -153,6 +153,8 @@ impl ChildKind for BlockingKind {
                 return reporter.report(ExitReason::Failed(error.into()));
             }
         };
+
+        // Each incarnation has its own signals, so that an earlier stop does not affect it.
         let (stop_sender, stop) = bounded(0);
         self.stop_sender = Some(stop_sender);
         self.killed = Arc::default();
@@ -167,6 +169,7 @@ impl ChildKind for BlockingKind {
             last_exit: self.last_exit.locked().clone(),
         };
         let context = Arc::new(context);
+
         let function = self.function.clone();
         let killed = self.killed.clone();
         let last_exit = self.last_exit.clone();
@@ -184,6 +187,8 @@ impl ChildKind for BlockingKind {
             }
             reporter.report(reason);
         });
+
+        // The thread has never run, so it cannot report its own failure.
         if let Err(error) = spawned {
             let mut reporter = context.reporter.locked();
             reporter.report(ExitReason::Failed(error.into()));

@@ -173,7 +173,8 @@ pub trait ChildKind: Send + 'static {
         let mut snapshot = TreeSnapshot::new(node.path.clone(), "", "");
         self.inspect(&mut snapshot);
         let NodeReading { queued, totals, .. } = NodeReading::of(&snapshot);
-        (node.queued, node.totals) = (queued, totals);
+        node.queued = queued;
+        node.totals = totals;
     }
 
     /// Returns whether the child's address is gone without having been retired, in which case the

@@ -115,6 +115,8 @@ async fn supervise(
         Ok(future) => Some(future),
         Err(payload) => return ExitReason::Panicked(Panic::from_payload(payload)),
     };
+
+    // There is no actor to stop yet, so a command drops the start.
     let actor = tokio::select! {
         biased;
         order = next_order(&mut orders, Order::Run) => return match order {
@@ -127,6 +129,7 @@ async fn supervise(
         },
     };
     reporter.started();
+
     let mut last_order = Order::Run;
     let reason = loop {
         tokio::select! {
@@ -142,6 +145,7 @@ async fn supervise(
             }
         }
     };
+
     // Ractor reports the exit shortly before the actor has been cleaned up.
     if actor.wait(None).await.is_err() {
         tracing::debug!("waiting for an end without a limit cannot time out");

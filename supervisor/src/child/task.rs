@@ -211,6 +211,7 @@ impl ChildKind for TaskKind {
                 });
             }
         };
+
         let orders = self.orders.renew();
         let readiness = Arc::new(Readiness {
             observer: self.child.observer.clone(),
@@ -226,6 +227,8 @@ impl ChildKind for TaskKind {
             #[cfg(feature = "cancellation")]
             token: Arc::default(),
         };
+
+        // The reporter is created outside the task, so that a task that never runs is reported too.
         let mut reporter = ExitReporter {
             readiness: Some(readiness.clone()),
             last_exit: self.last_exit.clone(),
@@ -236,6 +239,7 @@ impl ChildKind for TaskKind {
         let ChildContext {
             system, path: name, ..
         } = &self.child;
+
         system.spawn_named_task(&runtime, name, async move {
             let path = context.path().clone();
             let running = run(&factory, context, orders, style, &readiness);
@@ -322,6 +326,8 @@ async fn run(
     if style == Style::Future {
         readiness.announce();
     }
+
+    // A task is notified of a stop and keeps running. A plain future can only be dropped.
     let dropped_at = match style {
         Style::Task => Order::Kill,
         Style::Future => Order::Stop,
@@ -340,8 +346,10 @@ async fn run(
             }
         }
     };
+
     // The incarnation has ended when everything it held has been dropped.
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(future.take())));
+
     let order = *orders.borrow();
     match (result, dropped) {
         (Some(Err(reason)), Ok(())) => reason,

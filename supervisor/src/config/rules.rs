@@ -148,6 +148,7 @@ pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
         Value::Table(fields) => fields.extract_if(.., |field| field.name == "tree").next(),
         _ => None,
     };
+
     let error = |at: &Field, field: &str, message: &str| {
         ConfigError::new(document.origin(&at.place), field, message)
     };
@@ -156,6 +157,7 @@ pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
         let message = "it has to have a table for each path, such as [tree.\"/shop/payments\"]";
         return Err(error(tree, "tree", message));
     }
+
     let mut rules = Vec::new();
     for table in tree.iter().flat_map(Field::children) {
         let name = format!("tree.{:?}", table.name);
@@ -171,6 +173,7 @@ pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
         }
         read(document, &pattern, Section::new(table), &mut rules)?;
     }
+
     // The variables come last, so that they override the file.
     for (path, field) in &document.tree_variables {
         let section = Section::new(&Field::table("", Place::Whole, vec![field.clone()]));

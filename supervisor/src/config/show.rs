@@ -63,6 +63,7 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
     let own = nodes.iter().filter(|node| node.path == path);
     let settings: Vec<_> = own.flat_map(|node| node.settings.clone()).collect();
     *text += &section(path, &settings);
+
     let is_below = |node: &&Node| {
         node.path
             .rsplit_once('/')
@@ -74,6 +75,8 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
             children.push(node);
         }
     }
+
+    // Identical workers with identical settings are shown as one pattern.
     let first = children.first().copied();
     let are_one = |first: &&Node| {
         let is_same = |child: &&Node| {
@@ -85,6 +88,7 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
         *text += &section(&format!("{path}/*"), &first.settings);
         return;
     }
+
     for child in children {
         write(&child.path, nodes, text);
     }

@@ -37,6 +37,7 @@ impl Core {
             flags, children, ..
         } = supervisor;
         let specs: Vec<_> = children.iter().map(|child| child.spec.clone()).collect();
+
         // Build all new children before changing anything, because building can fail.
         let mut made = HashMap::new();
         if self.machine.flags().strategy != Strategy::Dynamic {
@@ -49,10 +50,12 @@ impl Core {
                 }
             }
         }
+
         let changed = self.machine.change(flags, &specs);
         let changed = changed.map_err(AdminError::Invalid)?;
         let abandons_hung = self.machine.flags().abandon_hung;
         cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
+
         for child in &children {
             if let Some(entry) = made.remove(&child.spec.id)
                 && let Ok(key) = self.machine.add(child.spec.clone(), entry)
@@ -60,6 +63,7 @@ impl Core {
                 self.assign_key(key);
             }
         }
+
         let keyed = |child: Child| {
             let key = self.machine.child_by_id(&child.spec.id);
             (child, key)

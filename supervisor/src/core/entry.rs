@@ -265,6 +265,7 @@ impl Core {
             }
             None => cell.path_of(&child.spec.id),
         };
+
         let observer = Arc::new(ChildObserver {
             child: AtomicU64::new(NO_CHILD),
             cell: cell.myself.clone(),
@@ -278,10 +279,13 @@ impl Core {
             options: child.options.clone(),
             log: cell.log.clone(),
         };
+
+        // The blueprint may be the user's code. Its panic rejects only this child.
         let place = ChildSite::new(cell, self, built);
         let made = catch_unwind(AssertUnwindSafe(|| (child.blueprint)(context, &place)));
         let panicked = |payload| Err(Failure::msg(Panic::from_payload(payload).to_string()));
         let kind = made.unwrap_or_else(panicked)?;
+
         Ok(ChildEntry {
             kind,
             observer,

@@ -209,6 +209,7 @@ impl Core {
             _ => None,
         };
         let path = entry.path().clone();
+
         match &report {
             Report::Exited { reason, .. }
             | Report::StartFailed { reason, .. }
@@ -216,6 +217,8 @@ impl Core {
             Report::Escalated { .. } => self.outcomes.escalations += 1,
             _ => {}
         }
+
+        // Later reports and the supervisor's own exit refer to what is recorded here.
         match report {
             Report::Stalled {
                 starting: false, ..
@@ -233,6 +236,7 @@ impl Core {
             }
             _ => {}
         }
+
         let exceeded = match report {
             Report::Escalated { .. } => self.blamed.as_ref().and_then(|(_, exceeded)| *exceeded),
             _ => None,
@@ -251,6 +255,7 @@ impl Core {
         if self.cause.is_none() || !self.finish_drain(cell) {
             return None;
         }
+
         let cause = self.cause.take()?;
         let blamed = self.blamed.take();
         // Prefer the recorded path to the ID, because dynamic children may share an ID.
@@ -259,6 +264,7 @@ impl Core {
                 .as_ref()
                 .map_or_else(|| cell.path_of(id), |(path, _)| path.clone())
         };
+
         Some(match cause {
             ExitCause::Shutdown | ExitCause::AutoShutdown { .. } => End::of(ExitReason::Shutdown),
             ExitCause::Killed => End::of(ExitReason::Killed),

@@ -274,10 +274,14 @@ impl Core {
         if std::mem::replace(&mut self.is_running, true) {
             return false;
         }
+
         self.crash = None;
         self.is_broken = false;
         // Messages that arrived after the previous incarnation exited are not meant for this one.
         cell.inbox.clear();
+
+        // A restart restores the specification: removed children return, and added ones are
+        // removed.
         if self.machine.has_ended() {
             let lost: Vec<_> = self
                 .initial
@@ -293,10 +297,12 @@ impl Core {
                     self.initial[index].1 = self.add(cell, &child, None).ok();
                 }
             }
+
             let keep: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
             self.machine.renew(&keep);
             self.execute_removals();
         }
+
         self.timers.clear();
         cell.inbox.send(Message::Begin);
         true

@@ -53,6 +53,7 @@ impl<H, R: Reason> Machine<H, R> {
                 });
                 self.reply(call, result);
             }
+
             Request::WhichChildren => {
                 let children = self
                     .children

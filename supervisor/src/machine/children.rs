@@ -328,6 +328,8 @@ impl<H, R> Children<H, R> {
             return None;
         }
         let spec = self.shared(spec);
+
+        // Free slots form a list through their `later` links.
         let index = match self.first_free {
             NONE => {
                 let index = u32::try_from(self.slots.len())
@@ -347,11 +349,13 @@ impl<H, R> Children<H, R> {
                 free
             }
         };
+
         if self.ids_are_unique {
             self.by_id.insert(spec.id.clone(), index);
         }
         self.len += 1;
         self.supervisors += usize::from(spec.role == ChildRole::Supervisor);
+
         self.slots[index as usize].child = Some(Child {
             told_restart: Restart::Permanent,
             is_specified: false,
@@ -512,7 +516,8 @@ impl<H, R> Children<H, R> {
                 in_order.push(key.index);
             }
         }
-        (self.first, self.last) = (NONE, NONE);
+        self.first = NONE;
+        self.last = NONE;
         for index in in_order {
             self.link_last(index);
         }

@@ -48,6 +48,8 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else { return };
         let id = child.spec.id.clone();
         let generation = child.generation;
+
+        // A hung child has been killed already, so it is only reported, and possibly abandoned.
         let starting = match deadline.purpose {
             DeadlinePurpose::Hung => {
                 if abandon {
@@ -69,6 +71,7 @@ impl<H, R: Reason> Machine<H, R> {
             }
             DeadlinePurpose::Stop => false,
         };
+
         self.report(
             key,
             Report::Stalled {
@@ -86,6 +89,7 @@ impl<H, R: Reason> Machine<H, R> {
         let is_hung = deadline.purpose == DeadlinePurpose::Hung;
         let abandon = self.flags.abandon_hung && is_hung;
         let longest = self.longest_timeout;
+
         let mut next_timeout: Option<Duration> = None;
         let mut left = 0;
         let mut next = self.children.first();
@@ -110,12 +114,15 @@ impl<H, R: Reason> Machine<H, R> {
                 left -= usize::from(abandon);
             }
         }
+
+        // There is only one timer. The next timeout also counts from the moment of the stop.
         if let Some(timeout) = next_timeout {
             let stopped_at = deadline.timer.at.saturating_sub(deadline.waited);
             self.set_deadline(DeadlinePurpose::Stop, timeout, stopped_at);
         } else if !is_hung {
             self.expect_end_of_killed(now);
         }
+
         self.activity = Activity::StopTogether { cause, left };
         self.end_if_all_ended();
     }

@@ -110,6 +110,7 @@ impl<H, R: Reason> Machine<H, R> {
         let mut longest = Some(self.longest_timeout).filter(|longest| !longest.is_zero());
         let mut shortest_own = Duration::MAX;
         let mut next = self.children.first();
+
         while let Some(key) = next {
             next = self.children.later(key);
             let Some(child) = self.visit(key) else {
@@ -124,6 +125,9 @@ impl<H, R: Reason> Machine<H, R> {
                 self.children.set_status(key, Status::Stopped);
                 continue;
             }
+
+            // A child that is stopping already gets no second command, but is awaited like the
+            // others.
             left += 1;
             shortest_own = shortest_own.min(own_timeout.unwrap_or(Duration::MAX));
             if let Shutdown::Timeout(after) = shutdown {
@@ -134,6 +138,8 @@ impl<H, R: Reason> Machine<H, R> {
                 _ => self.order_to_end(key, restart_after),
             }
         }
+
+        // The one timer is set for the earliest deadline. `overdue_together` sets the later ones.
         match longest {
             Some(longest) if left > 0 => {
                 self.longest_timeout = longest;
@@ -142,6 +148,7 @@ impl<H, R: Reason> Machine<H, R> {
             None if left > 0 => self.expect_end_of_killed(now),
             _ => {}
         }
+
         self.activity = Activity::StopTogether { cause, left };
         self.end_if_all_ended();
     }
@@ -166,11 +173,14 @@ impl<H, R: Reason> Machine<H, R> {
             }
             _ => {}
         }
+
         self.refuse_waiting_calls();
         self.clear_deadline();
         let cause = ExitCause::Killed;
         self.begin_drain(cause.clone(), now);
         self.close_addresses_without_instance(&cause);
+
+        // Even a killed child is awaited, so that it cannot overlap with its next incarnation.
         let mut left = 0;
         let mut next = self.children.first();
         while let Some(key) = next {
@@ -189,6 +199,7 @@ impl<H, R: Reason> Machine<H, R> {
                 self.children.set_status(key, Status::Stopped);
             }
         }
+
         self.expect_end_of_killed(now);
         self.activity = Activity::StopTogether { cause, left };
         self.end_if_all_ended();

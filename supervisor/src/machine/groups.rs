@@ -49,6 +49,7 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 continue;
             }
+
             let had_just_ended = self
                 .visit(key)
                 .is_some_and(|child| child.status() == Status::Ended);
@@ -57,6 +58,8 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(Restart::Temporary) => Restart::Temporary,
                 _ => Restart::Permanent,
             };
+
+            // If the child has to be awaited, its exit resumes this loop.
             match self.stop(key, restart_after, now) {
                 Stopping::Waits => {
                     self.activity = Activity::StopGroup {
@@ -71,6 +74,7 @@ impl<H, R: Reason> Machine<H, R> {
                 Stopping::Done => self.await_group(key),
             }
         }
+
         match then {
             AfterGroupStop::Start => {
                 let first = match self.flags.strategy {

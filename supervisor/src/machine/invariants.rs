@@ -25,6 +25,8 @@ impl<H, R: Reason> Machine<H, R> {
         self.assert("the counts match the existing children", |m| {
             m.children.counts_are_possible()
         });
+
+        // Only the changed children are checked, so that the cost does not grow with their number.
         let is_at_rest = self.is_idle() || self.has_ended();
         let changed = self.children.take_changed(is_at_rest);
         for key in changed {
@@ -37,6 +39,7 @@ impl<H, R: Reason> Machine<H, R> {
                 let status = child.status();
                 assert!(holds, "{what}: {id} is {status:?} in {:?}", self.activity);
             };
+
             holds("it is linked in start order", self.children.is_linked(key));
             holds(
                 "a running child was started",

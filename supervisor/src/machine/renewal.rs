@@ -86,6 +86,8 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(recycle) = child.spec.recycle() else {
             return;
         };
+
+        // The ages are spread, so that children that start together are not due together.
         let generation = child.generation;
         let age = recycle.age.map(|age| age.mul_f64(1.0 - random_share));
         let old_at = age.map(|age| now.saturating_add(age));
@@ -97,6 +99,7 @@ impl<H, R: Reason> Machine<H, R> {
             old_at
         };
         let Some(at) = at else { return };
+
         self.forget_renewal(key);
         let timer = self.set_timer(TimerSubject::Renewal(key), at);
         let watched = Watched {
@@ -124,11 +127,13 @@ impl<H, R: Reason> Machine<H, R> {
         if watched.timer != timer {
             return;
         }
+
         if watched.old_at.is_some_and(|at| at <= now) {
             watched.is_due.get_or_insert(Due::Age);
         }
         let generation = watched.generation;
         let is_due = watched.is_due;
+
         let is_meant = |child: &super::Child<H, R>| {
             let is_current = child.generation == generation && child.status() == Status::Running;
             // A change of specification may have removed the setting.
@@ -138,6 +143,8 @@ impl<H, R: Reason> Machine<H, R> {
             self.renewals.watched.remove(&key);
             return;
         }
+
+        // Only one child is recycled at a time. The others are checked again later.
         if let Some(due) = is_due
             && self.is_turn_free()
         {

@@ -20,9 +20,12 @@ impl<H, R: Reason> Machine<H, R> {
         let class = reason.class();
         let decision = child.spec.restart.in_force(winds_down).decide(class);
         let generation = child.generation;
+
+        // An exit for recycling is no failure, and counts toward no limit.
         if self.is_renewed(key, generation, class) && !winds_down {
             return self.start_renewed(key, now);
         }
+
         let Some(child) = self.children.get_mut(key) else {
             return;
         };
@@ -42,6 +45,7 @@ impl<H, R: Reason> Machine<H, R> {
                 reason,
             },
         );
+
         match decision {
             RestartDecision::Restart => {
                 self.note_failure_after_running(key, now);
@@ -63,6 +67,8 @@ impl<H, R: Reason> Machine<H, R> {
             }
             RestartDecision::Keep | RestartDecision::Remove => self.remove_child(key),
         }
+
+        // The child is not restarted. If it was significant, the supervisor may end with it.
         let significant_left = self.children.significant_present();
         if self
             .flags
@@ -84,6 +90,8 @@ impl<H, R: Reason> Machine<H, R> {
         let backoff = child.spec.backoff.clone();
         let most_in_a_row = backoff.as_ref().and_then(|backoff| backoff.max_consecutive);
         let longest = backoff.as_ref().and_then(|backoff| backoff.give_up_after);
+
+        // The intensity is shared by all children. The other two limits are the child's own.
         if !within_intensity {
             let Intensity { limit, period, .. } = self.flags.intensity;
             let restarts = limit;
@@ -95,6 +103,7 @@ impl<H, R: Reason> Machine<H, R> {
         if let Some(unhealthy) = longest.filter(|longest| failing_for >= *longest) {
             return self.give_up(key, Exceeded::Time { unhealthy }, now);
         }
+
         let delay = backoff.map_or(Duration::ZERO, |backoff| {
             backoff.delay(failures_in_a_row, random)
         });
@@ -107,6 +116,7 @@ impl<H, R: Reason> Machine<H, R> {
                 failures_in_a_row,
             },
         );
+
         if delay.is_zero() {
             return self.attempt_restart(key, now);
         }

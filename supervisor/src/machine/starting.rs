@@ -70,6 +70,7 @@ impl<H, R: Reason> Machine<H, R> {
         {
             return;
         }
+
         child.started_at = now;
         let id = child.spec.id.clone();
         let has_extras = child.spec.extras.is_some();
@@ -80,6 +81,7 @@ impl<H, R: Reason> Machine<H, R> {
             self.review_intake(key, now);
         }
         self.report(key, Report::Started { id, generation });
+
         match self.activity {
             Activity::StartAll { .. } => self.start_all_from(self.children.later(key), now),
             Activity::StartGroup { .. } => self.start_group_from(self.children.later(key), now),
@@ -107,12 +109,15 @@ impl<H, R: Reason> Machine<H, R> {
             Status::Stopping => return self.handle_stopped_without_reason(key, now),
             _ => return,
         }
+
         let id = child.spec.id.clone();
         let restart = child.spec.restart;
         let later = self.children.later(key);
         self.children.set_status(key, Status::Stopped);
         self.clear_deadline();
         self.report(key, Report::Ignored { id, generation });
+
+        // A temporary or dynamic child could never be started again.
         if restart == Restart::Temporary || self.forgets(key) {
             self.remove_child(key);
         } else {
@@ -121,6 +126,7 @@ impl<H, R: Reason> Machine<H, R> {
                 mark: Mark::Stopped,
             });
         }
+
         match self.activity {
             Activity::StartAll { .. } => self.start_all_from(later, now),
             Activity::StartGroup { .. } => self.start_group_from(later, now),
@@ -149,6 +155,7 @@ impl<H, R: Reason> Machine<H, R> {
                 reason: reason.clone(),
             },
         );
+
         match self.activity {
             // This supervisor does not retry. It stops the children that have already started.
             Activity::StartAll { .. } => {

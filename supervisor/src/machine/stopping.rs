@@ -32,9 +32,12 @@ impl<H, R: Reason> Machine<H, R> {
         };
         let shutdown = child.spec.shutdown;
         let status = child.status();
+
+        // A long run resets the backoff, even though it ends with a stop.
         if matches!(status, Status::Running | Status::Ended) {
             self.forget_failures_if_healthy(key, now);
         }
+
         match status {
             Status::Starting | Status::Running => {
                 self.clear_deadline();
@@ -166,6 +169,8 @@ impl<H, R: Reason> Machine<H, R> {
             *left = left.saturating_sub(1);
             return self.end_if_all_ended();
         }
+
+        // The activity resumes only if it has been waiting for this child.
         match self.activity.clone() {
             Activity::StopGroup {
                 origin,

@@ -468,6 +468,9 @@ impl<H, R: Reason> Machine<H, R> {
             let Some(message) = self.inbox.pop_front() else {
                 break;
             };
+
+            // A message may be stale by now, because a group restart or a call has handled its
+            // child.
             match message {
                 Message::Exit { child, generation } => {
                     let is_current = |c: &mut Child<H, R>| {

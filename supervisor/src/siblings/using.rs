@@ -66,6 +66,7 @@ impl<S> Using<S> {
                         None
                     }
                 };
+
                 async move {
                     match instance {
                         Some(instance) => instance.await.map(Some),
@@ -74,6 +75,7 @@ impl<S> Using<S> {
                 }
             })
         });
+
         child.options.has_mailbox = true;
         child
     }

@@ -117,10 +117,13 @@ impl SpawnedKind {
         let log = context.log.clone();
         let supervisor = site.supervisor();
         let shared = control.clone();
+
         let start = move |cx: TaskContext| -> TaskFuture {
             // Otherwise a panic in `make` would be a failed start, which is not retried.
             cx.ready();
             let future = (recipe.make.locked())(cx.clone());
+
+            // The guard reports the future as dropped, unless the future completes.
             let unfinished = Unfinished(Some((log.clone(), cx.path().clone())));
             let run = if recipe.stops == Stops::Unaware {
                 grace::run(cx, future, shared.clone(), supervisor.clone()).left_future()
@@ -136,6 +139,7 @@ impl SpawnedKind {
                 result.map_err(|failure| failure.or_at(spawned_at))
             })
         };
+
         Box::new(SpawnedKind {
             task: Some(TaskKind::task(context, Arc::new(Mutex::new(start)))),
             control,

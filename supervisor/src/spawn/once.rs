@@ -224,12 +224,14 @@ pub(super) fn start(
     let slot = number.map(|_| core.one_shots.insert(shared.clone()));
     // A runtime that shuts down drops the task at once, and its drop takes the lock.
     drop(core);
+
     let Some(slot) = slot else {
         drop(Contained::new(future, cell.path_of(&shared.name)));
         let reason = not_started(&cell.log, &cell.path, &shared.name);
         shared.state.locked().exit = Some(reason);
         return shared;
     };
+
     let task = Task {
         future: Some(future),
         shared: shared.clone(),

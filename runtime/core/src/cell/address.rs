@@ -139,6 +139,7 @@ where
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<()> {
         let this = self.get_mut();
         let cell = ptr::without_provenance::<Cell<A::Msg>>(this.cell_at);
+
         loop {
             match &mut this.stage {
                 Stage::Running { run, address_at } => {
@@ -147,19 +148,23 @@ where
                     for offset in [0, size_of::<A>().min(64)] {
                         prefetch(ptr::without_provenance::<u8>(actor_at + offset));
                     }
+
                     let address = ready!(run.as_mut().poll(cx));
                     if address.phase != Phase::Over {
                         this.stage = Stage::Resting(Some(address));
                         return Poll::Pending;
                     }
+
                     this.stage = Stage::Resting(None);
                     drop_ended(address);
                     return Poll::Ready(());
                 }
+
                 Stage::Resting(address) => {
                     // A new run loop claims the queue and clones a reference, which writes to
                     // memory that the waking thread has just written.
                     prefetch_all_to_write(cell);
+
                     let address = address
                         .take()
                         .expect("a task is not polled after completion");

@@ -259,6 +259,8 @@ impl Core {
             ExitReason::Shutdown => Some(mark::ENDED_BY_SHUTDOWN),
             _ => None,
         };
+
+        // An orderly exit fits into a bit, so a plain actor ends without allocating the box.
         let cold = match (self.cold(), mark) {
             (None, Some(mark)) => {
                 self.marks.fetch_or(mark, Ordering::SeqCst);
@@ -266,6 +268,7 @@ impl Core {
             }
             (cold, _) => cold,
         };
+
         let resources = {
             let mut cold = cold.unwrap_or_else(|| self.make_cold());
             cold.last_exit = Some(LastExit {
@@ -280,6 +283,8 @@ impl Core {
         };
         self.marks
             .fetch_and(!mark::IDLENESS_WATCHED, Ordering::SeqCst);
+
+        // The resources end outside the lock, because they may unregister themselves.
         for (_, resource) in resources.into_iter().flatten() {
             resource.end();
         }

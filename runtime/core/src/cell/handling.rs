@@ -57,6 +57,7 @@ where
     #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Self::Output> {
         let this = self.project();
+
         // Release the queue first, because after `enter` another run loop may have to claim it.
         if this.serving.watch.lets_go() {
             this.serving.consumer.vacate();
@@ -66,6 +67,7 @@ where
             scope::begin_interruption();
             return Poll::Ready(Err(Interrupted::Overran(this.serving.watch.overran())));
         }
+
         if let Some(context) = &this.serving.inherited {
             scope::inherit(context);
         }
@@ -77,11 +79,15 @@ where
         if this.serving.inherited.is_some() {
             leave_context(&mut this.serving.inherited, polled.is_ready());
         }
+
+        // An abandoned run loop must not touch the queue again, because another one has it now.
         if this.serving.watch.leave(polled.is_ready()) == HandlerControl::GivenUp {
             scope::begin_interruption();
             return Poll::Ready(Err(Interrupted::GivenUp));
         }
         this.serving.take_queue_back();
+
+        // Only the handler's result shows whether a dropped reply was forgotten or lost in a crash.
         match &polled {
             Poll::Pending => this.serving.consumer.publish(),
             Poll::Ready(result) if scope::is_unsettled() => {

@@ -24,6 +24,7 @@ pub(super) async fn handle<A: Actor, W: Watch>(
     let Instance { actor, cx } = instance;
     cx.message = None;
     serving.inherited = None;
+
     let Some(mut envelope) = serving.consumer.pop() else {
         return Ok(());
     };
@@ -33,15 +34,19 @@ pub(super) async fn handle<A: Actor, W: Watch>(
         cell.discard(envelope, reason);
         return Ok(());
     }
+
     begin(cell, cx, &envelope.message);
     serving.watch.begin(cx.in_handler);
     let Envelope { message, header } = envelope;
     drop(header);
+
     let injector: Option<Arc<dyn Injector>> = cell.core.system.injector().get().cloned();
     let label = cx.in_handler.unwrap_or_default();
     let injecting = injector
         .as_ref()
         .map(|injector| injector.inject(cell.core.path(), label, cx.message.as_deref()));
+
+    // The injection runs as part of the handler, so the watchdog and a kill also apply to it.
     let handler = async move {
         let fate = match injecting {
             Some(injecting) => injecting.await,
@@ -52,6 +57,7 @@ pub(super) async fn handle<A: Actor, W: Watch>(
             // Settle the receipt as unhandled, so that its holder sends the message again.
             context.settle(false);
         }
+
         match fate {
             Fate::Handled => return actor.handle(message, cx).await,
             Fate::Dropped => drop(message),

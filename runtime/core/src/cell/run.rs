@@ -52,6 +52,7 @@ where
         phase,
     } = &mut *address;
     let cell = &*cell;
+
     'serving: {
         let mut serving = ServeGuard::begin(cell, watch);
         let mut restarts_since_us = None;
@@ -70,6 +71,7 @@ where
                     None => break 'serving,
                 }
             }
+
             *phase = Phase::Running;
             let life = match incarnation(&mut serving, actor, starter, has_rested).await {
                 Outcome::Ended(life) => life,
@@ -81,6 +83,8 @@ where
                 }
             };
             *phase = Phase::Between;
+
+            // The exit is reported after the tasks have ended, so that incarnations never overlap.
             if let Some(tasks) = cell.core.running_tasks() {
                 // The tasks were cancelled with the incarnation, and end at their next await.
                 Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
@@ -88,6 +92,7 @@ where
             if !cell.core.report_at_rest(life) {
                 break 'lives;
             }
+
             // The next incarnation may start and exit within this same poll. Limit how long that
             // can repeat, and always yield if a task scheduler is installed.
             let now_us = micros_now();
@@ -98,6 +103,7 @@ where
                 tokio::task::yield_now().await;
             }
         }
+
         *phase = Phase::Over;
         // Drop an instance that was created in advance and never started.
         drop_actor(&cell.core, actor.take(), ExitReason::Killed);
@@ -146,6 +152,8 @@ where
             cell.core.begin_incarnation();
             cell.open();
         }
+
+        // The factory is guarded like a handler, because it can panic or be killed too.
         let actor = match kept {
             Some(actor) => actor,
             None => {
@@ -161,6 +169,7 @@ where
                 }
             }
         };
+
         let cx = Context::new(shared.clone());
         let mut instance = Instance { actor, cx };
         if !has_rested {
@@ -172,11 +181,14 @@ where
             }
             serving.report_start();
         }
+
         // An actor that is woken from a rest only to stop skips the message loop.
         let ended = match serving.plain_stop() {
             Some(reason) => Ended::Returned(Ok(Some(reason))),
             None => Guarded::new(cell, serve(serving, &mut instance)).await,
         };
+
+        // After a kill or a panic the state cannot be trusted, so those exits skip `stopped`.
         let mut reason = match ended {
             Ended::Returned(Ok(None)) => return Outcome::Rests,
             Ended::Returned(Ok(Some(reason))) => reason,
@@ -202,6 +214,8 @@ where
                 };
             }
         };
+
+        // The tasks finish before the cleanup, and may still turn an orderly exit into a failure.
         let Instance { actor, cx } = &mut instance;
         let stopping = async {
             if reason.is_orderly()

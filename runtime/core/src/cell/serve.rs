@@ -56,6 +56,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                         Parked::No
                     }
                 }
+
                 // Boxed because it is rare, and every future awaited here enlarges the run loop of
                 // every active actor.
                 Next::Replay => {
@@ -72,11 +73,15 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     instance.cx.in_handler = None;
                     Parked::No
                 }
+
                 // Discarding takes time as well, so it counts.
                 Next::PassOver => {
                     budget.begin_message();
                     Parked::No
                 }
+
+                // Senders on this worker run during the yield, so their messages arrive as one
+                // batch.
                 Next::Park if budget.expects_more() => {
                     serving.consumer.publish();
                     YieldNow::default().await;
@@ -92,6 +97,8 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                 },
                 Next::End => return Ok(Some(serving.ordered_exit())),
             };
+
+            // A busy actor yields when its budget is spent, and a parked one waits for its wake-up.
             match parked {
                 Parked::No if budget.is_spent() => {
                     if budget.was_slow() {
@@ -108,7 +115,8 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                 }
                 Parked::WithoutMemory => {
                     // Drop the contexts here, inside the guard, because they can hold user values.
-                    (instance.cx.message, serving.inherited) = (None, None);
+                    instance.cx.message = None;
+                    serving.inherited = None;
                     return Ok(None);
                 }
             }
@@ -146,6 +154,7 @@ fn take_next<A: Actor, W: Watch>(
     {
         return next;
     }
+
     let ServeGuard {
         consumer,
         inherited,
@@ -165,6 +174,8 @@ fn take_next<A: Actor, W: Watch>(
         begin(cell, cx, &envelope.message);
         Ok(is_question)
     });
+
+    // A drain ends only here, once the queue and the unstashed messages are both exhausted.
     match looked {
         Some(Ok(is_question)) => {
             // Asks tend to arrive in batches.

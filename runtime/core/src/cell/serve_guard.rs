@@ -92,6 +92,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             // The task was dropped during an incarnation, because its runtime is shutting down.
             cell.core.set_last_exit(incarnation, ExitReason::Killed);
         }
+
+        // The state comes first, because a rejected sender reads it to choose its error.
         cell.core.set_state(AddressState::Gone);
         cell.queue.close();
         cell.discard_stash(DeadLetterReason::Gone);
@@ -106,6 +108,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             self.consumer.trim();
         }
         cell.core.system.forget(cell);
+
         // Report only now, so that the observer can see that no further incarnation will start.
         if runs {
             cell.core.report(Life::Exited {
@@ -120,6 +123,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
                 reason: ExitReason::Killed,
             });
         }
+
         cell.core.tell_gone();
         cell.core.forget_observer();
     }

@@ -93,16 +93,21 @@ where
         if spawned.is_err() || !take() {
             return false;
         }
+
+        // The stuck run loop cannot record its own exit any more.
         let core = &self.cell.core;
         let incarnation = core.incarnation();
         core.no_longer_runs();
         core.set_last_exit(incarnation, ExitReason::Hung);
         self.cell.settle_stash(&ExitReason::Hung);
+
         let runtime = self.runtime.clone();
         let cell = self.cell.clone();
         let host = self.host();
         // The thread is waiting to receive, so this cannot fail.
         let _ = send.send(thread::serve(runtime, cell, host));
+
+        // The new run loop exists by now, so the supervisor can restart the actor at once.
         self.report(overrun.clone());
         core.report(Life::Exited {
             incarnation,

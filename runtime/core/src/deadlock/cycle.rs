@@ -19,6 +19,8 @@ pub(super) fn cycles(waits: &[Wait]) -> Vec<Vec<usize>> {
     for (index, wait) in waits.iter().enumerate() {
         waits_of.entry(wait.who).or_default().push(index);
     }
+
+    // This is a depth-first search with an explicit stack, because a chain can be very long.
     let mut cycles = Vec::new();
     let mut done = HashSet::new();
     for first in waits {
@@ -31,6 +33,7 @@ pub(super) fn cycles(waits: &[Wait]) -> Vec<Vec<usize>> {
                 done.insert(who);
                 continue;
             };
+
             path.step(index);
             let target = waits[index].target;
             match path.positions.get(&target) {

@@ -186,6 +186,7 @@ impl DeadlockDetector {
         // Dropped while no lock is held, because it may hold the last reference to a cell.
         let mut seen: HashMap<usize, Seen> = HashMap::new();
         let mut has_asked = false;
+
         lines.retain_mut(|watched| {
             let Some(line) = watched.line.upgrade() else {
                 return false;
@@ -193,6 +194,8 @@ impl DeadlockDetector {
             let Some(view) = line.look() else {
                 return false;
             };
+
+            // A list is stuck if the same sender is still at its front.
             let is_stuck = match watched.seen {
                 Some((before, since)) if before.front == view.front => {
                     watched.seen = Some((view, since));
@@ -216,7 +219,10 @@ impl DeadlockDetector {
             seen.insert(address(line.core()), Seen { line, is_stuck });
             true
         });
+
         self.break_cycles(&seen, now, told);
+
+        // Other threads may have added lists in the meantime.
         let mut state = self.state.locked();
         state.lines.append(&mut lines);
         if state.lines.is_empty() {

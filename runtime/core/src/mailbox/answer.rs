@@ -467,6 +467,8 @@ impl<V> Answer<V> {
         // Dropping a waker runs foreign code, so it happens last.
         let mut _waker = None;
         let mut state = self.slot().state.load(Acquire);
+
+        // The replier may change the state at any time, so retry until one side owns the slot.
         loop {
             state = match state {
                 EMPTY => {

@@ -199,6 +199,7 @@ impl Mailbox {
                 Some(key_of)
             }
         };
+
         let weigher = match &self.weigher {
             None => None,
             Some(erased) => {
@@ -214,6 +215,7 @@ impl Mailbox {
                 })
             }
         };
+
         Ok(QueueConfig {
             capacity: self.capacity,
             policy: self.policy.clone(),

@@ -87,6 +87,7 @@ impl<T> Locked<T> {
                 QueueDiscipline::Fair(FairQueue::new(weight_bytes_max))
             }
         };
+
         let state = State {
             messages: Slab::new(),
             queue,
@@ -97,6 +98,7 @@ impl<T> Locked<T> {
             refused: ByClass::default(),
             shed: ByClass::default(),
         };
+
         Self {
             signal: Signal::new(),
             parked: AtomicBool::new(false),
@@ -140,6 +142,7 @@ impl<T> Locked<T> {
             Policy::Custom(_) => None,
             Policy::Shed(_) | Policy::Fair => return self.push_if_others_give_way(message),
         };
+
         loop {
             let mut state = lock(&self.state);
             if state.closed {
@@ -149,6 +152,9 @@ impl<T> Locked<T> {
                 state.push(message, Tag::Plain);
                 return Ok(Pushed::Queued);
             }
+
+            // A custom policy is the user's code, so it runs unlocked. The checks above are then
+            // repeated.
             let decision = match (decided, &self.policy) {
                 (None, Policy::Custom(policy)) => {
                     let load = self.load(&state);
@@ -158,6 +164,7 @@ impl<T> Locked<T> {
                 }
                 (decided, _) => decided.unwrap_or(OnFull::Refuse),
             };
+
             return match decision {
                 OnFull::DropOldest if state.waiters.is_empty() => {
                     let displaced = self.displace(&mut state, Tag::Plain, message.weight_bytes);
@@ -180,6 +187,9 @@ impl<T> Locked<T> {
         if state.closed {
             return Err(Rejected::Closed(message.value));
         }
+
+        // Decide before displacing anything, so that no message is lost for one that is then
+        // refused.
         let has_room = self.fits(&state, message.weight_bytes);
         let could_have_room = match state.queue.admission(tag, message.weight_bytes, has_room) {
             Admission::Newcomer => false,
@@ -198,12 +208,14 @@ impl<T> Locked<T> {
             drop(state);
             return Err(Rejected::Refused(message.value));
         }
+
         let mut displaced = self.displace(&mut state, tag, message.weight_bytes);
         for value in &mut displaced {
             state.shed.add((self.accessors.criticality_of)(value));
         }
         state.push(message, tag);
         drop(state);
+
         if displaced.is_empty() {
             return Ok(Pushed::Queued);
         }

@@ -185,6 +185,7 @@ impl Roots {
         if self.is_indexed.load(Ordering::Acquire) {
             return;
         }
+
         for shard in &self.shards {
             // From now on, new roots are indexed on insertion. Existing roots are asked for their
             // paths outside the lock.
@@ -200,6 +201,8 @@ impl Roots {
                     .collect()
             };
             let paths: Vec<_> = living.iter().map(|(.., root)| root.found_at()).collect();
+
+            // A root may have ended in the meantime, and another may have taken its slot.
             let mut table = shard.0.locked();
             for ((at, number, _), path) in living.iter().zip(paths) {
                 let is_there = table
@@ -211,6 +214,7 @@ impl Roots {
                 }
             }
         }
+
         self.is_indexed.store(true, Ordering::Release);
     }
 }

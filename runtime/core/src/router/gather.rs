@@ -222,6 +222,8 @@ where
     let workers = gathered.answers.len() + gathered.failures.len() + asked.len();
     let pinned = |(who, asking)| (who, Box::pin(asking));
     let mut pending: Vec<_> = asked.into_iter().map(pinned).collect();
+
+    // Progress is checked before each poll, so that no ask is awaited once the result is certain.
     let progress = poll_fn(|cx| {
         let mut index = 0;
         loop {
@@ -244,6 +246,7 @@ where
         }
     })
     .await;
+
     let needed = match need {
         Need::Some(needed) => needed,
         Need::All => workers,

@@ -113,10 +113,12 @@ pub(super) fn queue<R: Routes>(
     let balancer = router.balancer();
     let mut passed_over = Vec::new();
     let mut full = None;
+
     // After `CHOICES` attempts, try the remaining targets in sequence, near ones first. Running the
     // policy gets slower with each full target.
     let rounds = 1 + usize::from(balancer.stays_near);
     let mut others = 0..rounds * targets.len();
+
     loop {
         let is_unreachable = |index: usize| {
             !unreachable.is_empty() && unreachable.contains(&targets[index].identity())
@@ -140,6 +142,8 @@ pub(super) fn queue<R: Routes>(
         let Some(index) = next else {
             break;
         };
+
+        // A key stays with a full owner, because its messages would otherwise be reordered.
         match targets[index].try_tell(message) {
             Ok(()) => return Tried::Queued,
             Err(Refusal::Full(unsent)) => {
@@ -160,6 +164,7 @@ pub(super) fn queue<R: Routes>(
             passed_over.push(index);
         }
     }
+
     match full {
         Some(index) => Tried::Full(index, message),
         None => Tried::Failed(Unrouted::NobodyEligible(message)),

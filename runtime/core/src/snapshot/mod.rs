@@ -129,6 +129,7 @@ impl TreeSnapshot {
             self.kind,
             self.state
         )?;
+
         if let Some(depth) = self.queue_depth {
             write!(f, ", {depth} queued")?;
         }
@@ -139,6 +140,7 @@ impl TreeSnapshot {
             let ByClass { critical, .. } = self.shed;
             write!(f, ", {} shed ({critical} critical)", self.shed.total())?;
         }
+
         if self.restarts > 0 {
             let s = if self.restarts == 1 { "" } else { "s" };
             write!(f, ", {} restart{s}", self.restarts)?;
@@ -150,6 +152,8 @@ impl TreeSnapshot {
             }
         }
         writeln!(f)?;
+
+        // The vertical line continues only beside a node that has later siblings.
         let below = match branch {
             "" => String::new(),
             "└─ " => format!("{before}   "),

@@ -217,6 +217,7 @@ impl System {
             .map_err(SpawnError::WeighsOtherMessages)?;
         let cell = self.cell(self.next_id(), Some(spec.path), Queue::new(queue), 0);
         cell.core.set_observer(observer);
+
         // An actor without a budget is faster in a separate run loop. A debug build does not compile
         // that second loop.
         if !cfg!(debug_assertions) && spec.budget.is_none() {
@@ -240,6 +241,7 @@ impl System {
             }
             self.run_at(dispatcher, &cell, task_of(watched.host()))?;
         }
+
         let hosted: Arc<dyn Hosted> = cell.clone();
         Ok((ActorRef { cell }, HostHandle::new(hosted)))
     }

@@ -287,6 +287,8 @@ impl<M: Send + 'static> ArmedTimer<M> {
         if now < state.due {
             return Next::WaitUntil(state.due);
         }
+
+        // A repeating timer has at most one queued message. `missed` decides about further ticks.
         let due = state.due;
         match &mut *state.plan {
             Plan::Once(message) => message.take().map_or(Next::End, Next::Deliver),
@@ -406,10 +408,15 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
             return;
         }
         state.wheel_key = None;
+
+        // A timer belongs to the incarnation that set it.
         if cell.core.incarnation() != self.incarnation {
             let _belonging = self.end(&mut state);
             return drop(state);
         }
+
+        // The lock is released before a delivery, which runs the user's code and may release this
+        // timer.
         match self.next(&mut state, &cell, now) {
             Next::Deliver(message) => {
                 state.is_queued = true;
@@ -457,6 +464,7 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
         if !state.is_active {
             return;
         }
+
         let now = Instant::now();
         let owed = match &mut *state.plan {
             Plan::Once(_) | Plan::Receive { .. } => {
@@ -478,6 +486,8 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
                 make.take()
             }
         };
+
+        // Only a burst gets here. It delivers its next missed tick at once.
         state.is_queued = true;
         drop(state);
         if let (Some(make), Some(cell)) = (owed, self.owner.upgrade()) {

@@ -142,6 +142,7 @@ async fn turn(mut turned: Turned) {
             }
         })
         .await;
+
         if is_empty {
             let mut state = wheel.state.locked();
             // Another thread may have inserted an entry in the meantime.
@@ -152,6 +153,8 @@ async fn turn(mut turned: Turned) {
                 return;
             }
         }
+
+        // The timers fire outside the lock, because a repeating timer inserts itself again.
         let now = Instant::now();
         for what in due.drain(..) {
             // Thousands may be due at once.

@@ -117,6 +117,7 @@ impl Watchdog {
                 .min()
                 .unwrap_or(PAUSE_MAX)
                 .clamp(PAUSE_MIN, PAUSE_MAX);
+
             // A simulated thread cannot wait on a condition variable.
             let is_simulated = env::is_simulated();
             if is_simulated && !all.is_empty() {
@@ -135,6 +136,7 @@ impl Watchdog {
                     return;
                 }
             }
+
             let now = env::now();
             for tracked in &mut all {
                 // An address may end concurrently, so that its user values are dropped here. Their
@@ -151,6 +153,9 @@ impl Watchdog {
             tracked.seen = None;
             return;
         };
+
+        // A handler is timed from the first check that sees it, so the run loop never reads a
+        // clock.
         let fresh = Observation {
             view,
             handler_since: now,
@@ -168,6 +173,7 @@ impl Watchdog {
             seen.poll_since = now;
             seen.view = view;
         }
+
         let limit = tracked.entry.budget.limit;
         let elapsed = now - seen.handler_since;
         if elapsed < limit {
@@ -176,6 +182,8 @@ impl Watchdog {
         let Some(address) = tracked.address.upgrade() else {
             return;
         };
+
+        // A handler blocks its thread only if one single poll has lasted for the whole budget.
         let blocks = view.in_poll && now - seen.poll_since >= limit;
         let overrun = |whereabouts, measure| Overrun {
             label: view.label,
@@ -184,6 +192,7 @@ impl Watchdog {
             measure,
             specified_at: tracked.entry.specified_at,
         };
+
         match self.act(tracked, &address, view, blocks, &overrun) {
             Some((_, Measure::GivenUp)) => {
                 log(
@@ -223,6 +232,7 @@ impl Watchdog {
             (OnOverrun::Report, false, None) => {
                 Some((OverrunLocation::Awaiting, Measure::Reported))
             }
+
             // A handler that is to be cancelled at its next await may never reach one.
             (OnOverrun::Cancel, _, Some((_, Measure::Cancelled)))
             | (OnOverrun::GiveUp, false, Some((_, Measure::Cancelled))) => None,
@@ -232,6 +242,8 @@ impl Watchdog {
                 }
                 Some((OverrunLocation::Awaiting, Measure::Cancelled))
             }
+
+            // A blocked thread cannot be cancelled. It can only be reported or abandoned.
             (OnOverrun::Cancel, true, Some(_)) => None,
             (OnOverrun::Cancel, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
             (OnOverrun::GiveUp, true, told) => {

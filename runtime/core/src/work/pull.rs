@@ -43,6 +43,7 @@ impl<T: Send + 'static> WorkQueue<T> {
         if scope::is_given_up() {
             return;
         }
+
         let pull = Arc::new(ActorPull {
             owner: Arc::downgrade(&cx.cell),
             queue: Arc::downgrade(&self.inner),
@@ -52,6 +53,8 @@ impl<T: Send + 'static> WorkQueue<T> {
                 resource_key: None,
             }),
         });
+
+        // A worker has at most one pending request, which ends with its incarnation.
         {
             let mut state = self.inner.state.locked();
             if state.pulls.contains(worker) {
@@ -61,6 +64,7 @@ impl<T: Send + 'static> WorkQueue<T> {
             pull.state.locked().resource_key = Some(key);
             state.pulls.add(worker, || pull);
         }
+
         self.inner.give_out();
     }
 }

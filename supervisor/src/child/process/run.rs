@@ -112,6 +112,8 @@ async fn follow(
     let mut leader_runs = true;
     let mut failed_wait = None;
     let mut killed = None;
+
+    // The child has exited only when its whole group has, so the loop outlasts the leader.
     loop {
         let signal = tokio::select! {
             biased;
@@ -134,6 +136,7 @@ async fn follow(
                 None
             }
         };
+
         match signal {
             None => {}
             Some(GroupSignal::Terminate) => group.terminate(),
@@ -141,9 +144,12 @@ async fn follow(
             Some(GroupSignal::Kill) => killed = Some(group.kill_left_over()),
         }
     }
+
     if let Some(error) = failed_wait {
         return ExitReason::Failed(error.into());
     }
+
+    // A service manager may signal the process just before this program. That is no failure.
     let may_be_the_signal =
         |status| was_terminated(status) || (status.success() && restart == Restart::Permanent);
     let service_ends =

@@ -98,6 +98,8 @@ impl<T> Fifo<T> {
         let mut pushed = 0;
         let mut denied = None;
         let mut wakes = false;
+
+        // A reservation ends with its block, so a long batch needs several.
         while !values.is_empty() {
             match self.reserve(values.len(), Entry::Ordinary) {
                 Ok(reserved) => {
@@ -116,6 +118,7 @@ impl<T> Fifo<T> {
                 }
             }
         }
+
         if wakes {
             self.signal.wake();
         }
@@ -134,6 +137,7 @@ impl<T> Fifo<T> {
             } else {
                 Err((Denied::Full, value))
             };
+
             match pushed {
                 Err((Denied::Full, value)) => {
                     return Ok(Joined::Waiting(line.join(value, waker)));
@@ -148,6 +152,8 @@ impl<T> Fifo<T> {
                 }
             }
         };
+
+        // The wake-up runs the executor's code, so it happens outside the lock.
         if wakes {
             self.signal.wake();
         }
@@ -230,6 +236,7 @@ impl<T> Fifo<T> {
         let mut fresh = None;
         let mut backoff = Backoff::new();
         let mut tail = self.tail.load(Acquire);
+
         let denied = loop {
             if tail & stops != 0 {
                 break if tail & CLOSED != 0 {
@@ -238,12 +245,15 @@ impl<T> Fifo<T> {
                     Denied::Full
                 };
             }
+
+            // Another sender has filled the block, and is about to link the next one.
             let first = offset(position(tail));
             if first == INSTALLING {
                 backoff.wait();
                 tail = self.tail.load(Acquire);
                 continue;
             }
+
             let mut count = wanted.min(SLOTS - first);
             if !matches!(entry, Entry::Reserved) {
                 let limit = self.published.load(SeqCst) + self.capacity;
@@ -254,6 +264,8 @@ impl<T> Fifo<T> {
                     room => count = count.min(usize::try_from(room).unwrap_or(usize::MAX)),
                 }
             }
+
+            // Allocate before the swap, because all other senders wait while the block is linked.
             let fills = first + count == SLOTS;
             if fills && fresh.is_none() {
                 fresh = Some(self.fresh_block());
@@ -263,6 +275,7 @@ impl<T> Fifo<T> {
             } else {
                 self.first_block()
             };
+
             let moved = (tail & !(NOBLOCK | PARKED)) + ONE * count as u64;
             if let Err(now) = self
                 .tail
@@ -271,6 +284,7 @@ impl<T> Fifo<T> {
                 tail = now;
                 continue;
             }
+
             // SAFETY: The swap has succeeded, so `block` is the block of the reserved position (see
             // the module documentation). It is not null, because only NOBLOCK allows that.
             let block = unsafe { NonNull::new_unchecked(block) };
@@ -284,6 +298,7 @@ impl<T> Fifo<T> {
             }
             return Ok(Reserved::new(block, tail, count));
         };
+
         if let Some(unneeded) = fresh {
             self.keep(unneeded);
         }
