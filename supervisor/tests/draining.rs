@@ -235,3 +235,23 @@ async fn log_and_report_summarize_children_of_one_name() {
         "{lines:?}"
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn group_restart_drops_the_work_that_stopping_intake_leaves() {
+    let tree = with_store(Supervisor::one_for_all("app")).await;
+    let parent = tree.clone();
+    let listen = move |stop: CancellationToken| {
+        let parent = parent.clone();
+        async move {
+            stop.cancelled().await;
+            parent.spawn_once("connection", pending::<()>());
+        }
+    };
+    tree.spawn_with_token("listener", listen).intake();
+    tree.spawn_with_token("slow", |_| pending::<()>());
+    settle().await;
+
+    actor(&tree, "store").tell(Order::Fail).await.unwrap();
+    sleep(60 * SECOND).await;
+    assert!(!tree.inspect().to_string().contains("connection"));
+}

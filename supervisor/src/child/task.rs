@@ -242,8 +242,11 @@ impl ChildKind for TaskKind {
 
         system.spawn_named_task(&runtime, name, async move {
             let path = context.path().clone();
-            let running = run(&factory, context, orders, style, &readiness);
-            let reason = crate::spawn::as_source(path, running).await;
+            let reason = {
+                // Pinned in place, because moving this large future into the scope would copy it.
+                let running = std::pin::pin!(run(&factory, context, orders, style, &readiness));
+                crate::spawn::as_source(path, running).await
+            };
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(factory);
             reporter.report(reason);

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use super::draining::DrainCommand;
 use super::stopping::Stopping;
 use super::supervisor::{Activity, AfterGroupStop};
 use super::{ChildKey, Command, ExitCause, Machine, Mark, Reason, Restart, Status, Strategy};
@@ -94,6 +95,12 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Handles the exit of a sibling that a group restart stopped.
     pub(super) fn leave_in_group(&mut self, key: ChildKey) {
+        // The child may have spawned more work while it was stopping.
+        let child = self.children.get(key);
+        if child.is_some_and(|child| child.spec.brings_work()) {
+            self.command_drain(DrainCommand::DropWork);
+        }
+
         self.await_group(key);
         if self.visit(key).is_some() {
             self.command(Command::Mark {

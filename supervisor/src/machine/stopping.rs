@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::draining::DrainCommand;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
     Answer, CallId, ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Report,
@@ -179,14 +178,6 @@ impl<H, R: Reason> Machine<H, R> {
             } if stopping == key => {
                 self.clear_deadline();
                 let next = self.children.earlier(key);
-                // The child may have spawned more work while it was stopping.
-                if self
-                    .children
-                    .get(key)
-                    .is_some_and(|child| child.spec.brings_work())
-                {
-                    self.command_drain(DrainCommand::DropWork);
-                }
                 self.leave_in_group(key);
                 self.stop_group_from(next, origin, then, now);
             }
