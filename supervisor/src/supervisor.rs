@@ -88,6 +88,25 @@ impl Supervisor {
     /// Allows this many restarts within `period`, counted over all children. The supervisor gives
     /// up if another is needed. The default is 1 in 5 s, as in OTP. A child whose restarts are more
     /// than `period / restarts` apart never exceeds the limit.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// # use std::time::Duration;
+    /// # let child = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let strict = Supervisor::one_for_one("app").intensity(0, Duration::from_secs(60));
+    /// let tree = strict.child(child).start(&system).await?;
+    /// tree.actor::<Msg>("counter")?.kill();
+    /// assert_eq!(tree.wait().await.kind(), "escalated");
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "max_restarts", alias = "restart_limit")]
     pub fn intensity(mut self, restarts: u32, period: Duration) -> Self {
         self.flags.intensity.limit = restarts;
         self.flags.intensity.period = period;

@@ -109,6 +109,23 @@ impl Tree {
     /// # Errors
     ///
     /// Fails if there is no such child, or if it accepts another message type.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// # let child = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+    /// let counter = tree.actor::<Msg>("counter")?;
+    /// assert_eq!(counter, tree.actor("/app/counter")?);
+    /// assert!(tree.actor::<String>("counter").is_err());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn actor<M: Send + 'static>(&self, path: &str) -> Result<ActorRef<M>, LookupError> {
         let found = self
             .cell
@@ -152,6 +169,22 @@ impl Tree {
     ///   [`Invalid`](AdminError::Invalid), [`StartFailed`](AdminError::StartFailed).
     /// - [`Declined`](AdminError::Declined): the child was added without an instance, unless it is
     ///   temporary or dynamic.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// let tree = Supervisor::dynamic("app").start(&system).await?;
+    /// let child = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let counter = tree.start_child(child).await?.actor::<Msg>()?;
+    /// assert_eq!(&*counter.path(), "/app/counter#1");
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn start_child(&self, child: impl Into<Child>) -> Result<ChildHandle, CallError> {
         let child = Box::new(child.into());
         let answer = self
@@ -297,6 +330,21 @@ impl Tree {
     ///
     /// Its supervisors are read in slices and keep running. A child that exists throughout is
     /// included, and one that is added or removed in the meantime is included at most once.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// # let child = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+    /// assert!(tree.inspect().to_string().contains("counter [actor] running"));
+    /// # Ok(())
+    /// # }
+    /// ```
     #[must_use]
     pub fn inspect(&self) -> TreeSnapshot {
         Inspect::inspect(&*self.cell)
@@ -342,6 +390,22 @@ impl Tree {
     /// sees an unrequested exit with the reason `Shutdown`.
     ///
     /// Cancel safe: the shutdown continues if you drop the future.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// # let child = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+    /// let report = tree.shutdown().await;
+    /// assert!(report.is_clean(), "{report}");
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn shutdown(&self) -> ShutdownReport {
         self.cell.shut_down().await
     }

@@ -225,6 +225,22 @@ where
 
     /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is
     /// dropped there too.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use std::time::Duration;
+    /// let counter = system.spawn(Counter(0));
+    /// let total = counter.ask(Msg::Total).timeout(Duration::from_secs(1)).await?;
+    /// assert_eq!(total, 0);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "call_t")]
     pub fn timeout(self, timeout: Duration) -> Self {
         // A timeout that overflows means no deadline.
         match Instant::now().checked_add(timeout) {

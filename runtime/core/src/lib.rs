@@ -7,6 +7,62 @@
 //! - An [`ActorRef`] sends messages: [`tell`](ActorRef::tell), [`ask`](ActorRef::ask). It stays
 //!   valid across restarts.
 //!
+//! ```
+//! use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+//!
+//! struct Counter(u64);
+//!
+//! enum Msg {
+//!     Add(u64),
+//!     Total(Reply<u64>),
+//! }
+//!
+//! impl Actor for Counter {
+//!     type Msg = Msg;
+//!     type Error = Failure;
+//!
+//!     async fn handle(&mut self, msg: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+//!         match msg {
+//!             Msg::Add(amount) => self.0 += amount,
+//!             Msg::Total(reply) => reply.send(self.0),
+//!         }
+//!         Ok(())
+//!     }
+//! }
+//!
+//! #[tokio::main]
+//! async fn main() -> Result<(), Failure> {
+//!     let counter = System::new("demo").spawn(Counter(0));
+//!     counter.tell(Msg::Add(2)).await?;
+//!     assert_eq!(counter.ask(Msg::Total).await?, 2);
+//!     Ok(())
+//! }
+//! ```
+//!
+//! # Tasks
+//!
+//! | To | Use |
+//! |---|---|
+//! | send a message, or wait for a reply | [`ActorRef::tell`], [`ActorRef::ask`] |
+//! | call an actor from a thread | [`ActorRef::blocking_ask`] |
+//! | run slow work beside the handler | [`Context::pipe`], [`Context::pipe_blocking`] |
+//! | get a message later, or periodically | [`Context::send_after`], [`Context::send_every`] |
+//! | find an actor by its name | [`System::spawn_named`], [`System::actor`] |
+//! | learn that an actor has exited | [`ActorRef::closed`], [`Context::monitor`] |
+//! | choose what a full mailbox does | [`Mailbox`] |
+//! | log with the caller's span | [`SystemBuilder::propagate_spans`] |
+//! | see what is running | [`System::snapshot`] |
+//!
+//! # Items by purpose
+//!
+//! - **Writing an actor:** [`Actor`], [`Context`], [`Reply`], [`Failure`], [`Stash`], [`Timer`].
+//! - **Starting it:** [`System`], [`SpawnOptions`], [`Mailbox`], [`Dispatcher`].
+//! - **Calling it:** [`ActorRef`], [`Recipient`], [`MessageContext`], [`TellError`], [`AskError`].
+//! - **Many actors:** [`Router`], [`WorkQueue`], [`Topic`], [`Groups`], [`Registry`].
+//! - **Monitoring:** [`Observed`], [`Snapshot`], [`DeadLetters`], [`HandlerBudget`].
+//!
+//! # Guarantees
+//!
 //! Mailboxes are bounded unless you say otherwise. Stop and kill never wait behind messages. No
 //! message is lost silently: it is handled, returned, or counted in [`DeadLetters`].
 //!

@@ -58,6 +58,25 @@ impl<M: Send + 'static> ActorRef<M> {
     /// returned.
     ///
     /// Senders waiting in [`tell`](Self::tell) have priority: while there are any, this is refused.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_runtime::{Mailbox, SpawnOptions, TellError};
+    /// let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    /// let counter = system.spawn_with(options, Counter(0))?;
+    /// counter.try_tell(Msg::Add(1))?;
+    ///
+    /// // The actor has not run yet, so its mailbox is full.
+    /// assert!(matches!(counter.try_tell(Msg::Add(2)), Err(TellError::Full(Msg::Add(2)))));
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "try_send", alias = "do_send")]
     #[inline(always)]
     pub fn try_tell(&self, message: M) -> Result<(), TellError<M>> {
         self.try_send(Envelope::bare(message))
@@ -95,6 +114,21 @@ impl<M: Send + 'static> ActorRef<M> {
     ///
     /// Cancel safety: when you drop the future, the message is either already queued, or withdrawn
     /// and dropped. To get it back, use [`Tell::cancel`].
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let counter = system.spawn(Counter(0));
+    /// counter.tell(Msg::Add(2)).await?;
+    /// assert_eq!(counter.ask(Msg::Total).await?, 2);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "cast", alias = "send")]
     #[inline(always)]
     pub fn tell(&self, message: M) -> Tell<'_, M> {
         Tell::new(&self.cell, Envelope::bare(message))
@@ -125,6 +159,21 @@ impl<M: Send + 'static> ActorRef<M> {
     ///
     /// An actor that asks itself in its own handler gets
     /// [`AskError::SelfAsk`](crate::AskError::SelfAsk) at once.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// // The variant is declared as `Total(Reply<u64>)`.
+    /// let counter = system.spawn(Counter(7));
+    /// assert_eq!(counter.ask(Msg::Total).await?, 7);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "call")]
     #[inline]
     pub fn ask<T, F>(&self, question: F) -> Ask<'_, M, T, F>
     where
@@ -187,6 +236,21 @@ impl<M> ActorRef<M> {
     /// Stops the actor after the current message, ahead of those in the mailbox, with
     /// [`ExitReason::Normal`](crate::ExitReason::Normal). Its supervisor then does what the child's
     /// restart policy says.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let counter = system.spawn(Counter(0));
+    /// counter.stop();
+    /// assert!(counter.closed().await.is_orderly());
+    /// assert!(counter.tell(Msg::Add(1)).await.is_err());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn stop(&self) {
         self.cell.core.give_order(order::STOP);
         self.cell.queue.signal().wake();
@@ -194,6 +258,23 @@ impl<M> ActorRef<M> {
 
     /// Refuses new messages from now on, lets the actor handle those in the mailbox, then stops it
     /// like [`stop`](Self::stop).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let counter = system.spawn(Counter(0));
+    /// counter.tell(Msg::Add(1)).await?;
+    /// counter.drain();
+    /// counter.closed().await;
+    /// assert_eq!(system.dead_letters().total(), 0);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "stop_gracefully", alias = "PoisonPill")]
     pub fn drain(&self) {
         self.cell.drain(0);
         self.cell.queue.signal().wake();

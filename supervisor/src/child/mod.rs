@@ -113,6 +113,28 @@ pub struct Child {
 impl Child {
     /// Creates an actor child. `factory` builds the instance for each incarnation, so every restart
     /// has fresh state. The child has started when [`Actor::started`] has returned.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// let child = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+    /// let counter = tree.actor::<Msg>("counter")?;
+    /// counter.tell(Msg::Add(2)).await?;
+    /// assert_eq!(counter.ask(Msg::Total).await?, 2);
+    ///
+    /// // The reference survives the restart, and the state does not.
+    /// counter.kill();
+    /// assert_eq!(counter.ask(Msg::Total).await?, 0);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "spawn_linked", alias = "start_link")]
     #[track_caller]
     pub fn actor<A, F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
@@ -219,6 +241,25 @@ impl Child {
     /// [`TaskContext::ready`], drops its context, or returns `Ok`. [`TaskContext::cancelled`]
     /// resolves when the task should stop. If the task then returns `Ok`, its exit reason is
     /// `Shutdown`. If it returns `Ok` before that, the reason is `Normal`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// let child = Child::task("relay", |cx| async move {
+    ///     cx.ready();
+    ///     cx.cancelled().await;
+    ///     Ok::<(), Failure>(())
+    /// });
+    /// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+    /// assert!(tree.shutdown().await.is_clean());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn task<F, Fut, E>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
         F: FnMut(TaskContext) -> Fut + Send + 'static,

@@ -195,6 +195,21 @@ impl System {
     ///
     /// [`LookupError::NotFound`]: there is no such actor. [`LookupError::OtherType`]: it takes messages of another
     /// type.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// system.spawn_named("counter", Counter(7))?;
+    /// let counter = system.actor::<Msg>("/counter")?;
+    /// assert_eq!(counter.ask(Msg::Total).await?, 7);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "whereis", alias = "where_is", alias = "lookup")]
     pub fn actor<M: Send + 'static>(&self, path: &str) -> Result<ActorRef<M>, LookupError> {
         let found = self.find(path);
         let (reference, found) =
@@ -247,6 +262,20 @@ impl System {
     /// call ends before its first message.
     ///
     /// Cancel safe: the shutdown continues if you drop the future.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let counter = system.spawn(Counter(0));
+    /// system.shutdown().await;
+    /// assert!(counter.is_gone());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn shutdown(&self) {
         self.inner.closed.store(true, Ordering::SeqCst);
         let roots = self.inner.roots.all();

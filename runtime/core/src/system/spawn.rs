@@ -127,6 +127,20 @@ impl System {
     /// # Panics
     ///
     /// Outside a tokio runtime, like [`tokio::spawn`].
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let counter = system.spawn(Counter(0));
+    /// assert_eq!(counter.ask(Msg::Total).await?, 0);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "actorOf")]
     pub fn spawn<A: Actor>(&self, actor: A) -> ActorRef<A::Msg> {
         let queue = Queue::new(
             Mailbox::default()

@@ -5,7 +5,8 @@ use std::time::Duration;
 /// The load-shedding policy of a mailbox that receives more than its actor can handle. See
 /// [`Mailbox::shed`](crate::Mailbox::shed).
 ///
-/// `docs/concepts/overload.md` compares the policies, and `benches/README.md` has measurements.
+/// [The book](https://github.com/treewarden/treewarden/blob/main/docs/concepts/overload.md)
+/// compares the policies.
 ///
 /// ```
 /// use std::time::Duration;
