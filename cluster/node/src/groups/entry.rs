@@ -7,8 +7,13 @@ use serde::{Deserialize, Serialize};
 use crate::membership::{Metadata, NodeId};
 use crate::remote::ExposeError;
 
-/// The maximum number of names and group memberships that one node can own in total.
-pub const ENTRIES_MAX: usize = 4096;
+/// The default limit of the names and group memberships that one node can own in total. See
+/// [`NodeConfig::directory_entries_max`](crate::NodeConfig::directory_entries_max).
+pub const ENTRIES_MAX: usize = 250_000;
+
+/// The greatest limit that can be configured. A node accepts this many entries of each other node,
+/// so that nodes with different limits have the same view.
+pub(crate) const ENTRIES_CEILING: usize = 1_000_000;
 
 /// The maximum length of a group name or a cluster-wide name, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 200;
@@ -114,9 +119,9 @@ pub enum GroupError {
         /// The length of the name in bytes.
         bytes: usize,
     },
-    /// This node already owns [`ENTRIES_MAX`] entries. Remove some first.
+    /// This node has reached its [limit](crate::NodeConfig::directory_entries_max) of entries.
     #[error(
-        "this node has reached the limit of {ENTRIES_MAX} names and group memberships; remove some first"
+        "this node has reached its limit of names and group memberships; remove some, or raise directory_entries_max"
     )]
     TooManyEntries,
     /// A local or remote actor holds the name, as far as this node knows.

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::entry::{ENTRIES_MAX, Entry, Key, Standing};
+use super::entry::{ENTRIES_CEILING, Entry, Key, Standing};
 use super::gossip::Gossip;
 use super::replica::Replica;
 use super::versioned_entries::{CHANGES_PER_DELTA, Delta};
@@ -290,7 +290,7 @@ impl<'d> FuzzRun<'d> {
             assert_ne!(to, node(0), "it tells itself nothing");
             if let Gossip::Deltas { deltas, .. } = &gossip {
                 for delta in deltas {
-                    let max = delta.since.map_or(ENTRIES_MAX, |_| CHANGES_PER_DELTA);
+                    let max = delta.since.map_or(ENTRIES_CEILING, |_| CHANGES_PER_DELTA);
                     assert!(delta.set.len() + delta.removed.len() <= max);
                 }
             }
@@ -324,6 +324,8 @@ impl<'d> FuzzRun<'d> {
         let mut fresh = Replica::new(node(2), Duration::from_secs(1), 2);
         let others = [0, 1].map(|number| (node(number), standing(true)));
         fresh.observe(standing(true), others);
+        // The input may have requested the same deltas, which would not be repeated.
+        self.copy.answered.clear();
         self.copy.receive(Gossip::Digest {
             from: node(2),
             versions: vec![(node(0), 0), (node(1), 0)],

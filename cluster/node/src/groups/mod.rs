@@ -19,7 +19,8 @@
 //!   are removed.
 //! * During a partition, each side keeps its known entries and can add new ones. The side that goes
 //!   down rejoins under new boots, and publishes its entries again.
-//! * A name has one holder. If two claims conflict, the older one wins.
+//! * A name has one holder. If two claims conflict, the older one wins, with the
+//!   exceptions that [`ClusterGroups::register`] lists.
 //!
 #![doc = include_str!("../../docs/groups.md")]
 
@@ -44,6 +45,7 @@ mod versioned_entries;
 pub use ask::ClusterAsk;
 pub use calls::{ClusterMonitor, HandleAsk, HandleTell, WaitLimits};
 pub use change::Change;
+pub(crate) use entry::ENTRIES_CEILING;
 pub use entry::{Address, ENTRIES_MAX, Found, GroupError, TOPIC_BYTES_MAX};
 pub(crate) use handle::Directory;
 pub use handle::{Changes, ClusterGroups};

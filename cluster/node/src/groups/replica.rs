@@ -18,11 +18,21 @@ use super::entry::{
     Standing, check_topic,
 };
 use super::gossip::Gossip;
-use super::versioned_entries::{Applied, Delta, VersionedEntries};
+use super::versioned_entries::{
+    Applied, CHANGES_PER_BATCH, CHANGES_PER_DELTA, Delta, VersionedEntries,
+};
 use crate::membership::{NodeId, Rng};
 
-/// The maximum number of deltas in the response to one digest. The rest follow the next digest.
-const DELTAS_PER_ANSWER: usize = 32;
+/// The delay after which a member that lacks deltas is prompted to request them.
+const PROMPT_DELAY: Duration = Duration::from_millis(20);
+
+/// A member's request for the entries of `owner` after version `since`.
+#[derive(Debug, PartialEq)]
+pub(super) struct Request {
+    from: NodeId,
+    owner: NodeId,
+    since: u64,
+}
 
 #[derive(Debug)]
 pub(crate) struct Replica {
@@ -39,6 +49,14 @@ pub(crate) struct Replica {
     holders: BTreeMap<String, Address>,
     /// The version of this node's entries up to which changes have been sent.
     told: u64,
+    entries_max: usize,
+    /// The members that have received only a part of what they lack. They request the rest batch by
+    /// batch, so a large change does not overrun their links.
+    lagging: Vec<NodeId>,
+    prompt_at: Option<Duration>,
+    /// The requests that got a large response since the last anti-entropy round. Each delta after a
+    /// lost one causes the same request, which is answered only once.
+    pub(super) answered: Vec<Request>,
     interval: Duration,
     sync_at: Option<Duration>,
     rng: Rng,
@@ -59,6 +77,10 @@ impl Replica {
             my_standing: Standing::default(),
             holders: BTreeMap::new(),
             told: 0,
+            entries_max: ENTRIES_MAX,
+            lagging: Vec::new(),
+            prompt_at: None,
+            answered: Vec::new(),
             interval,
             sync_at: None,
             rng: Rng::new(seed),
@@ -66,6 +88,11 @@ impl Replica {
             changes: VecDeque::new(),
             refused: 0,
         }
+    }
+
+    pub(crate) fn with_entries_max(mut self, entries_max: usize) -> Self {
+        self.entries_max = entries_max;
+        self
     }
 
     pub(crate) fn id(&self) -> &NodeId {
@@ -184,7 +211,7 @@ impl Replica {
     }
 
     fn check_room(&self) -> Result<(), GroupError> {
-        if self.mine.count() < ENTRIES_MAX {
+        if self.mine.count() < self.entries_max {
             Ok(())
         } else {
             Err(GroupError::TooManyEntries)
@@ -449,34 +476,55 @@ impl Replica {
             // The sender is down, or is not yet known to membership.
             return;
         }
-        let mut answer = Vec::new();
+
+        let queued_before = self.transmits.len();
+        let mut changes_sent = 0;
         let mut lacks = false;
-        for (node, version) in &versions {
-            let entries = if *node == self.me {
-                Some(&self.mine)
+        for (owner, since) in versions {
+            let known = self.entries_of(&owner).map_or(0, VersionedEntries::version);
+            lacks |= since > known && self.members.contains_key(&owner);
+            if known <= since {
+                continue;
+            }
+
+            let from = from.clone();
+            let deltas_sent = self.transmits.len() - queued_before;
+            if changes_sent.max(deltas_sent * CHANGES_PER_DELTA) < CHANGES_PER_BATCH {
+                changes_sent += self.answer(Request { from, owner, since });
             } else {
-                self.others.get(node)
-            };
-            let known = entries.map_or(0, VersionedEntries::version);
-            lacks |= *version > known && self.members.contains_key(node);
-            if let Some(entries) = entries
-                && known > *version
-                && answer.len() < DELTAS_PER_ANSWER
-            {
-                answer.extend(entries.deltas(node, *version));
+                self.note_lagging(from);
             }
         }
-        answer.truncate(DELTAS_PER_ANSWER);
-        for delta in answer {
-            let gossip = Gossip::Deltas {
-                from: self.me.clone(),
-                deltas: vec![delta],
-            };
-            self.transmits.push_back((from.clone(), gossip));
-        }
+
         if lacks && !is_answer {
             self.send_digest(from, true);
         }
+    }
+
+    fn entries_of(&self, owner: &NodeId) -> Option<&VersionedEntries> {
+        if *owner == self.me {
+            Some(&self.mine)
+        } else {
+            self.others.get(owner)
+        }
+    }
+
+    /// Sends the next batch for a request, and returns its number of changes.
+    fn answer(&mut self, request: Request) -> usize {
+        let Some(entries) = self.entries_of(&request.owner) else {
+            return 0;
+        };
+        if self.answered.contains(&request) {
+            return 0;
+        }
+
+        let deltas = entries.deltas(&request.owner, request.since);
+        let changes = deltas.iter().map(Delta::changes).sum();
+        self.send_batch(&request.from, deltas, entries.version());
+        if changes >= CHANGES_PER_DELTA {
+            self.answered.push(request);
+        }
+        changes
     }
 
     /// Applies a delta. Returns `false` if an earlier delta is missing.
@@ -542,14 +590,23 @@ impl Replica {
             let deltas = self.mine.deltas(&self.me, self.told);
             self.told = self.mine.version();
             for node in self.reachable().cloned().collect::<Vec<_>>() {
-                let gossip = Gossip::Deltas {
-                    from: self.me.clone(),
-                    deltas: deltas.clone(),
-                };
-                self.transmits.push_back((node, gossip));
+                if !self.lagging.contains(&node) {
+                    self.send_batch(&node, deltas.clone(), self.told);
+                }
             }
         }
+
+        // A member responds to a digest with its own if it lacks anything.
+        if !self.lagging.is_empty() && now >= *self.prompt_at.get_or_insert(now + PROMPT_DELAY) {
+            self.prompt_at = None;
+            for node in std::mem::take(&mut self.lagging) {
+                self.send_digest(node, false);
+            }
+        }
+
         if self.sync_at.is_none_or(|at| now >= at) {
+            self.answered.clear();
+
             // Jitter keeps the nodes from syncing at the same time.
             let pause = self.interval / 2 + self.rng.duration_below(self.interval);
             self.sync_at = Some(now + pause);
@@ -558,6 +615,27 @@ impl Replica {
                 let peer = partners.swap_remove(self.rng.below(partners.len()));
                 self.send_digest(peer, false);
             }
+        }
+    }
+
+    /// Records that a member has missed messages, because of the batch size or a congested link.
+    pub(crate) fn note_lagging(&mut self, member: NodeId) {
+        if !self.lagging.contains(&member) {
+            self.lagging.push(member);
+        }
+    }
+
+    /// Sends deltas of a set whose current version is `newest`.
+    fn send_batch(&mut self, to: &NodeId, deltas: Vec<Delta>, newest: u64) {
+        if deltas.last().is_some_and(|last| last.version < newest) {
+            self.note_lagging(to.clone());
+        }
+        for delta in deltas {
+            let gossip = Gossip::Deltas {
+                from: self.me.clone(),
+                deltas: vec![delta],
+            };
+            self.transmits.push_back((to.clone(), gossip));
         }
     }
 
@@ -574,7 +652,12 @@ impl Replica {
     }
 
     pub(crate) fn poll_timeout(&self) -> Option<Duration> {
-        self.sync_at
+        if self.lagging.is_empty() {
+            self.sync_at
+        } else {
+            // Without a time for the prompt, `handle_timeout` is due at once to set one.
+            Some(self.prompt_at.unwrap_or_default())
+        }
     }
 
     pub(crate) fn poll_transmit(&mut self) -> Option<(NodeId, Gossip)> {

@@ -10,7 +10,7 @@ use super::{entry::Standing, gossip::Gossip, handle::Directory};
 use crate::{
     agent::Events,
     membership::{MemberInfo, Metadata, NodeId},
-    remote::Lane,
+    remote::{Lane, RemoteTellError},
     server::{Request, Server},
 };
 
@@ -60,15 +60,8 @@ pub(crate) async fn run(
         if differs {
             directory.touch();
         }
-        if let Some(links) = directory.links() {
-            for (to, gossip) in transmits {
-                let there = links.remote::<Gossip>(&to, TARGET).on(Lane::Control);
-                // The next anti-entropy exchange repairs a failed send.
-                if let Err(error) = there.try_tell(gossip) {
-                    tracing::debug!(%to, %error, "failed to send an update of names and groups");
-                }
-            }
-        }
+        send(&directory, transmits);
+
         let due = directory.with(|state| state.replica.poll_timeout());
         tokio::select! {
             event = events.next() => if event.is_none() {
@@ -78,6 +71,30 @@ pub(crate) async fn run(
             () = sleep_until(began + due.unwrap_or(SYNC_INTERVAL)) => {}
         }
     }
+
     directory.close();
     actor.stop();
+}
+
+fn send(directory: &Directory, transmits: Vec<(NodeId, Gossip)>) {
+    let Some(links) = directory.links() else {
+        return;
+    };
+    for (to, gossip) in transmits {
+        let there = links.remote::<Gossip>(&to, TARGET).on(Lane::Control);
+        match there.try_tell(gossip) {
+            Ok(()) => {}
+            Err(RemoteTellError::Full(_)) => {
+                directory.with(|state| state.replica.note_lagging(to));
+            }
+            Err(error @ RemoteTellError::TooLarge { .. }) => tracing::warn!(
+                %to, %error,
+                "failed to send a node's names and groups; raise message_bytes_max on all nodes"
+            ),
+            // The next anti-entropy exchange repairs a failed send.
+            Err(error) => {
+                tracing::debug!(%to, %error, "failed to send an update of names and groups");
+            }
+        }
+    }
 }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::change::Change;
-use super::entry::{Address, ENTRIES_MAX, GroupError, Standing};
+use super::entry::{Address, GroupError, Standing};
 use super::gossip::Gossip;
 use super::replica::Replica;
+use super::versioned_entries::CHANGES_PER_BATCH;
 use crate::membership::{BootUid, Metadata, NodeId, NodeName, Rng};
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -304,7 +305,7 @@ fn rejoined_node_publishes_its_entries_again() {
 
 #[test]
 fn exceeded_limit_returns_the_matching_error() {
-    let mut node = Replica::new(id(0), INTERVAL, 0);
+    let mut node = Replica::new(id(0), INTERVAL, 0).with_entries_max(10);
     for (topic, bytes) in [(String::new(), 0), ("x".repeat(201), 201)] {
         assert_eq!(
             node.join(&topic, "~1"),
@@ -315,7 +316,7 @@ fn exceeded_limit_returns_the_matching_error() {
             Err(GroupError::NameLength { bytes })
         );
     }
-    for number in 0..ENTRIES_MAX {
+    for number in 0..10 {
         node.join("g", &format!("~{number}")).unwrap();
     }
     assert_eq!(node.join("g", "~0"), Ok(()), "it is there already");
@@ -364,4 +365,53 @@ fn replica_of_a_large_cluster_syncs_with_few_members() {
         partners.collect::<BTreeSet<_>>(),
         BTreeSet::from(expected.map(id))
     );
+}
+
+/// Drains a replica's messages, and returns how many changes they had.
+fn changes_sent(replica: &mut Replica) -> usize {
+    let changes = |(_, gossip)| match gossip {
+        Gossip::Deltas { deltas, .. } => deltas.iter().map(|delta| delta.changes()).sum(),
+        Gossip::Digest { .. } => 0,
+    };
+    std::iter::from_fn(|| replica.poll_transmit())
+        .map(changes)
+        .sum()
+}
+
+/// Returns a replica with 10,000 entries and one other member, which has nothing left to send.
+fn large_replica() -> Replica {
+    let mut replica = Replica::new(id(0), INTERVAL, 0);
+    for number in 0..10_000 {
+        replica.join("g", &format!("~{number}")).unwrap();
+    }
+    replica.handle_timeout(Duration::ZERO);
+    replica.observe(standing(true), [(id(1), standing(true))]);
+    assert_eq!(changes_sent(&mut replica), 0);
+    replica
+}
+
+#[test]
+fn burst_of_removals_does_not_resend_the_other_entries() {
+    let mut replica = large_replica();
+    for number in 0..2000 {
+        replica.withdraw(&format!("~{number}"));
+    }
+    replica.handle_timeout(Duration::ZERO);
+    assert_eq!(changes_sent(&mut replica), 2000);
+}
+
+#[test]
+fn repeated_request_gets_one_batch_in_each_round() {
+    let mut replica = large_replica();
+    for round in 1..3 {
+        for _ in 0..10 {
+            replica.receive(Gossip::Digest {
+                from: id(1),
+                versions: vec![(id(0), 0)],
+                is_answer: true,
+            });
+        }
+        assert_eq!(changes_sent(&mut replica), CHANGES_PER_BATCH);
+        replica.handle_timeout(2 * round * INTERVAL);
+    }
 }

@@ -7,21 +7,25 @@
 //! replica can therefore compute the changes since a version, as a [`Delta`]. For a version before
 //! its horizon, it can only send the whole set.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 use treewarden_base::sort;
 
-use super::entry::{ENTRIES_MAX, Entry, Key, TOPIC_BYTES_MAX};
+use super::entry::{ENTRIES_CEILING, Entry, Key, TOPIC_BYTES_MAX};
 use crate::membership::NodeId;
 use crate::remote::TARGET_BYTES_MAX;
 
-/// How many removals are remembered.
-const REMOVED_MAX: usize = 1024;
+/// The fewest removals that are remembered. A larger set remembers as many as it has entries, so
+/// sending the whole set never costs more than sending the missed removals would.
+const REMOVED_MIN: usize = 1024;
 
 /// The maximum number of changes in one delta.
 pub(super) const CHANGES_PER_DELTA: usize = 256;
+
+/// The maximum number of changes that are sent to a node at once, apart from a whole set.
+pub(super) const CHANGES_PER_BATCH: usize = 32 * CHANGES_PER_DELTA;
 
 /// The changes of a node's entries between two versions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +39,38 @@ pub(crate) struct Delta {
     pub(crate) version: u64,
     pub(crate) set: Vec<(Key, Entry)>,
     pub(crate) removed: Vec<(u64, Key)>,
+}
+
+impl Delta {
+    pub(super) fn changes(&self) -> usize {
+        self.set.len() + self.removed.len()
+    }
+
+    fn is_within_limits(&self) -> bool {
+        let changes_max = match self.since {
+            None => ENTRIES_CEILING,
+            Some(_) => CHANGES_PER_DELTA,
+        };
+        let is_valid = |key, holder, sequence| is_bounded(key, holder) && sequence <= self.version;
+
+        self.changes() <= changes_max
+            && self
+                .set
+                .iter()
+                .all(|(key, entry)| is_valid(key, &entry.target, entry.sequence))
+            && self
+                .removed
+                .iter()
+                .all(|(sequence, key)| is_valid(key, "", *sequence))
+    }
+}
+
+/// One step in the history of a set.
+struct Edit<'e> {
+    sequence: u64,
+    key: &'e Key,
+    /// `None` for a removal.
+    entry: Option<&'e Entry>,
 }
 
 /// The result of applying a delta.
@@ -54,6 +90,8 @@ pub(super) enum Applied {
 pub(super) struct VersionedEntries {
     version: u64,
     entries: BTreeMap<Key, Entry>,
+    /// An index of `entries`, so that computing a delta does not visit the unchanged ones.
+    by_sequence: BTreeSet<(u64, Key)>,
     removed: VecDeque<(u64, Key)>,
     /// Removals up to this version are forgotten.
     horizon: u64,
@@ -102,12 +140,12 @@ impl VersionedEntries {
             target,
             claimed_ms,
         };
-        self.entries.insert(key, entry);
+        self.insert(key, entry);
     }
 
     /// Removes an entry, and returns whether it existed. Only the owner calls this.
     pub(super) fn remove(&mut self, key: &Key) -> bool {
-        if self.entries.remove(key).is_none() {
+        if !self.take(key) {
             return false;
         }
         self.version += 1;
@@ -115,16 +153,28 @@ impl VersionedEntries {
         true
     }
 
+    fn insert(&mut self, key: Key, entry: Entry) {
+        self.take(&key);
+        self.by_sequence.insert((entry.sequence, key.clone()));
+        self.entries.insert(key, entry);
+    }
+
+    fn take(&mut self, key: &Key) -> bool {
+        let removed = self.entries.remove_entry(key);
+        removed.is_some_and(|(key, entry)| self.by_sequence.remove(&(entry.sequence, key)))
+    }
+
     fn remember_removed(&mut self, sequence: u64, key: Key) {
         self.removed.push_back((sequence, key));
-        while self.removed.len() > REMOVED_MAX {
+        while self.removed.len() > self.entries.len().max(REMOVED_MIN) {
             if let Some((sequence, _)) = self.removed.pop_front() {
                 self.horizon = sequence;
             }
         }
     }
 
-    /// Returns the deltas that a replica at version `since` lacks. They must be applied in order.
+    /// Returns the next batch of deltas for a replica at version `since`. They must be applied in
+    /// order.
     pub(super) fn deltas(&self, node: &NodeId, since: u64) -> Vec<Delta> {
         if since >= self.version {
             return Vec::new();
@@ -136,6 +186,7 @@ impl VersionedEntries {
             set: Vec::new(),
             removed: Vec::new(),
         };
+
         let mut deltas = Vec::new();
         let mut from = since;
         if since < self.horizon {
@@ -150,35 +201,64 @@ impl VersionedEntries {
             deltas.push(whole);
             from = self.horizon;
         }
-        let set = self
-            .entries
-            .iter()
-            .map(|(key, entry)| (entry.sequence, key, Some(entry)));
-        let removed = self
-            .removed
-            .iter()
-            .map(|(sequence, key)| (*sequence, key, None));
-        let mut changes: Vec<_> = set
-            .chain(removed)
-            .filter(|(sequence, ..)| *sequence > from)
-            .collect();
-        sort::by_key(&mut changes, |(sequence, ..)| *sequence);
-        let mut portions = changes.chunks(CHANGES_PER_DELTA).peekable();
+
+        let mut edits = self.edits_after(from, CHANGES_PER_BATCH + 1);
+        let is_complete = edits.len() <= CHANGES_PER_BATCH;
+        edits.truncate(CHANGES_PER_BATCH);
+
+        let mut portions = edits.chunks(CHANGES_PER_DELTA).peekable();
         while let Some(portion) = portions.next() {
-            let last = portion.last().map_or(from, |(sequence, ..)| *sequence);
-            let is_last = portions.peek().is_none();
-            let version = if is_last { self.version } else { last };
+            let version = if is_complete && portions.peek().is_none() {
+                self.version
+            } else {
+                portion.last().map_or(from, |edit| edit.sequence)
+            };
             let mut part = delta(Some(from), version);
-            for (sequence, key, entry) in portion {
-                match entry {
-                    Some(entry) => part.set.push(((*key).clone(), (*entry).clone())),
-                    None => part.removed.push((*sequence, (*key).clone())),
+            for edit in portion {
+                match edit.entry {
+                    Some(entry) => part.set.push((edit.key.clone(), entry.clone())),
+                    None => part.removed.push((edit.sequence, edit.key.clone())),
                 }
             }
             deltas.push(part);
             from = version;
         }
         deltas
+    }
+
+    /// Returns the first `limit` edits after a version, in order.
+    fn edits_after(&self, version: u64, limit: usize) -> Vec<Edit<'_>> {
+        let least_key = Key::Group {
+            group: String::new(),
+            target: String::new(),
+        };
+        let set = self
+            .by_sequence
+            .range((version.saturating_add(1), least_key)..);
+        let set = set.take(limit).map(|(sequence, key)| Edit {
+            sequence: *sequence,
+            key,
+            entry: self.entries.get(key),
+        });
+
+        let known = self
+            .removed
+            .partition_point(|(sequence, _)| *sequence <= version);
+        let removed = self
+            .removed
+            .range(known..)
+            .take(limit)
+            .map(|(sequence, key)| Edit {
+                sequence: *sequence,
+                key,
+                entry: None,
+            });
+
+        // A faulty node may have sent its removals out of order.
+        let mut edits = Vec::from_iter(set.chain(removed).filter(|edit| edit.sequence > version));
+        sort::by_key(&mut edits, |edit| edit.sequence);
+        edits.truncate(limit);
+        edits
     }
 
     /// Applies a delta from another replica.
@@ -189,29 +269,20 @@ impl VersionedEntries {
         if delta.since.is_some_and(|since| since > self.version) {
             return Applied::Gap;
         }
-        let is_sound = |sequence: u64| sequence <= delta.version;
-        let are_bounded = delta
-            .set
-            .iter()
-            .all(|(key, entry)| is_bounded(key, &entry.target) && is_sound(entry.sequence))
-            && delta
-                .removed
-                .iter()
-                .all(|(sequence, key)| is_bounded(key, "") && is_sound(*sequence));
-        let changes_max = match delta.since {
-            None => ENTRIES_MAX,
-            Some(_) => CHANGES_PER_DELTA,
-        };
-        if !are_bounded || delta.set.len() + delta.removed.len() > changes_max {
+        if !delta.is_within_limits() {
             return Applied::Refused;
         }
+
         let mut changed = Vec::new();
         if delta.since.is_none() {
             changed.extend(self.entries.keys().cloned());
             self.entries.clear();
+            self.by_sequence.clear();
             self.removed.clear();
             self.horizon = delta.version;
         }
+
+        // A delta may overlap with what this replica already has.
         let had = self.version;
         let is_new = |sequence: u64| sequence > had || delta.since.is_none();
         for (sequence, key) in delta.removed {
@@ -223,17 +294,18 @@ impl VersionedEntries {
                 .get(&key)
                 .is_some_and(|entry| entry.sequence < sequence)
             {
-                self.entries.remove(&key);
+                self.take(&key);
             }
             self.remember_removed(sequence, key.clone());
             changed.push(key);
         }
         for (key, entry) in delta.set {
-            if is_new(entry.sequence) && self.entries.len() < ENTRIES_MAX {
+            if is_new(entry.sequence) && self.entries.len() < ENTRIES_CEILING {
                 changed.push(key.clone());
-                self.entries.insert(key, entry);
+                self.insert(key, entry);
             }
         }
+
         self.version = delta.version;
         sort::ascending(&mut changed);
         changed.dedup();

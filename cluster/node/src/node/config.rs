@@ -10,6 +10,7 @@ use super::secrets::KeyFile;
 use crate::{
     agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Security, Seed},
     datagram::{Key, KeyFileError, Keyring},
+    groups::{ENTRIES_CEILING, ENTRIES_MAX},
     membership::{Config, Metadata, NodeName, canonical},
     partition::{Advisory, Dispensable, Lease, LeaseMajority, PartitionPolicy, SideLease},
     remote::{LinkConfig, LinkConfigError},
@@ -46,6 +47,7 @@ pub struct NodeConfig {
     pub(super) rejoin: Option<Rejoin>,
     pub(super) metadata: Metadata,
     pub(super) links: LinkConfig,
+    pub(super) directory_entries_max: usize,
     pub(super) security: Option<LinkSecurity>,
     pub(super) gate: Option<Gate>,
     pub(super) is_secondary: bool,
@@ -88,6 +90,7 @@ impl NodeConfig {
             rejoin: None,
             metadata: Metadata::default(),
             links: LinkConfig::default(),
+            directory_entries_max: ENTRIES_MAX,
             security: None,
             gate: None,
             is_secondary: false,
@@ -279,6 +282,16 @@ impl NodeConfig {
         self
     }
 
+    /// Sets how many names and group memberships this node can own in total, from 1 to 1,000,000.
+    /// The default is 250,000. Every member keeps a replica of them in memory.
+    ///
+    /// Nodes up to release 0.1.5 accept only 4,096 entries of another node. Upgrade all nodes before
+    /// one exceeds that number.
+    pub fn directory_entries_max(mut self, entries: usize) -> Self {
+        self.directory_entries_max = entries;
+        self
+    }
+
     /// Routes all traffic of the node through a gate, which a test can [cut](Gate::cut).
     pub fn gate(mut self, gate: Gate) -> Self {
         self.gate = Some(gate);
@@ -361,6 +374,10 @@ impl NodeConfig {
     pub(super) fn checked(&self) -> Result<(Keyring, LinkSecurity), NodeError> {
         let keyring = self.keyring.clone().ok_or(NodeError::KeyNeeded)?;
         self.links.validate().map_err(NodeError::Links)?;
+        let entries = self.directory_entries_max;
+        if !(1..=ENTRIES_CEILING).contains(&entries) {
+            return Err(NodeError::DirectoryEntries { entries });
+        }
         Ok((keyring, self.checked_security()?))
     }
 
@@ -504,6 +521,12 @@ pub enum NodeError {
     /// The membership agent could not be started.
     #[error("{0}")]
     Agent(#[source] AgentError),
+    /// The limit of [directory entries](NodeConfig::directory_entries_max) is out of range.
+    #[error("directory_entries_max must be from 1 to {ENTRIES_CEILING}, not {entries}")]
+    DirectoryEntries {
+        /// The configured limit.
+        entries: usize,
+    },
 }
 
 impl NodeError {

@@ -20,6 +20,7 @@ use super::{ConsensusSettings, NodeConfig, consensus::VOTERS_BOUND};
 use crate::{
     agent::{Preset, Rejoin, Seed},
     datagram::{KeyFileError, OVERHEAD_BYTES_MAX},
+    groups::ENTRIES_CEILING,
     membership::{
         Config, Metadata, MetadataError, NodeName, PACKET_BYTES_MIN, RECORD_BYTES_MAX, Record,
         check_record,
@@ -112,6 +113,11 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
         ("never", Rejoin::Never),
     ];
     config.rejoin = whole.word("rejoin", &rejoin)?;
+    set(
+        &mut config.directory_entries_max,
+        whole.integer("directory_entries_max", 1..=ENTRIES_CEILING)?,
+    );
+
     config = secrets(config, &mut whole, folder)?;
     config.metadata = metadata(whole.section_or_empty("metadata")?)?;
     config.membership = Some(membership(

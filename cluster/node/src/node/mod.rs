@@ -178,6 +178,7 @@ impl Node {
         let metadata = config.metadata_at(local_addr);
         let is_secondary = config.is_secondary;
         let is_stopped_by_owner = config.is_stopped_by_owner;
+        let entries_max = config.directory_entries_max;
         let has_relays = config.has_relays;
         let admission = config.admission.clone();
         let founds = config.seeds.is_empty();
@@ -229,7 +230,8 @@ impl Node {
                 });
             }
         };
-        let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed());
+        let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed())
+            .with_entries_max(entries_max);
         let directory = Directory::new(replica, links.weak());
         let directory_actor = groups::server(directory.clone())
             .start(system, &links, "node/directory", groups::TARGET)
