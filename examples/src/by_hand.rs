@@ -29,7 +29,7 @@ Starts a cluster node, and prints what it sees of the others.
 usage: node [--listen ADDRESS] [--seed ADDRESS...] [--name NAME] [--certs DIR]
 
   --listen ADDRESS  where to listen, UDP and TCP, on loopback (default 127.0.0.1:7001)
-  --seed ADDRESS    a running node to join; can be repeated
+  --seed ADDRESS    a node to join; can be repeated (default: the two ports after its own)
   --name NAME       its name in the cluster (default: derived from the port)
   --certs DIR       encrypt with the key and certificates that `treewarden certs DIR` made
   --help            print this
@@ -194,6 +194,22 @@ fn protect(config: NodeConfig, name: &str, certs: Option<&PathBuf>) -> Result<No
         .credentials(credentials))
 }
 
+/// Returns the addresses that this example suggests for the next two nodes.
+///
+/// The first node needs seeds too. Without any, it would be a cluster of its own after a restart,
+/// and would run a second roll call until the others have found it.
+fn default_seeds(listen: SocketAddr) -> Vec<SocketAddr> {
+    // The others cannot find a node that restarts on a random port, so it starts a new cluster.
+    if listen.port() == 0 {
+        return Vec::new();
+    }
+
+    let ports = (1..=2).filter_map(|offset| listen.port().checked_add(offset));
+    ports
+        .map(|port| SocketAddr::new(listen.ip(), port))
+        .collect()
+}
+
 /// Runs a node until `stop` resolves.
 ///
 /// # Errors
@@ -204,10 +220,16 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
         0 => format!("node-{}", std::process::id()),
         port => format!("node-{port}"),
     });
+    let seeds = if options.seeds.is_empty() {
+        default_seeds(options.listen)
+    } else {
+        options.seeds
+    };
+
     let system = System::new(name.clone());
     let config = NodeConfig::new(CLUSTER, name.clone())
         .listen(options.listen)
-        .seeds(options.seeds)
+        .seeds(seeds)
         .preset(Preset::Local);
     let config = protect(config, &name, options.certs.as_ref()).map_err(BadInput::Certs)?;
     let node = Node::start(&system, config).await.map_err(BadInput::Node)?;
@@ -363,6 +385,13 @@ mod tests {
         };
         assert_eq!(typed(line).unwrap(), Request::Run(expected));
         assert_eq!(typed("--help").unwrap(), Request::Help);
+    }
+
+    #[test]
+    fn first_node_has_the_next_nodes_as_seeds() {
+        let at = |port| SocketAddr::from(([127, 0, 0, 1], port));
+        assert_eq!(default_seeds(at(7001)), [at(7002), at(7003)]);
+        assert_eq!(default_seeds(at(0)), []);
     }
 
     #[test]

@@ -25,7 +25,8 @@ pub(crate) struct Settings {
     pub(crate) waits: bool,
     /// Whether a singleton chooses the primary.
     pub(crate) by_itself: bool,
-    /// The address of another node. The first node has none.
+    /// The address of another node. The first node has none, because this example never restarts a
+    /// node. In a deployment, every node needs seeds.
     pub(crate) seed: Option<SocketAddr>,
 }
 
