@@ -58,20 +58,25 @@ impl<M: Send + 'static> LocalActor for ActorRef<M> {
 }
 
 impl State {
-    /// Returns whether this is a local actor that is gone. The task that removes its entries may
-    /// run later than a caller that has awaited `closed`.
-    fn is_gone(&self, address: &Address) -> bool {
-        address.node == *self.replica.id()
+    /// Removes the entries of a local actor that is gone, and returns whether it is one.
+    ///
+    /// The task that watches the actor does the same and sends the change, but it may run later than
+    /// a caller that has awaited `closed`. Only hiding the entries would leave cached lookups stale.
+    fn withdraw_if_gone(&mut self, address: &Address) -> bool {
+        let is_gone = address.node == *self.replica.id()
             && self
                 .locals
                 .get(&address.target)
-                .is_some_and(|actor| actor.is_gone())
+                .is_some_and(|actor| actor.is_gone());
+        if is_gone {
+            self.replica.withdraw(&address.target);
+        }
+        is_gone
     }
 
     fn register(&mut self, name: &str, target: &str, path: &str) -> Result<(), GroupError> {
-        let claimant = self.replica.local_claimant(name);
-        if claimant.is_some_and(|claimant| self.is_gone(&self.replica.at(claimant))) {
-            self.replica.unregister(name);
+        if let Some(claimant) = self.replica.local_claimant(name) {
+            self.withdraw_if_gone(&self.replica.at(claimant));
         }
 
         let is_singleton = self
@@ -260,10 +265,11 @@ impl ClusterGroups {
     /// the same view return the same order.
     #[must_use]
     pub fn addresses(&self, group: &str) -> Vec<Found> {
-        let state = self.directory.locked();
-        let mut members = state.replica.group(group);
-        members.retain(|found| !state.is_gone(&found.address));
-        members
+        self.directory.with(|state| {
+            let mut members = state.replica.group(group);
+            members.retain(|found| !state.withdraw_if_gone(&found.address));
+            members
+        })
     }
 
     /// Returns references to the reachable members of a group.
@@ -288,9 +294,13 @@ impl ClusterGroups {
     /// Returns the location of the actor with this name.
     #[must_use]
     pub fn whereis(&self, name: &str) -> Option<Found> {
-        let state = self.directory.locked();
-        let holder = state.replica.name(name);
-        holder.filter(|found| !state.is_gone(&found.address))
+        self.directory.with(|state| {
+            let holder = state.replica.name(name)?;
+            if state.withdraw_if_gone(&holder.address) {
+                return state.replica.name(name);
+            }
+            Some(holder)
+        })
     }
 
     /// Returns a reference to the actor with this name. The reference stays with that actor, so

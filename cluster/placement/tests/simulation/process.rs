@@ -133,7 +133,8 @@ impl env::Process for Host {
     }
 
     fn wait_for_lock(&self) {
-        unreachable!("{NO_THREADS}")
+        // The holder is another run, on another thread of the test program.
+        std::thread::yield_now();
     }
 
     fn call(self: Arc<Self>, _: &mut dyn FnMut()) {
