@@ -137,12 +137,14 @@ async fn serve(
     last_tree: LastTree,
 ) -> Result<(), Failure> {
     last_tree.ended().await;
+
     // A child that keeps crashing gets a growing backoff, and does not affect its siblings.
     let tree = Supervisor::dynamic(name)
         .intensity(u32::MAX, Duration::from_secs(1))
         .start(cx.system())
         .await?;
     last_tree.set(&tree);
+
     let books = Books {
         tree: tree.clone(),
         node: Arc::downgrade(&node),
@@ -158,15 +160,20 @@ async fn serve(
     };
     let actor = treewarden_cluster::internal::spawn(cx.system(), "placement/host", actor);
     let actor = ActorGuard(actor);
+
+    // The group announces this host, so the actor must be reachable before it joins.
     node.expose(TARGET, &actor.0)?;
     let registration = Registration(&node, &actor.0);
     node.groups().join(HOSTS, &actor.0)?;
     cx.ready();
+
     tokio::select! {
         reason = tree.ended() => return Err(Failure::msg(format!("the tree of the placement host exited: {reason}"))),
         reason = actor.0.closed() => return Err(Failure::msg(format!("the placement host exited: {reason}"))),
         () = cx.cancelled() => {}
     }
+
+    // The actor stops first, so that it starts no child in a tree that is shutting down.
     actor.0.stop();
     actor.0.closed().await;
     drop(registration);
@@ -209,6 +216,8 @@ impl Actor for HostActor {
 
     async fn handle(&mut self, order: Order, cx: &mut Context<Self>) -> Result<(), Infallible> {
         while self.orders.try_join_next().is_some() {}
+
+        // Each request gets a task, so that it can time out while it waits for a slow start.
         let books = self.books.clone();
         let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
@@ -307,12 +316,15 @@ impl Books {
         if !self.admits(start.term) {
             return Err(Refusal::Outdated);
         }
+
+        // A repeated request must learn that its child runs, even if the host would now refuse it.
         self.forget_ended().await;
         if let Some((_, address)) = self.children.get(&start.id) {
             return Err(Refusal::AlreadyRunning {
                 address: address.clone(),
             });
         }
+
         if is_over() {
             let reason = "the request timed out while it was queued".to_owned();
             return Err(Refusal::Failed { reason });
@@ -329,12 +341,14 @@ impl Books {
         {
             return Err(Refusal::TooMany { children_max });
         }
+
         let kind = self.kinds.get(&start.kind).ok_or(Refusal::UnknownKind)?;
         let child = (kind.make)(&start.id, &start.arguments).ok_or(Refusal::BadArguments)?;
         let backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10));
         let failed = |reason: String| Refusal::Failed { reason };
         let started = self.tree.start_child(child.backoff(backoff)).await;
         let handle = started.map_err(|error| failed(error.to_string()))?;
+
         match (kind.enter)(&node.groups(), &handle, &[&start.group, PLACED]) {
             Ok(address) => {
                 let child = (handle.key(), address.clone());

@@ -163,10 +163,12 @@ async fn serve(
             item.name
         )));
     }
+
     let is_exclusive = config.singleton.is_exclusive();
     let mut election = node.singleton(&name, config.singleton.clone());
     let mut term = None;
     cx.ready();
+
     loop {
         let office = async {
             match &term {
@@ -191,6 +193,7 @@ async fn serve(
             () = cx.cancelled() => return Ok(()),
         }
     }
+
     // The node has stopped, but the enclosing tree may have other work, so do not exit.
     drop(election);
     cx.cancelled().await;
@@ -204,6 +207,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
         epoch = term.1,
         "this node is now the placement controller"
     );
+
     let wanted = items.iter().map(|item| Wanted {
         name: item.name.clone(),
         replicas: item.replicas,
@@ -214,6 +218,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
     let mut changes = groups.changes();
     let mut events = node.events();
     let mut orders: JoinSet<(Command, bool)> = JoinSet::new();
+
     loop {
         let commands = planner.observe(began.elapsed(), &sites(&groups), &placed(&groups, items));
         for command in commands {
@@ -226,6 +231,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
                 (command, succeeded)
             });
         }
+
         let now = began.elapsed();
         let due = planner.poll_timeout().filter(|due| *due > now);
         let pause = due.map_or(LOOK_AT_LEAST, |due| (due - now).min(LOOK_AT_LEAST));
@@ -289,6 +295,7 @@ async fn carry_out(
                 arguments: item.arguments.clone(),
                 term: Some(term),
             };
+
             let started =
                 order_until_known(node, there, start, ORDER_TIME_MAX, started_within).await;
             match &started {
@@ -299,6 +306,7 @@ async fn carry_out(
             }
             started.is_ok()
         }
+
         Command::Stop { item, node: there } => {
             match stop_in_term(node, there, item, term, ORDER_TIME_MAX).await {
                 Ok(Ok(was_there)) => {

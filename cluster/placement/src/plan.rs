@@ -188,6 +188,8 @@ impl Planner {
         placed: &BTreeSet<Assignment>,
     ) -> Vec<Command> {
         let began = *self.began.get_or_insert(now);
+
+        // A command is pending until its result is visible, its time is over, or its node is gone.
         let is_site = |node: &NodeId| sites.iter().any(|site| site.node == *node);
         let lives = |place: &Assignment, until: &Duration| *until > now && is_site(&place.1);
         self.starting
@@ -199,13 +201,17 @@ impl Planner {
             let forgotten_at = at.saturating_add(self.pace.retry_after.saturating_mul(64));
             is_site(&place.1) && forgotten_at > now
         });
+
+        // A new controller may not see all replicas yet, and would start duplicates.
         if now < began.saturating_add(self.pace.settling) {
             return Vec::new();
         }
+
         let mut commands = Vec::new();
         for item in self.items.clone() {
             self.decide(now, &item, sites, placed, &mut commands);
         }
+
         let visible = now.saturating_add(self.pace.visible_within);
         let started = visible.saturating_add(self.pace.started_within);
         for command in &commands {

@@ -96,6 +96,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             .unwrap_or_else(|| Instant::now() + TIMEOUT_DEFAULT);
         let peer = &self.target.peer;
         let context = self.context.unwrap_or_default().with_deadline(deadline);
+
         let message = self.message;
         let encoded = self.target.encode(&message, None, None);
         let payload = match encoded {
@@ -123,6 +124,8 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 });
             }
         };
+
+        // All attempts have the same ID, by which the receiver recognizes a repeat.
         let delivery = peer.next_delivery();
         let mut attempts = 0;
         let mut may_have_been_handled = false;
@@ -132,6 +135,8 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             let Err(reason) = outcome else {
                 return Ok(());
             };
+
+            // Doubt is never cleared: a later refusal says nothing about an earlier attempt.
             attempts += 1;
             may_have_been_handled |= !reason.is_safe_to_retry();
             let is_final = match &reason {
@@ -142,6 +147,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 RemoteAskError::NotOpened(refusal) => !refusal.may_pass(),
                 _ => false,
             };
+
             let pause = peer.pause(attempts);
             if is_final || Instant::now() + pause >= deadline {
                 return Err(if may_have_been_handled {
@@ -174,6 +180,7 @@ async fn attempt(
         }),
         note.clone(),
     );
+
     let outgoing = Outgoing {
         payload: payload.to_vec().into(),
         cold: Some(Box::new(Cold {
@@ -186,6 +193,8 @@ async fn attempt(
             }),
         })),
     };
+
+    // A timeout in the wait queue is `Expired`, because the message was certainly not sent.
     let in_flight = InFlight { target, number };
     match target.send(outgoing) {
         Ok(None) => {}
@@ -202,6 +211,7 @@ async fn attempt(
             return Err(peer.ask_error(unsent));
         }
     }
+
     let outcome = timeout_at(deadline, answer).await;
     drop(in_flight);
     match outcome {

@@ -89,6 +89,7 @@ impl LinkConfig {
                 bytes: self.message_bytes_max,
             });
         }
+
         let counts = [
             (self.queue_bytes_max, "queue_bytes_max"),
             (self.asks_max, "asks_max"),
@@ -98,6 +99,7 @@ impl LinkConfig {
         if let Some((_, field)) = counts.iter().find(|(count, _)| *count == 0) {
             return Err(LinkConfigError::Zero { field });
         }
+
         let times = [
             (self.connect_timeout, "connect_timeout"),
             (self.ping_interval, "ping_interval"),
@@ -109,6 +111,8 @@ impl LinkConfig {
         if let Some((_, field)) = times.iter().find(|(time, _)| time.is_zero()) {
             return Err(LinkConfigError::Zero { field });
         }
+
+        // Otherwise, an idle link would be closed between two pings.
         if self.silence_max <= self.ping_interval {
             return Err(LinkConfigError::SilenceNotAbovePing);
         }

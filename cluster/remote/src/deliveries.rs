@@ -89,6 +89,7 @@ impl<W> Deliveries<W> {
                 !other.is_empty()
             });
         }
+
         let of_sender = self
             .of_senders
             .entry(sender.clone())
@@ -97,6 +98,8 @@ impl<W> Deliveries<W> {
                 expiry: BinaryHeap::new(),
             });
         of_sender.expire(now);
+
+        // At the limit, a new delivery is refused. Forgetting an old one could let it run twice.
         let remembered = of_sender.deliveries.len();
         match of_sender.deliveries.entry(id) {
             Entry::Occupied(mut known) => match known.get_mut() {

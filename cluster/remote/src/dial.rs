@@ -32,6 +32,8 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
     let mut route = Route::to(&links, &peer.id);
     let limit = links.config.connect_timeout.saturating_mul(3);
     let stale_at = after(limit.saturating_add(pause));
+
+    // A newly found route restarts the attempt without the backoff.
     let dialed = loop {
         let via = route.via.clone();
         tokio::select! {
@@ -40,6 +42,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
             () = route.found() => pause = Duration::ZERO,
         }
     };
+
     let opened = dialed.and_then(|greeted| {
         // This process was paused, so the deadlines in the queued frames are too long.
         if Instant::now() > stale_at {
@@ -48,6 +51,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
         peer.opened(greeted.message_bytes_max)?;
         Ok(greeted)
     });
+
     let why = match opened {
         Err(why) => {
             links.counters.add(LinkCount::DialsFailed, 1);
@@ -75,6 +79,8 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                 reading,
             )
             .await;
+
+            // A link that was closed as unused has lost nothing, so no operation fails.
             if peer.resume() {
                 return pipe::linger(greeted.reader, &LinkError::ShutDown, &links.config).await;
             }
@@ -83,6 +89,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
             why
         }
     };
+
     match why {
         LinkError::Refused(reason) => {
             links.counters.note_refusal(&peer.id, Refused::ByUs(reason));
@@ -140,9 +147,11 @@ async fn receive(
             has_whole = true;
             peer.handle(frame)?;
         }
+
         let now = Instant::now();
         patience.heard(now, has_whole, decoder.has_part());
         patience.check(now)?;
+
         match alarm
             .before(|| patience.ends_at(), decoder.read_from(half))
             .await

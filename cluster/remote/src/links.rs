@@ -151,9 +151,12 @@ impl Links {
             let bytes = identity.cluster.len();
             return Err(LinksError::Config(LinkConfigError::ClusterName { bytes }));
         }
+
+        // Without timers, the tasks would panic later, where the caller cannot see it.
         let runtime = Handle::current();
         let timer = MissingDriver::Timers.detect(|| sleep(Duration::ZERO));
         drop(timer.map_err(|missing| LinksError::Io(missing.into()))?);
+
         let transport: Arc<dyn Transport> = Arc::new(transport);
         let local_addr = transport.local_addr().map_err(LinksError::Io)?;
         let shared = Arc::new(Shared {
@@ -186,6 +189,7 @@ impl Links {
             runtime,
             tasks: Mutex::default(),
         });
+
         shared.spawn(accept(shared.clone(), transport));
         Ok(Self { shared, local_addr })
     }
@@ -697,10 +701,13 @@ async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
                 continue;
             }
         };
+
+        // The peer is not authenticated yet, so the number of handshakes must be bounded.
         let Ok(permit) = shared.handshakes.clone().try_acquire_owned() else {
             turn_away(&shared, arriving);
             continue;
         };
+
         let links = shared.clone();
         shared.spawn(async move {
             let local = links.local();
@@ -773,10 +780,13 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
             return;
         }
     };
+
+    // Messages keep their order only if the older link has ended before this one is read.
     if let Some(mut older) = older {
         // This returns an error once the older link has ended and dropped the sender.
         let _ = older.changed().await;
     }
+
     shared.counters.add(LinkCount::LinksAccepted, 1);
     let why = inbound::serve(
         greeted,
@@ -794,6 +804,8 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
     drop(at_work);
     note_end(&shared.counters, &why);
     tracing::debug!(node = %caller.id, %why, "an accepted link ended");
+
+    // A newer link may have taken the entry in the meantime.
     let mut callers = shared.callers.locked();
     if callers
         .get(&caller.key())

@@ -162,6 +162,7 @@ async fn write(
     let mut coalescing = Coalescing::default();
     let mut alarm = Alarm::default();
     let silent = || after(silence_max);
+
     loop {
         batch.clear();
         let next = next_batch(&*of, &mut batch, &mut coalescing);
@@ -173,6 +174,7 @@ async fn write(
             }
         };
         has_room();
+
         let mut rest: &mut [IoSlice<'_>] = match batch.as_slice() {
             Some([]) => &mut [],
             Some(all) => &mut [IoSlice::new(all)],
@@ -192,12 +194,14 @@ async fn write(
                 None => return LinkError::Silent,
             }
         }
+
         // A transport such as TLS may buffer data until it is flushed.
         match alarm.before(silent, half.flush()).await {
             Some(Ok(())) => {}
             Some(Err(error)) => return error.into(),
             None => return LinkError::Silent,
         }
+
         of.with_queue(Queue::batch_is_written);
         of.signals().drained.notify_waiters();
         if is_last {
@@ -221,6 +225,7 @@ pub(crate) async fn run(
     let silence_max = config.silence_max;
     let writing = write(of.clone(), half, ping_interval, silence_max, has_room);
     let mut writing = task::spawn(writing);
+
     let why = tokio::select! {
         why = reading => why,
         why = &mut writing => {
@@ -228,11 +233,13 @@ pub(crate) async fn run(
         }
         why = stopped(stop) => why,
     };
+
     if let LinkError::ShutDown = why {
         of.close();
         // A peer that does not read within the timeout misses the goodbye.
         let _ = timeout(config.close_timeout, &mut writing).await;
     }
+
     writing.abort();
     if !writing.is_finished() {
         // The socket is closed when the task is gone.

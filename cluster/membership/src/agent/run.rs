@@ -94,6 +94,7 @@ impl<T: DatagramTransport> Shell<T> {
                 break;
             }
             self.look_around();
+
             let due = [self.machine.poll_timeout(), self.conduct.solitude.due()];
             let due = due
                 .into_iter()
@@ -113,8 +114,11 @@ impl<T: DatagramTransport> Shell<T> {
                 },
                 () = tokio::time::sleep_until(due) => {}
             }
+
+            // Timers run after every step, so that a flood of packets cannot starve them.
             self.run_timers();
         }
+
         // Close the sockets before replying to callers, so that they can reuse the address.
         let leaving = std::mem::take(&mut self.leaving);
         drop(self.transport);
@@ -280,6 +284,8 @@ impl<T: DatagramTransport> Shell<T> {
             | Event::PartitionUndecided { .. }
             | Event::AnsweredByStreamAlone { .. } => {}
         }
+
+        // A subscriber that reacts to the event must find it in the view, so the event comes last.
         super::log::log(&event);
         let _ = self.events.send(event); // There may be no subscribers.
     }

@@ -106,6 +106,9 @@ impl Streams {
             commands,
             refused: Arc::default(),
         };
+
+        // The agent keeps a handle to its own listener, to close the port without awaiting the
+        // task.
         let mut tasks = JoinSet::new();
         let (source, listener) = match incoming {
             Incoming::None => (None, None),
@@ -118,6 +121,7 @@ impl Streams {
         if let Some(source) = source {
             tasks.spawn(erased(answer_all(source, terms.clone())));
         }
+
         Self {
             terms,
             calls: Arc::new(Semaphore::new(CALLS_MAX)),

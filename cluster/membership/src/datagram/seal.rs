@@ -97,6 +97,7 @@ pub(super) fn open(
     if header[0] >> 4 != VERSION {
         return Err(Refusal::Version);
     }
+
     let kind = Kind::from_bits(header[0] & 0x0f).ok_or(Refusal::Malformed)?;
     let word = |at: usize| {
         header[at..]
@@ -110,11 +111,15 @@ pub(super) fn open(
         receiver: BootUid(word(10)),
         sequence: word(18),
     };
+
+    // The header is not encrypted, but it is authenticated together with the cluster's name.
     let nonce: [u8; 24] = header[18..]
         .first_chunk()
         .copied()
         .ok_or(Refusal::Malformed)?;
     let aad = bound_to(cluster, header);
+
+    // A key's ID has only one byte, so several keys can match.
     let payload = keyring
         .with_id(header[1])
         .find_map(|key| {

@@ -217,12 +217,17 @@ impl SecureSessions {
     ) -> Result<Opened, (Refusal, Option<Vec<u8>>)> {
         let (envelope, payload) =
             open(&self.keyring, &self.cluster, datagram).map_err(|refusal| (refusal, None))?;
+
+        // The sender of a hello does not know this boot yet, so a hello needs no receiver.
         if envelope.kind == Kind::Hello {
             return match payload.len() {
                 HELLO_BYTES => Ok(Opened::Answer(vec![self.challenge(from, envelope)])),
                 _ => Err((Refusal::Malformed, None)),
             };
         }
+
+        // A datagram for another boot may be a replay. A challenge is never answered with a
+        // challenge, because two nodes could then exchange them forever.
         if envelope.receiver != self.boot {
             let answer = if envelope.kind == Kind::Challenge {
                 None
@@ -231,6 +236,7 @@ impl SecureSessions {
             };
             return Err((Refusal::Unproven, answer));
         }
+
         match envelope.kind {
             Kind::Hello => Err((Refusal::Malformed, None)),
             Kind::Challenge => self
@@ -246,6 +252,7 @@ impl SecureSessions {
                         self.challenge_in_proportion(from, envelope, rest),
                     ));
                 }
+
                 if self.may_be_recorded(now, from, envelope.sender) {
                     // The proof may be a replay, or come from a process that restarted after its
                     // clock was set back. Send a hello, whose response shows which boot is at the
@@ -254,6 +261,7 @@ impl SecureSessions {
                         .then(|| self.seal_as(from, Kind::Hello, BootUid(0), &[0; HELLO_BYTES]));
                     return Err((Refusal::Replayed, hello));
                 }
+
                 self.admit(now, from, envelope)
                     .map_err(|refusal| (refusal, None))?;
                 Ok(Opened::Payload(rest.to_vec()))
@@ -273,6 +281,7 @@ impl SecureSessions {
                         self.challenge_in_proportion(from, envelope, &payload),
                     ));
                 };
+
                 if window.accept(envelope.sequence) {
                     Ok(Opened::Payload(payload))
                 } else {
@@ -300,6 +309,7 @@ impl SecureSessions {
     ) -> Result<(), Refusal> {
         self.make_room(from, now);
         let peer = self.peers.entry(from).or_insert_with(|| Peer::unknown(now));
+
         match peer.boot {
             Some(boot) if boot == envelope.sender => {
                 peer.heard_at = now;
@@ -314,6 +324,8 @@ impl SecureSessions {
                     return Err(Refusal::Replayed);
                 }
             }
+
+            // The proof of another boot starts a new session.
             _ => {
                 peer.boot = Some(envelope.sender);
                 peer.received = Some(Window::starting_with(envelope.sequence));
@@ -337,11 +349,15 @@ impl SecureSessions {
         let cookie = cookie
             .first_chunk::<COOKIE_BYTES>()
             .ok_or(Refusal::Malformed)?;
+
+        // A host with several addresses may respond from another one than was contacted. The echo
+        // must be recent, which rules out a replayed challenge.
         let asked = self.sent.whither(echo).unwrap_or(from);
         let peer = self.peers.get_mut(&asked).ok_or(Refusal::Unasked)?;
         if echo <= peer.challenged_last || echo > peer.sent_last {
             return Err(Refusal::Unasked);
         }
+
         peer.challenged_last = echo;
         peer.cookie = Some(*cookie);
         peer.heard_at = now;
@@ -351,6 +367,8 @@ impl SecureSessions {
             peer.boot = Some(envelope.sender);
             peer.received = Some(Window::starting_with(envelope.sequence));
         }
+
+        // The payloads that have waited for the cookie can be sent now.
         let waiting = std::mem::take(&mut peer.waiting);
         Ok(Opened::Answer(
             waiting

@@ -181,9 +181,12 @@ impl Config {
         {
             return Err(ConfigError::TooShort);
         }
+
+        // The indirect probes need the rest of the interval.
         if self.probe_timeout >= self.probe_interval {
             return Err(ConfigError::TimeoutNotBelowInterval);
         }
+
         if !(PACKET_BYTES_MIN..=65_000).contains(&self.packet_bytes_max) {
             return Err(ConfigError::PacketSize {
                 bytes: self.packet_bytes_max,
@@ -196,6 +199,7 @@ impl Config {
         {
             return Err(ConfigError::Suspicion);
         }
+
         if self.retransmit_factor == 0
             || self.gossip_fanout == 0
             || self.sync_packets_max == 0

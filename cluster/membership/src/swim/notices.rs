@@ -132,6 +132,8 @@ impl Notices {
         if is_stranger && self.heard.len() >= ORIGINS_MAX {
             return (Arrival::NoRoom, none);
         }
+
+        // Each boot of an origin numbers its notices from the start.
         let new = || Heard {
             boot: notice.origin.boot,
             numbers: Window::starting_with(0),
@@ -148,12 +150,15 @@ impl Notices {
             return (Arrival::Repeated, none);
         }
         heard.at = now;
+
+        // Gossip can reorder notices, and an older one must not replace a newer one of its name.
         let held = self.named_like(notice);
         if let Some(held) = held.and_then(|rank| self.waiting.get(&rank))
             && age(&held.notice) > age(notice)
         {
             return (Arrival::Superseded, none);
         }
+
         let mut gave_way = self.queue(notice.clone(), false);
         if self.arrived.len() >= ARRIVED_MAX {
             self.arrived.pop_front();

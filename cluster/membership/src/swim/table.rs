@@ -236,6 +236,7 @@ impl Table {
             self.rows.push(None);
             RowIndex((self.rows.len() - 1) as u32)
         });
+
         let group = group_of(&update.claim);
         let member = Member {
             id: NodeId {
@@ -255,9 +256,12 @@ impl Table {
             known_since: now.into(),
             position_in_group: self.groups[group as usize].len() as u32,
         };
+
         self.groups[group as usize].push(slot);
         self.buckets[bucket_of(&update.name)] ^= member.digest();
         self.rows[slot.index()] = Some(member);
+
+        // The index stores only slots, so it reads the names from the rows when it grows.
         let rows = &self.rows;
         let hasher = &self.hasher;
         let hash_of = |slot: &RowIndex| {

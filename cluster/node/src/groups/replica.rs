@@ -534,6 +534,7 @@ impl Replica {
         if node == self.me || !self.members.contains_key(&node) {
             return true;
         }
+
         let entries = self.others.entry(node.clone()).or_default();
         // Copy all keys only for a full replacement. Most deltas are small, and a node may have
         // many entries.
@@ -548,6 +549,7 @@ impl Replica {
                     .collect()
             }
         };
+
         let changed = match entries.apply(delta) {
             Applied::Changed(changed) => changed,
             Applied::Known => return true,
@@ -557,6 +559,8 @@ impl Replica {
                 return true;
             }
         };
+
+        // A whole set touches every key, but subscribers get only the actual differences.
         for key in changed {
             let is_there = self
                 .others

@@ -108,6 +108,8 @@ fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
             }
         }
     };
+
+    // The file is read again when the action runs, because it may have changed since the preview.
     let weak = weak.clone();
     Action::new("node", "reload", effect, move |_| {
         whole(weak.clone(), async |node| {

@@ -133,7 +133,8 @@ impl NodeConfig {
 
     /// Sets several cluster keys, during a key rotation.
     pub fn keyring(mut self, keyring: Keyring) -> Self {
-        (self.keyring, self.key_file) = (Some(keyring), KeyFile(None));
+        self.keyring = Some(keyring);
+        self.key_file = KeyFile(None);
         self
     }
 
@@ -426,6 +427,7 @@ impl NodeConfig {
             let lease = SideLease::new(lease, name, stable_after * SIDE_LEASE_FACTOR);
             self.lease = Some(Arc::new(lease));
         }
+
         let preset = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
         let mut policy = self.policy.unwrap_or(preset.policy);
         if let Some(dispensable) = self.dispensable {
@@ -435,6 +437,7 @@ impl NodeConfig {
         if let Some(admission) = self.admission {
             policy = Box::new(Admitting { policy, admission });
         }
+
         AgentConfig {
             advertise: self.advertise,
             seeds: self.seeds,

@@ -160,6 +160,7 @@ fn secrets(
             NodeFileError::new("key_file", wrong)
         })?;
     }
+
     let mut field = "plaintext_links_on_loopback";
     let mut is_plaintext = false;
     set(&mut is_plaintext, switch(whole, field)?);
@@ -178,6 +179,8 @@ fn secrets(
             .map_err(|error| NodeFileError::new(field, Wrong::Credentials(error)))?;
         config = config.credentials(credentials);
     }
+
+    // The program may still add the link security, so it is checked only if the file has it.
     if config.security.is_some() {
         config
             .checked_security()
@@ -198,6 +201,7 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
         &mut metadata.health_percent,
         section.integer("health_percent", 0..=100)?,
     );
+
     // Check the size with the longest addresses that a node can have.
     let addr = SocketAddr::from(([0xffff; 8], u16::MAX));
     let record = Record {
@@ -230,101 +234,114 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
             Wrong::Value { found, bound },
         ));
     }
+
     section.finish()?;
     Ok(metadata)
 }
 
 fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFileError> {
-    let c = &mut config;
     set(
-        &mut c.probe_interval,
+        &mut config.probe_interval,
         section.duration("probe_interval", POSITIVE)?,
     );
     set(
-        &mut c.probe_timeout,
+        &mut config.probe_timeout,
         section.duration("probe_timeout", POSITIVE)?,
     );
     set(
-        &mut c.indirect_probes,
+        &mut config.indirect_probes,
         section.integer("indirect_probes", 0..=255)?,
     );
     set(
-        &mut c.stream_fallback,
+        &mut config.stream_fallback,
         switch(&mut section, "stream_fallback")?,
     );
+
     set(
-        &mut c.gossip_interval,
+        &mut config.gossip_interval,
         section.duration("gossip_interval", POSITIVE)?,
     );
     set(
-        &mut c.gossip_fanout,
+        &mut config.gossip_fanout,
         section.integer("gossip_fanout", 1..=255)?,
     );
     set(
-        &mut c.retransmit_factor,
+        &mut config.retransmit_factor,
         section.integer("retransmit_factor", 1..=255)?,
     );
+
     set(
-        &mut c.suspicion_alpha,
+        &mut config.suspicion_alpha,
         section.float("suspicion_alpha", 0.001..=1000.0)?,
     );
     set(
-        &mut c.suspicion_beta,
+        &mut config.suspicion_beta,
         section.float("suspicion_beta", 1.0..=1000.0)?,
     );
     set(
-        &mut c.suspicion_confirmations,
+        &mut config.suspicion_confirmations,
         section.integer("suspicion_confirmations", 0..=255)?,
     );
-    set(&mut c.health_max, section.integer("health_max", 0..=255)?);
     set(
-        &mut c.sync_interval,
+        &mut config.health_max,
+        section.integer("health_max", 0..=255)?,
+    );
+
+    set(
+        &mut config.sync_interval,
         section.duration("sync_interval", POSITIVE)?,
     );
     set(
-        &mut c.sync_packets_max,
+        &mut config.sync_packets_max,
         section.integer("sync_packets_max", 1..=65_536)?,
     );
     set(
-        &mut c.contact_interval,
+        &mut config.contact_interval,
         section.duration("contact_interval", POSITIVE)?,
     );
     set(
-        &mut c.pause_threshold,
+        &mut config.pause_threshold,
         section.duration("pause_threshold", POSITIVE)?,
     );
     set(
-        &mut c.tombstone_for,
+        &mut config.tombstone_for,
         section.duration("tombstone_for", ZERO_OR_MORE)?,
     );
     set(
-        &mut c.leave_linger,
+        &mut config.leave_linger,
         section.duration("leave_linger", ZERO_OR_MORE)?,
     );
+
     let packet_bytes_min = PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX;
     set(
-        &mut c.packet_bytes_max,
+        &mut config.packet_bytes_max,
         bytes(&mut section, "packet_bytes_max", packet_bytes_min..=65_000)?,
     );
     set(
-        &mut c.members_max,
+        &mut config.members_max,
         section.integer("members_max", 1..=1 << 24)?,
     );
     set(
-        &mut c.wire_version_max,
+        &mut config.wire_version_max,
         section.integer("wire_version_max", VERSION_MIN..=VERSION_MAX)?,
     );
+
     let mut lifeguard = section.section_or_empty("lifeguard")?;
     set(
-        &mut c.lifeguard.local_health,
+        &mut config.lifeguard.local_health,
         switch(&mut lifeguard, "local_health")?,
     );
     set(
-        &mut c.lifeguard.dynamic_suspicion,
+        &mut config.lifeguard.dynamic_suspicion,
         switch(&mut lifeguard, "dynamic_suspicion")?,
     );
-    set(&mut c.lifeguard.buddy, switch(&mut lifeguard, "buddy")?);
+    set(
+        &mut config.lifeguard.buddy,
+        switch(&mut lifeguard, "buddy")?,
+    );
     lifeguard.finish()?;
+
+    // Each value is within its own range by now, but some also depend on each other.
     section.finish()?;
     config
         .validate()
@@ -336,60 +353,62 @@ fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
     /// The upper bound of sizes and counts.
     const MANY: usize = 1 << 30;
     let mut links = LinkConfig::default();
-    let l = &mut links;
+
     set(
-        &mut l.message_bytes_max,
+        &mut links.message_bytes_max,
         bytes(&mut section, "message_bytes_max", 4096..=MANY)?,
     );
     set(
-        &mut l.window.messages,
+        &mut links.window.messages,
         section.integer("window_messages", 1..=1 << 30)?,
     );
     set(
-        &mut l.window.bytes,
+        &mut links.window.bytes,
         bytes(&mut section, "window_bytes", 1..=1 << 30)?,
     );
     set(
-        &mut l.queue_bytes_max,
+        &mut links.queue_bytes_max,
         bytes(&mut section, "queue_bytes_max", 1..=MANY)?,
     );
-    set(&mut l.asks_max, section.integer("asks_max", 1..=MANY)?);
+    set(&mut links.asks_max, section.integer("asks_max", 1..=MANY)?);
     set(
-        &mut l.channels_max,
+        &mut links.channels_max,
         section.integer("channels_max", 1..=MANY)?,
     );
+
     set(
-        &mut l.connect_timeout,
+        &mut links.connect_timeout,
         section.duration("connect_timeout", POSITIVE)?,
     );
     set(
-        &mut l.handshakes_max,
+        &mut links.handshakes_max,
         section.integer("handshakes_max", 1..=MANY)?,
     );
     set(
-        &mut l.ping_interval,
+        &mut links.ping_interval,
         section.duration("ping_interval", POSITIVE)?,
     );
     set(
-        &mut l.silence_max,
+        &mut links.silence_max,
         section.duration("silence_max", POSITIVE)?,
     );
     set(
-        &mut l.frame_timeout,
+        &mut links.frame_timeout,
         section.duration("frame_timeout", POSITIVE)?,
     );
     set(
-        &mut l.backoff_min,
+        &mut links.backoff_min,
         section.duration("backoff_min", POSITIVE)?,
     );
     set(
-        &mut l.backoff_max,
+        &mut links.backoff_max,
         section.duration("backoff_max", POSITIVE)?,
     );
     set(
-        &mut l.close_timeout,
+        &mut links.close_timeout,
         section.duration("close_timeout", POSITIVE)?,
     );
+
     section.finish()?;
     links
         .validate()
@@ -438,6 +457,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
     let policy = section
         .word("policy", &policies)?
         .unwrap_or(Policy::KeepMajority);
+
     let mut patience = StabilityWindow::new(config.preset.stable_after());
     set(
         &mut patience.stable_after,
@@ -450,6 +470,8 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
     patience.restless = section
         .word("restless", &restless)?
         .unwrap_or(patience.restless);
+
+    // A field that the policy does not use stays unread, so that `finish` rejects it.
     let role = match policy {
         Policy::DownAll | Policy::DownAfter => None,
         _ => section.string("role")?,
@@ -463,6 +485,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
             }
         };
     }
+
     let config = match policy {
         Policy::KeepMajority => {
             let choices = [
@@ -501,6 +524,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         Policy::DownAll => config.policy(DownAll::new(patience)),
         Policy::DownAfter => config.policy(DownAfter::new(patience)),
     };
+
     section.finish()?;
     Ok(config)
 }

@@ -170,6 +170,7 @@ impl Node {
         let (file, config) = config.without_file();
         let link_config = config.links.clone();
         let key_file = config.key_file.0.clone();
+
         let (listener, socket) = listen(config.listen).await?;
         let local_addr = listener
             .local_addr()
@@ -188,6 +189,8 @@ impl Node {
         let gate = config.gate.clone();
         let consensus = config.consensus.clone().map(consensus::Kept::new);
         let agent_config = config.into_agent(key, keyring.clone(), metadata);
+
+        // The links own the TCP listener, and pass the gossip streams on to the agent.
         let (hand_on, handed) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
         let handed = Incoming::Handed(handed);
         let agent = Agent::start_on_socket(socket, gate.clone(), handed, agent_config)
@@ -230,12 +233,14 @@ impl Node {
                 });
             }
         };
+
         let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed())
             .with_entries_max(entries_max);
         let directory = Directory::new(replica, links.weak());
         let directory_actor = groups::server(directory.clone())
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");
+
         let inner = Arc::new(Inner {
             elections: Elections::new(system, &cluster, &agent, founds),
             system: system.clone(),
@@ -254,6 +259,8 @@ impl Node {
             #[cfg(feature = "file")]
             file,
         });
+
+        // The tasks hold weak references, so that dropping the node ends them.
         if inner.consensus.is_some() {
             task::spawn(consensus::hint(Arc::downgrade(&inner)));
         }
@@ -274,6 +281,7 @@ impl Node {
         task::spawn(observe::tell_events(Arc::downgrade(&inner), told));
         let suspicions = inner.agent.subscribe();
         task::spawn(look_at_suspects(Arc::downgrade(&inner), suspicions));
+
         let root: Weak<dyn Root> = Arc::downgrade(&inner) as Weak<dyn Root>;
         Ok(Self {
             attachment: Some(system.attach_root(root)),
@@ -517,7 +525,10 @@ impl Inner {
 
     async fn end(&self) {
         self.elections.hand_over().await.make_permanent();
+
+        // Other nodes drop their links when they learn of the leave, so the links finish first.
         self.links.shutdown().await;
+
         match timeout(LEAVE_TIME_MAX, self.agent.leave()).await {
             Ok(Ok(())) => {}
             // The node has already left, or was declared down.

@@ -25,6 +25,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
     let Some(system) = node.upgrade().map(|node| node.system.clone()) else {
         return;
     };
+
     if let Some(node) = node.upgrade() {
         let system = system.clone();
         let tell = move |what, count| {
@@ -42,10 +43,13 @@ pub(super) fn show_figures(node: Weak<Inner>) {
                 }
             });
     }
+
     let runtime = Handle::current();
     let stats = Arc::new(Mutex::new(AgentStats::default()));
     system.metrics().add(move || {
         let node = node.upgrade()?;
+
+        // The metrics of a second node would collide with those of the process's main node.
         if node.is_secondary {
             let mut family = certificate(node.certificate_ends()?);
             family.samples[0]
@@ -53,10 +57,12 @@ pub(super) fn show_figures(node: Weak<Inner>) {
                 .push(("cluster", node.cluster.clone().into()));
             return Some(vec![family]);
         }
+
         let mut families = links(node.links.counters());
         families.push(members(&node));
         families.extend(node.certificate_ends().map(certificate));
         families.extend(gossip(&stats.locked()));
+
         // The counters are fetched in a task, so each scrape reports those from the previous one.
         let agent = node.agent.clone();
         let stats = stats.clone();
@@ -129,6 +135,7 @@ fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
     for what in LinkCount::ALL {
         events.push([("kind", what.kind().into())], counters.count(what) as f64);
     }
+
     let mut refused = MetricFamily::counter(
         "links_refused_total",
         "Links that were refused, by whom and why.",
@@ -144,6 +151,7 @@ fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
             );
         }
     }
+
     let asks = MetricFamily::gauge(
         "asks_in_hand",
         "Asks of other nodes that are not answered yet.",
@@ -181,6 +189,7 @@ fn gossip(stats: &AgentStats) -> [MetricFamily; 2] {
     ] {
         gossip.push([("kind", kind.into())], count as f64);
     }
+
     let refusals = &stats.refusals;
     let mut refused = MetricFamily::counter(
         "datagrams_refused_total",

@@ -52,6 +52,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
             }
         });
     }
+
     let Some(credentials) = node.credentials.clone() else {
         return;
     };
@@ -69,6 +70,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
         };
         Some(reason.map(problem).into_iter().collect())
     });
+
     if credentials.has_files() {
         let mut status = Status::new(node, "certificates");
         task::spawn(async move {
@@ -187,16 +189,19 @@ impl Status {
     }
 
     fn record(&mut self, has_changed: Result<bool, String>) {
-        let (Some(node), secret) = (self.node.upgrade(), self.secret) else {
+        let secret = self.secret;
+        let Some(node) = self.node.upgrade() else {
             return;
         };
         let emit = |kind, severity, text: String| {
             node.system
                 .emit_event(|| SystemEvent::new("node", kind, text).severity(severity))
         };
+
         match has_changed {
             Ok(has_changed) => {
-                (self.failures, *self.problem.locked()) = (0, None);
+                self.failures = 0;
+                *self.problem.locked() = None;
                 if has_changed {
                     let text = format!("reloaded the {secret}");
                     tracing::info!("{text}");
@@ -207,6 +212,9 @@ impl Status {
                 self.failures = self.failures.saturating_add(1);
                 let reason =
                     format!("failed to reload the {secret}; the previous ones stay in use");
+
+                // One failure may come from a file that was being replaced. A lasting one is logged
+                // once.
                 if self.failures == FAILURES_MIN {
                     tracing::warn!(error, "{reason}");
                     emit(

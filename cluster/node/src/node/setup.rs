@@ -43,6 +43,7 @@ pub(super) fn of(node: &Inner) -> Vec<Setup> {
     let host = node.agent.addr().ip().to_string();
     let name = node.agent.id().name.to_string();
     let mut setups = vec![member(me, name, host, &node.agent.metadata())];
+
     let others = node.agent.members().into_iter();
     setups.extend(others.filter(|other| !other.state.is_down()).map(|other| {
         let name = other.id.name.to_string();
@@ -53,10 +54,12 @@ pub(super) fn of(node: &Inner) -> Vec<Setup> {
             .with_some("certificate_ends", ends.map(|since| UNIX_EPOCH + since));
         member(setup, name, record.addr.ip().to_string(), &record.metadata)
     }));
+
     if let Some(kept) = &node.consensus {
         let names = kept.settings.voters().to_vec();
         setups.push(Setup::new("voters", "voters").with("names", names));
     }
+
     let groups = node.directory.nodes_of_groups().into_iter();
     setups.extend(
         groups.map(|(group, nodes)| {

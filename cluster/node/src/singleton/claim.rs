@@ -110,6 +110,7 @@ impl Claim {
         if !self.reserve.observe(now, elders.filter(|_| is_free)) {
             return;
         }
+
         let lease = self.right.lease.clone();
         let name = self.name.clone();
         let owner = self.owner(&agent.id());
@@ -123,6 +124,8 @@ impl Claim {
                 looks.next()?;
                 sleep(contact / LOOKS).await;
             }
+
+            // There is only one attempt, because an older member normally has the lease.
             let asked = timeout(ttl / 2, lease.acquire(&name, &owner, ttl)).await;
             asked.ok()?.ok()?;
             tracing::info!(
@@ -178,6 +181,8 @@ impl Claim {
                 return None;
             }
         };
+
+        // The election may have changed while the request was in flight.
         match (machine.is_working(), held.is_held()) {
             (true, true) => {}
             (true, false) => {
@@ -193,6 +198,7 @@ impl Claim {
                 return None;
             }
         }
+
         let token = held.token();
         self.state = State::Works(held);
         Some(token)

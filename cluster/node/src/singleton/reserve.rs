@@ -34,7 +34,8 @@ impl Reserve {
     /// `None` if this member cannot run the singleton or already runs it.
     pub(super) fn observe(&mut self, now: Duration, elders: Option<usize>) -> bool {
         let Some(elders) = elders.filter(|elders| *elders > 0) else {
-            (self.waits_since, self.due) = (None, None);
+            self.waits_since = None;
+            self.due = None;
             return false;
         };
         let since = *self.waits_since.get_or_insert(now);

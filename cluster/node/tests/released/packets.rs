@@ -93,10 +93,12 @@ fn all() -> Vec<(&'static str, Packet)> {
     all.push(("ping in version 1", packet(1, Body::Ping { seq })));
 
     let mut leaving = packet(2, Body::Gossip);
-    (leaving.header.phase, leaving.header.quorate) = (Phase::Leaving, false);
+    leaving.header.phase = Phase::Leaving;
+    leaving.header.quorate = false;
     all.push(("from one that leaves", leaving));
     let mut downed = packet(2, Body::Ping { seq });
-    (downed.header.phase, downed.header.introduce) = (Phase::Downed, true);
+    downed.header.phase = Phase::Downed;
+    downed.header.introduce = true;
     all.push(("from one that is down", downed));
 
     let accuser = who("b");
@@ -180,7 +182,8 @@ fn reply_to_a_released_member_uses_a_version_it_supports() {
         let news = all().into_iter().find(|(other, _)| *other == "updates");
         let (_, news) = news.unwrap();
         let mut introduction = news.updates[0].clone();
-        (introduction.name, introduction.boot) = (who("a"), BootUid(1));
+        introduction.name = who("a");
+        introduction.boot = BootUid(1);
         let record = introduction.record.as_mut().map(Arc::make_mut);
         record.unwrap().versions = Versions::up_to(newest);
         assert!(writer.push(&introduction));

@@ -140,6 +140,7 @@ impl<M: Send + 'static> Forwarder<M> {
                 }
                 return;
             };
+
             let message = match waiting.message {
                 Message::Decoded(message) => message,
                 Message::Encoded(payload, decode) => {
@@ -157,6 +158,9 @@ impl<M: Send + 'static> Forwarder<M> {
                     message
                 }
             };
+
+            // Credit returns only after the mailbox has taken the message, which bounds the
+            // backlog.
             match &self.mailbox.target {
                 Receiver::Actor(actor) => {
                     let telling = actor.tell(message, waiting.context, &self.mailbox.answering);

@@ -115,6 +115,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         let sequence = self.received;
         self.received += 1;
         self.charge(1, 0, bytes)?;
+
         // Only this reader starts a forwarder, but a running one may stop at any time.
         let was_forwarding = self.forwarder.is_at_work();
         let mut arrived = Arrived {
@@ -126,6 +127,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         let Some(wire) = context else {
             return Ok(Some(arrived));
         };
+
         let now = Instant::now();
         let mut context = context_from_wire(wire, now);
         if let Some(attempt) = wire.delivery {

@@ -154,6 +154,8 @@ impl Answering {
                 error: error_to_wire(verdict_over(error)),
             }),
         });
+
+        // A reply that could not be encoded arrives here as an error, but is lost all the same.
         let is_unsent = if is_answer {
             !is_queued
         } else {

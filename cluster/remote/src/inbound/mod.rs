@@ -76,6 +76,7 @@ pub(crate) async fn serve(
         monitors: HashMap::default(),
         tasks: JoinSet::new(),
     };
+
     let reading = async {
         match link
             .read(&mut greeted.reader, greeted.decoder, greeted.opened_at)
@@ -93,6 +94,9 @@ pub(crate) async fn serve(
         reading,
     )
     .await;
+
+    // The forwarders must be gone before a newer link is read, or their messages could be
+    // reordered.
     pipe.end();
     link.tasks.shutdown().await;
     pipe::linger(greeted.reader, &why, environment.config).await;
@@ -130,11 +134,13 @@ impl InboundLink<'_> {
         let mut has_read = Some(0);
         let mut has_whole = false;
         let mut alarm = Alarm::default();
+
         loop {
             // A frame has only the time that remained when it was sent. After a pause of this
             // process, its deadline must not start again.
             let now = Instant::now();
             patience.check(now)?;
+
             // A batch of this size fits a typical mailbox, if the actor runs between batches.
             let is_more = wire::receive(self.answering.clone(), || {
                 let mut handled = 0;
@@ -163,6 +169,7 @@ impl InboundLink<'_> {
                 yield_now().await;
                 continue;
             }
+
             let has_whole = std::mem::take(&mut has_whole);
             if let Some(bytes) = has_read.take() {
                 patience.heard(now, has_whole, decoder.has_part());
@@ -171,12 +178,16 @@ impl InboundLink<'_> {
                     yield_now().await;
                 }
             }
+
+            // A peer that does not read its replies must wait. That time does not count as its
+            // silence.
             let pipe = &self.answering.pipe;
             if !pipe.is_drained_to(self.config.queue_bytes_max) {
                 let since = Instant::now();
                 pipe.drained_to(self.config.queue_bytes_max).await;
                 patience.looked_away(since.elapsed());
             }
+
             tokio::select! {
                 read = alarm.before(|| patience.ends_at(), decoder.read_from(half)) => {
                     match read {
@@ -205,6 +216,7 @@ impl InboundLink<'_> {
             {
                 Err(LinkError::Rules("it sent a message within a message"))
             }
+
             Frame::Tells {
                 channel: SHARED_CHANNEL,
                 messages,
@@ -228,6 +240,7 @@ impl InboundLink<'_> {
                 context,
             } => self.begin(channel, bytes, context.as_ref()),
             Frame::Fragment { channel, payload } => self.add(channel, payload),
+
             Frame::Open {
                 channel,
                 target,
@@ -245,6 +258,7 @@ impl InboundLink<'_> {
                 }
                 None => Err(LinkError::Rules("it closed a channel that is not open")),
             },
+
             Frame::Monitor { number, target } => self.monitor(number, target),
             Frame::Demonitor { number } => {
                 if let Some(monitor) = self.monitors.remove(&number) {
@@ -252,6 +266,7 @@ impl InboundLink<'_> {
                 }
                 Ok(())
             }
+
             Frame::Ping => Ok(()),
             Frame::Goodbye => Err(LinkError::Goodbye),
             Frame::Hello(_)

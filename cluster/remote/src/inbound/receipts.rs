@@ -46,6 +46,8 @@ impl Answering {
             answering: self.myself.clone(),
             number,
         };
+
+        // Only the first attempt enters the mailbox. Its outcome is reported to the latest attempt.
         let now = Instant::now();
         let arrived =
             self.deliveries

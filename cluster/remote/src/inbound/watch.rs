@@ -58,6 +58,7 @@ async fn watch(
 ) {
     while let Some(event) = monitor.next().await {
         answering.pipe.drained_to(queue_bytes_max).await;
+
         let (incarnation, restart_follows, missed) = match &event {
             MonitorEvent::Down {
                 incarnation,
@@ -69,6 +70,7 @@ async fn watch(
             // A kind of event that this version has no frame for.
             _ => continue,
         };
+
         let reason = event.reason();
         let text = exit_text(reason);
         answering.send(&Frame::Down {

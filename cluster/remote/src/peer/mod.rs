@@ -352,10 +352,14 @@ impl Peer {
         if let Phase::Ended(_) = state.phase {
             return;
         }
+
+        // The phase shows whether the asks were ever written, so they are returned before it
+        // changes.
         if cause == Unsent::NodeDown {
             state.return_unread(&mut aftermath);
             state.return_unsent_asks(&mut aftermath);
         }
+
         let had_link = !matches!(state.phase, Phase::Idle);
         state.phase = Phase::Ended(cause);
         let messages = if cause == Unsent::NodeDown || !had_link {
@@ -369,6 +373,8 @@ impl Peer {
             _ => LinkError::ShutDown,
         };
         self.stop.send_replace(Some(why.clone()));
+
+        // Failing an ask can run user code, which must not run under the lock.
         drop(state);
         self.note_unsent(messages, &why);
         aftermath.settle();
@@ -461,6 +467,7 @@ impl Peer {
                 let (error, note) = error_from_wire(error);
                 self.answered(number, Err(error), note);
             }
+
             Frame::Credit {
                 channel: SHARED_CHANNEL,
                 ..
@@ -486,6 +493,7 @@ impl Peer {
                 drop(state);
                 aftermath.settle();
             }
+
             Frame::Nack {
                 channel,
                 sequence,
@@ -518,6 +526,7 @@ impl Peer {
                 let note = RemoteAskError::NotOpened(reason);
                 self.fail_asks(AskError::Dead, Some(note), |ask| ask.channel == channel);
             }
+
             Frame::Down { number: ECHO, .. } => self.echoed.notify_waiters(),
             Frame::Down { number, exit } => {
                 let mut state = self.locked();
@@ -533,6 +542,7 @@ impl Peer {
                     inbox.exit(&exit);
                 }
             }
+
             Frame::Ping => {}
             Frame::Goodbye => return Err(LinkError::Goodbye),
             Frame::Refuse { reason } => return Err(LinkError::WasRefused(reason)),

@@ -24,7 +24,8 @@ impl Peer {
             return;
         }
         if state.slot_of_number.is_empty() {
-            (state.phase, state.queue) = (Phase::Dialing, Queue::for_next_link());
+            state.phase = Phase::Dialing;
+            state.queue = Queue::for_next_link();
             return;
         }
         for slot in state.slot_of_number.values().copied().collect::<Vec<_>>() {
@@ -43,7 +44,8 @@ impl Peer {
             return false;
         }
         state.queue.is_for_next_link = false;
-        (state.phase, state.failures) = (Phase::Idle, 0);
+        state.phase = Phase::Idle;
+        state.failures = 0;
         state.answers.clear();
         self.stop.send_replace(None);
         if state.queue.bytes() > 0 {

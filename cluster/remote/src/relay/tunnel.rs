@@ -54,6 +54,7 @@ pub(crate) async fn connect(
     let Some(relay) = via else {
         return Ok(transport.dial(addr).await?);
     };
+
     let opening = async {
         let connection = transport.dial(locate(links, relay)?).await?;
         let mut tunnel = greet(links, connection, relay).await?;
@@ -71,6 +72,8 @@ pub(crate) async fn connect(
     let tunnel = opening.await.map_err(|why| {
         std::io::Error::other(format!("failed to connect through {}: {why}", relay.name))
     })?;
+
+    // The relay's identity must not pass for the target's, which authenticates inside the tunnel.
     let tunnel = Connection {
         reader: tunnel.reader,
         writer: tunnel.writer,

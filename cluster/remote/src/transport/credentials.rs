@@ -158,11 +158,13 @@ impl Credentials {
         let key = own_first(&provider, &mut chain, keys)?;
         let (own, between) = chain.split_first().ok_or(CredentialsError::NoCertificate)?;
         let identity = Identity::of_certificate(own).map_err(CredentialsError::Identity)?;
+
         let mut roots = RootCertStore::empty();
         for certificate in authority {
             roots.add(certificate).map_err(CredentialsError::Tls)?;
         }
         let roots = Arc::new(roots);
+
         // Verify the certificate as peers will, as both a server and a client. Otherwise the node
         // could join the cluster while all its links are refused.
         let called = AnyNodeOfTheCluster::new(roots.clone(), provider.clone());
@@ -174,6 +176,7 @@ impl Credentials {
             .verify(own, between, now)
             .and_then(|()| calling.verify_client_cert(own, between, now).map(drop))
             .map_err(|error| CredentialsError::unacceptable(&error))?;
+
         let known = Ends::new(called.clone(), identity.cluster.clone());
         let starts_at = ends::start_of(own);
         let ends_at = known.of(&chain);

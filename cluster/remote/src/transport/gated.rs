@@ -48,6 +48,7 @@ impl<T> GatedLinks<T> {
             for direction in [Direction::In, Direction::Out] {
                 poll_fn(|cx| gate.poll_open(addr, direction, cx)).await;
             }
+
             let Connection {
                 reader,
                 writer,
@@ -143,7 +144,8 @@ impl Pause {
         let time = impairment.delay + self.busy;
         let waits = self.waits.get_or_insert_with(|| Box::pin(sleep(time)));
         ready!(waits.as_mut().poll(cx));
-        (self.waits, self.is_over) = (None, true);
+        self.waits = None;
+        self.is_over = true;
         Poll::Ready(())
     }
 

@@ -142,6 +142,7 @@ impl<'t> Cursor<'t> {
             }
             _ => return Err(PemProblem::Dashes { line }),
         };
+
         let unfinished = || PemProblem::Unfinished {
             line,
             label: label.to_owned(),
@@ -154,6 +155,7 @@ impl<'t> Cursor<'t> {
             return Err(unfinished());
         }
         self.advance(end.len());
+
         // Legacy keys mark encryption in a header line, which cannot be valid base64.
         let is_encrypted = label.starts_with("ENCRYPTED") || body.contains(",ENCRYPTED");
         Ok(Block {

@@ -202,6 +202,8 @@ fn connection(
         .map_err(io::Error::other)?;
     let identity = Identity::of_certificate(certificate).map_err(io::Error::other)?;
     ends.note(&identity, chain);
+
+    // Both ends derive this value, which ties the link's handshake to this TLS session.
     let binding = match &stream {
         TlsStream::Client(end) => {
             let (_, session) = end.get_ref();
@@ -213,6 +215,7 @@ fn connection(
         }
     }
     .map_err(io::Error::other)?;
+
     let (reader, writer) = tokio::io::split(stream);
     Ok(Connection {
         reader: Box::new(Records(reader)),

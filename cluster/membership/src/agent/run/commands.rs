@@ -63,6 +63,7 @@ impl<T: DatagramTransport> Shell<T> {
                 let outcome = self.machine.post(now, &name, &payload);
                 let _ = answer.send(outcome.map_err(CallError::Refused));
             }
+
             Command::Leave(answer) => match self.machine.leave(now) {
                 Ok(()) => self.leaving.push(answer),
                 // A second caller waits for the leave that is already in progress.
@@ -70,6 +71,7 @@ impl<T: DatagramTransport> Shell<T> {
                 Err(error) => drop(answer.send(Err(CallError::Refused(error)))),
             },
             Command::Shutdown => self.ended = true,
+
             Command::AddKey(key, answer) => self.change_keys(answer, |keyring| {
                 keyring.add(key);
                 Ok(())
@@ -80,6 +82,7 @@ impl<T: DatagramTransport> Shell<T> {
             Command::RemoveKey(key, answer) => {
                 self.change_keys(answer, |keyring| keyring.remove(&key))
             }
+
             Command::Stats(answer) => drop(answer.send(self.stats())),
             Command::InTouch(within, answer) => {
                 let _ = answer.send(self.machine.is_in_touch(now, within));
@@ -87,12 +90,15 @@ impl<T: DatagramTransport> Shell<T> {
             Command::IsSilent(id, within, answer) => {
                 let _ = answer.send(self.machine.is_silent(now, &id, within));
             }
+
             Command::Refused(id) => self.machine.handle_refused(now, &id),
             Command::Epoch(epoch) => {
                 self.machine.note_epoch(now, epoch);
                 lock(&self.view).epoch_seen = self.machine.epoch_seen();
             }
             Command::Candidacies(all) => self.machine.set_candidacies(now, all),
+
+            // The remaining commands come from the agent's own tasks.
             Command::Lease(number, answer) => self.machine.handle_lease(now, number, answer),
             Command::Heard(from, packets, answer) => {
                 // The state machine counts invalid packets itself.

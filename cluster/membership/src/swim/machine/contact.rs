@@ -192,6 +192,9 @@ impl Machine {
         let now = self.now;
         let over = |since: Duration| since + self.config.tombstone_for <= now;
         let crowded = self.table.group(Group::Down).len() > self.config.members_max / 2;
+
+        // A member that was declared down may be behind a partition. Its address is still needed to
+        // heal that, so it is forgotten only if the table is crowded.
         let forgotten: Vec<RowIndex> = self
             .table
             .group(Group::Down)
@@ -207,6 +210,7 @@ impl Machine {
             })
             .copied()
             .collect();
+
         for slot in forgotten {
             if let Some(member) = self.table.get(slot) {
                 self.events.push_back(Event::MemberForgotten {
@@ -236,7 +240,7 @@ impl Machine {
         self.timers.clear_all();
         self.probes.clear();
         self.relays.clear();
-        self.sync = super::Sync::default();
+        self.sync = super::AntiEntropy::default();
         self.contacts.spoke_with_somebody = false;
         self.gossiped_at = None;
     }

@@ -97,6 +97,7 @@ impl Machine {
             body,
             self.config.packet_bytes_max,
         );
+
         let receiver = receiver.and_then(|slot| self.table.get(slot));
         // A receiver that is down gets its own verdict and no gossip. A sender that is down sends
         // no updates about other members.
@@ -111,6 +112,8 @@ impl Machine {
                 packet.push(&member.update(false));
             }
         }
+
+        // The record goes before the gossip, which takes all the remaining space.
         if extras.own_record {
             packet.push(&self.own_update(true));
         }

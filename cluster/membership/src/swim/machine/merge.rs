@@ -107,6 +107,8 @@ impl Machine {
         let Some(member) = self.table.get_mut(slot) else {
             return;
         };
+
+        // Down is final for a boot.
         if member.state().is_down() {
             if update.claim.state().is_down() {
                 // If members reach the verdict independently, they need less gossip about it.
@@ -115,6 +117,8 @@ impl Machine {
             }
             return;
         }
+
+        // The record has its own version, so it can be new even if the claim is not.
         if let Some(record) = &update.record
             && record.version > member.record.version
         {
@@ -122,6 +126,7 @@ impl Machine {
             self.table.set_record(slot, record.clone());
             self.record_changed(slot);
         }
+
         let Some(member) = self.table.get_mut(slot) else {
             return;
         };
@@ -146,6 +151,7 @@ impl Machine {
                 Claim::Suspect { accuser } => self.confirm_suspicion(slot, accuser),
                 _ => false,
             };
+
             // A suspicion gets all its transmissions. A member that misses it would start its
             // suspicion timeout only when the verdict arrives.
             let to_the_end =
@@ -224,6 +230,7 @@ impl Machine {
         let Some(member) = self.table.get(slot) else {
             return;
         };
+
         let id = member.id.clone();
         match member.claim.clone() {
             Claim::Alive => match before {
@@ -252,6 +259,8 @@ impl Machine {
                 decider,
             }),
         }
+
+        // The partition policy waits until the set of unreachable members is stable.
         let after = self.table.get(slot).map(|member| member.state());
         if (before == State::Unreachable) != (after == Some(State::Unreachable)) {
             self.unreachable_changed();
@@ -297,6 +306,8 @@ impl Machine {
         let Some(suspicion) = member.suspicion.as_mut() else {
             return false;
         };
+
+        // A confirmation shortens the suspicion, so its timer must move.
         let before = suspicion.ends_at();
         if !suspicion.confirm(self.now, accuser) {
             return false;
@@ -307,6 +318,7 @@ impl Machine {
         };
         self.timers.remove_suspicion(before, slot);
         self.timers.add_suspicion(after, slot);
+
         // Send the confirmation in one gossip round, or in one packet if the member is flapping. It
         // needs to reach only some members, because the first whose suspicion times out gossips the
         // verdict to all.
@@ -336,6 +348,8 @@ impl Machine {
         if !matches!(self.life, Life::Up) {
             return; // A leaving member has nothing to refute.
         }
+
+        // Other members keep the greatest version, so the true record must overtake this one.
         if let Some(record) = &update.record
             && record.version > self.record.version
         {
@@ -345,6 +359,7 @@ impl Machine {
             });
             self.broadcast(Subject::Myself, true);
         }
+
         if matches!(update.claim, Claim::Unreachable { .. }) {
             self.take_back_suspicions();
         }

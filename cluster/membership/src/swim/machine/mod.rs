@@ -44,7 +44,7 @@ use probing::{Probes, Relay};
 use quorum_contact::Questions;
 use rejoin::{Downed, Lives};
 use streams::Conversation;
-use sync::Sync;
+use sync::AntiEntropy;
 use verdicts::Lease;
 
 /// The lifecycle phase of this member.
@@ -86,7 +86,7 @@ pub struct Machine {
     probes: Probes,
     relays: Vec<Relay>,
     contacts: Contacts,
-    sync: Sync,
+    sync: AntiEntropy,
     gossiped_at: Option<Duration>,
     unreachable_changed_at: Duration,
     lease: Lease,
@@ -127,6 +127,8 @@ impl Machine {
             unknown: [].into(),
         };
         commands::check_record(&record)?;
+
+        // Random offsets keep members that start together from probing at the same time.
         let mut rng = Rng::new(seed);
         let mut timers = Timers::default();
         timers.set(
@@ -137,6 +139,7 @@ impl Machine {
             Timer::Contact,
             now + rng.duration_below(config.contact_interval),
         );
+
         Ok(Self {
             clock: RunningClock::default(),
             now,
@@ -156,7 +159,7 @@ impl Machine {
             probes: Probes::new(&mut rng),
             relays: Vec::new(),
             contacts: Contacts::default(),
-            sync: Sync::default(),
+            sync: AntiEntropy::default(),
             gossiped_at: None,
             unreachable_changed_at: now,
             lease: Lease::default(),

@@ -212,6 +212,8 @@ impl Machine {
         if self.table.group(Group::Live).is_empty() {
             return None;
         }
+
+        // Suspects that this member has volunteered to check go first.
         while let Some(slot) = self.probes.urgent.pop() {
             if let Some(member) = self
                 .table
@@ -221,6 +223,9 @@ impl Machine {
                 return Some((slot, member.id.clone(), member.record.addr));
             }
         }
+
+        // Each member is probed once in a shuffled round, which bounds the time to detect a
+        // failure.
         for _ in 0..=self.probes.order.len() {
             if self.probes.next >= self.probes.order.len() {
                 let table = &self.table;
@@ -250,6 +255,7 @@ impl Machine {
         let Some(slot) = self.probes.current.as_ref().map(|probe| probe.slot) else {
             return;
         };
+
         let helpers = self.choose_live(self.config.indirect_probes, Some(slot));
         let window = self.probes.period_ends_at.saturating_sub(self.now);
         let helpers: Vec<(RowIndex, NodeName, SocketAddr)> = helpers
@@ -260,12 +266,15 @@ impl Machine {
                     .map(|member| (helper, member.id.name.clone(), member.record.addr))
             })
             .collect();
+
         let Some(probe) = self.probes.current.as_mut() else {
             return;
         };
         let seq = probe.seq;
         probe.step = Step::Indirect;
         probe.asked = helpers.iter().map(|(_, name, _)| name.clone()).collect();
+
+        // A helper's nack must arrive before the period ends, or the helper counts as silent.
         let nack_after_ms = (window.as_millis() * 4 / 5) as u32;
         let request = Body::PingRequest {
             seq: probe.seq,
@@ -276,6 +285,7 @@ impl Machine {
         for (helper, _, addr) in helpers {
             self.send(addr, Some(helper), &request, Extras::default());
         }
+
         // Confirming a suspicion needs no stream, because the first accuser has tried one.
         let alive = self
             .table
@@ -290,12 +300,16 @@ impl Machine {
         let Some(probe) = self.probes.current.take() else {
             return;
         };
+
+        // A member that responds over TCP is alive, although its datagrams are lost.
         if probe.streamed_ack {
             self.stats.stream_answers += 1;
             self.events
                 .push_back(Event::AnsweredByStreamAlone { id: probe.target });
             return;
         }
+
+        // Helpers that did not even send a nack suggest that the fault is on this side (Lifeguard).
         self.stats.probes_failed += 1;
         let missing = if probe.asked.is_empty() {
             1
@@ -307,6 +321,8 @@ impl Machine {
             silent.filter(|name| self.is_alive(name)).count()
         };
         self.health.note(Sign::ProbeFailed { missing });
+
+        // Another boot may have taken the row during the probe, and must not be accused.
         let accuser = self.id.name.clone();
         let Some(member) = self
             .table
@@ -411,6 +427,7 @@ impl Machine {
             .table
             .find_boot(target)
             .and_then(|slot| Some((slot, self.table.get(slot)?.record.addr)));
+
         let repeated = self
             .relays
             .iter()
@@ -418,6 +435,8 @@ impl Machine {
         if repeated || self.relays.len() >= RELAYS_MAX {
             return;
         }
+
+        // The nack shows the asker that its own network works.
         let Some((slot, addr)) = known else {
             self.send(
                 asker,
@@ -427,6 +446,8 @@ impl Machine {
             );
             return;
         };
+
+        // The relay outlasts its nack, so that a late ack is still forwarded.
         let seq = self.next_seq();
         let nack_after = nack_after.min(NACK_AFTER_MAX);
         self.relays.push(Relay {

@@ -62,6 +62,7 @@ impl Machine {
         if !matches!(self.life, Life::Up) {
             return false;
         }
+
         let live = self.table.group(Group::Live).to_vec();
         // After a rejoin, this member may know few others, such as only those that rejoined too.
         if (live.len() + 1) * 2 > self.electorate {
@@ -72,6 +73,7 @@ impl Machine {
         if all <= 2 {
             return true;
         }
+
         let needed = (all / 2).min(ENOUGH);
         let answered_since = |slot: &RowIndex, since: Duration| {
             let member = self.table.get(*slot);
@@ -87,6 +89,8 @@ impl Machine {
             |counts: &dyn Fn(&RowIndex) -> bool| live.iter().filter(|slot| counts(slot)).count();
         let fresh = count(&|slot| answered_since(slot, half_ago));
         let valid = count(&|slot| answered_since(slot, ago) || is_new(slot));
+
+        // Pings go out after half of the period, so that their responses arrive before it ends.
         if fresh < needed {
             let mut silent: Vec<RowIndex> = live
                 .iter()

@@ -70,10 +70,14 @@ impl Machine {
         for notice in &packet.notices {
             self.hear(notice);
         }
+
+        // The updates were merged first, because they may have introduced the sender.
         let sender = self.recognise(from, &packet.header, &packet.body);
         if !self.takes_part() {
             return;
         }
+
+        // Any sender gets an ack, but only a recognized member can make this one work for it.
         match &packet.body {
             Body::Ping { seq } => {
                 let extras = Extras {
@@ -125,6 +129,7 @@ impl Machine {
                 }
             }
         }
+
         if let Some(slot) = sender {
             self.compare_digests(slot, packet.header.digest);
         }
@@ -161,6 +166,8 @@ impl Machine {
             }
             return None;
         }
+
+        // The header has no record, so an unknown name or a newer boot is asked to send one.
         let Some(slot) = self.table.find(&sender.name) else {
             if header.phase == Phase::Up {
                 self.introduce_to(from, None);
@@ -181,6 +188,8 @@ impl Machine {
             }
             std::cmp::Ordering::Equal => {}
         }
+
+        // A sender that counts as lost must learn of that, so that it can refute it or go down.
         match member.state() {
             State::Down(_) => {
                 if header.phase == Phase::Up && !answers_by_itself(body) {

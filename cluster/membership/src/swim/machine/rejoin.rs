@@ -168,6 +168,9 @@ impl Machine {
         if let Some(update) = packet.updates.iter().find(is_greater) {
             self.hear_of_greater_boot(update);
         }
+
+        // A rejoin needs a majority: either a side that is still up, or enough members that are
+        // down too and have been heard recently.
         let intervals = HEARD_INTERVALS + self.table.len() as u32 / 4;
         let heard_since = self
             .now
@@ -188,6 +191,8 @@ impl Machine {
         if chance {
             self.note_chance(from);
         }
+
+        // Other members that are down count this response toward their majority.
         if let Body::Ping { seq } = packet.body {
             self.send(from, None, &Body::Ack { seq }, Extras::default());
         }

@@ -109,6 +109,7 @@ impl Machine {
         self.electorate = electorate;
         self.keep_addresses();
         self.forget_everybody();
+
         self.id.boot = boot;
         self.incarnation = 0;
         self.was_member = false;
@@ -119,10 +120,13 @@ impl Machine {
         self.events.push_back(Event::Rejoined {
             id: self.id.clone(),
         });
+
         self.timers.set(
             Timer::Probe,
             self.now + self.rng.duration_below(self.config.probe_interval),
         );
+
+        // If a member is known to respond, the new boot contacts only that one at first.
         let contact_after = match through {
             Some(_) => self.config.contact_interval,
             None => Duration::ZERO,

@@ -23,7 +23,7 @@ const SETTLE_ROUNDS: u32 = 3;
 const OVERDUE_INTERVALS: u32 = 5;
 
 #[derive(Debug)]
-pub(super) struct Sync {
+pub(super) struct AntiEntropy {
     /// Whether no exchange has completed yet. The first exchange does not wait for a stable view.
     fresh: bool,
     next_at: Duration,
@@ -33,7 +33,7 @@ pub(super) struct Sync {
     changes_at_request: u64,
 }
 
-impl Default for Sync {
+impl Default for AntiEntropy {
     fn default() -> Self {
         Self {
             fresh: true,
@@ -46,7 +46,7 @@ impl Default for Sync {
     }
 }
 
-impl Sync {
+impl AntiEntropy {
     pub(super) fn is_fresh(&self) -> bool {
         self.fresh
     }
@@ -74,12 +74,14 @@ impl Machine {
         if !matches!(self.life, Life::Up) {
             return;
         }
+
         let agrees = digest == self.digest() as u32;
         self.was_member |= agrees; // Equal views mean that the peer knows this boot.
         let now = self.now;
         if agrees && let Some(member) = self.table.get_mut(slot) {
             member.agreed_at = Some(now.into());
         }
+
         if now < self.sync.next_at {
             return;
         }
@@ -87,6 +89,9 @@ impl Machine {
             self.sync.fresh = false;
             return;
         }
+
+        // Views differ while gossip is spreading, which needs no repair. A view that never settles
+        // is still synchronized when that is overdue.
         let settled =
             self.sync.view_changed_at + self.config.gossip_interval * SETTLE_ROUNDS <= self.now;
         let overdue =
@@ -94,6 +99,7 @@ impl Machine {
         if !(settled || overdue || self.sync.fresh) {
             return;
         }
+
         if let Some(addr) = self
             .table
             .get(slot)
@@ -191,8 +197,12 @@ impl Machine {
         if rows.is_empty() {
             return true;
         }
+
+        // The rows may not all fit. A random start gives each of them a chance in the next
+        // exchange.
         let start = self.rng.below(rows.len());
         rows.rotate_left(start);
+
         let header = self.header(self.version_for(to, None), false);
         let new_packet = || PacketWriter::new(&header, &Body::Gossip, self.config.packet_bytes_max);
         let mut full = Vec::new();
@@ -211,6 +221,7 @@ impl Machine {
         if packet.updates() > 0 {
             full.push(packet);
         }
+
         for packet in full {
             self.transmit(to, packet);
         }

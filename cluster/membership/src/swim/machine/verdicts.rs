@@ -66,6 +66,7 @@ impl Machine {
         if !matches!(self.life, Life::Up) || self.table.group(Group::Unreachable).is_empty() {
             return;
         }
+
         let view = self.view();
         match self.policy.decide(&view) {
             Verdict::Ask => {
@@ -156,6 +157,7 @@ impl Machine {
             id: member.id.clone(),
             record: member.record.clone(),
         };
+
         // A member that was already unreachable when it became known was lost before this process
         // knew any of the others, so it does not determine who is a newcomer.
         let witnessed = |lost: &&Member| lost.was_known_otherwise();
@@ -175,6 +177,8 @@ impl Machine {
             stable_for: self.now.saturating_sub(self.unreachable_changed_at),
             lease: self.lease.answer,
         };
+
+        // A member counts for this side only if it has shown the same view since the last change.
         for member in members(Group::Live) {
             let is_newcomer = first_lost_at.is_some_and(|lost_at| member.known_since > lost_at);
             let agrees = member.agreed_at >= Some(self.unreachable_changed_at.into());
@@ -185,6 +189,7 @@ impl Machine {
             };
             kind.push(peer(member));
         }
+
         view.unreachable = members(Group::Unreachable)
             .map(|member| Unreachable {
                 peer: peer(member),

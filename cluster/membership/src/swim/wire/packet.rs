@@ -143,6 +143,7 @@ impl Packet {
             return Err(PacketError::Version { version });
         }
         let versions = Versions::from_byte(min_and_max)?;
+
         let kind_and_flags = from.u8()?;
         let kind = kind_and_flags >> 4;
         let flags = kind_and_flags & 0x0f;
@@ -152,6 +153,7 @@ impl Packet {
             2 => Phase::Downed,
             _ => return Err(PacketError::Value),
         };
+
         let sender = NodeId {
             name: from.name()?,
             boot: from.boot()?,
@@ -168,6 +170,7 @@ impl Packet {
             quorate,
             digest,
         };
+
         let body = read_body(kind, from.part(BODY_BYTES_MAX)?)?;
         let mut updates = Vec::new();
         let mut notices = Vec::new();
@@ -179,6 +182,7 @@ impl Packet {
                 updates.extend(read_update(item)?);
             }
         }
+
         Ok(Self {
             header,
             body,

@@ -75,6 +75,7 @@ pub(super) fn put_update(out: &mut Vec<u8>, update: &Update) {
     let mut bytes = Vec::with_capacity(128);
     put_text(&mut bytes, update.name.as_str());
     bytes.extend_from_slice(&update.boot.0.to_le_bytes());
+
     let (tag, author) = match &update.claim {
         Claim::Alive => (TAG_ALIVE, None),
         Claim::Suspect { accuser } => (TAG_SUSPECT, Some(accuser)),
@@ -100,6 +101,8 @@ pub(super) fn put_update(out: &mut Vec<u8>, update: &Update) {
     if let Some(author) = author {
         put_text(&mut bytes, author.as_str());
     }
+
+    // The record and the update each have a length, so that a newer version can extend both.
     if let Some(record) = &update.record {
         let mut encoded = Vec::with_capacity(128);
         put_record(&mut encoded, record);
@@ -120,6 +123,7 @@ pub(super) fn read_update(mut part: Reader<'_>) -> Result<Option<Update>, Packet
     if incarnation > INCARNATION_MAX {
         return Err(PacketError::Value);
     }
+
     let claim = match tag & !TAG_WITH_RECORD {
         TAG_ALIVE => Claim::Alive,
         TAG_SUSPECT => Claim::Suspect {
@@ -146,6 +150,7 @@ pub(super) fn read_update(mut part: Reader<'_>) -> Result<Option<Update>, Packet
         },
         _ => return Ok(None),
     };
+
     let record = match tag & TAG_WITH_RECORD {
         0 => None,
         _ => Some(Arc::new(read_record(part.part(RECORD_BYTES_MAX)?)?)),
@@ -199,6 +204,7 @@ fn read_record(mut part: Reader<'_>) -> Result<Record, PacketError> {
     } else {
         Some(part.addr()?)
     };
+
     let health_percent = part.u8()?;
     if health_percent > 100 {
         return Err(PacketError::Value);
@@ -219,6 +225,8 @@ fn read_record(mut part: Reader<'_>) -> Result<Record, PacketError> {
         roles,
         values,
     };
+
+    // A record of the first protocol version ends here.
     let versions = if part.is_empty() {
         Versions::FIRST
     } else {
