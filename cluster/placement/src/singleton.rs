@@ -1,5 +1,7 @@
 //! A cluster singleton as a supervised child. Its tree runs on one member at a time.
 
+mod actor;
+
 use std::sync::{
     Arc, Mutex,
     atomic::{AtomicBool, Ordering},
@@ -14,7 +16,10 @@ use treewarden_cluster::{
 use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent};
 use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree};
 
-/// Returns a child that runs a supervision tree while this node is the holder of a singleton.
+pub use self::actor::Singleton;
+
+/// Returns a child that runs a supervision tree while this node is the holder of a singleton. For one
+/// actor that other nodes call, use [`Singleton`].
 ///
 /// The nodes that run this child are the singleton's candidates. See
 /// [`cluster::singleton`](treewarden_cluster::singleton) for the election and its guarantees.
@@ -54,8 +59,22 @@ pub fn child(
     config: impl Into<SingletonOptions>,
     make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
-    let name = name.into();
-    let config = config.into();
+    tree_child(name.into(), node, config.into(), move |term, _deposed| {
+        make(term)
+    })
+}
+
+/// Set when a holder must stop at once, because it has lost its majority or its lease. The next
+/// holder does not wait for it then.
+#[derive(Clone, Default)]
+struct Deposed(Arc<AtomicBool>);
+
+fn tree_child(
+    name: Arc<str>,
+    node: Arc<Node>,
+    config: SingletonOptions,
+    make: impl Fn(Term, Deposed) -> Supervisor + Send + Sync + 'static,
+) -> Child {
     let make = Arc::new(make);
     let last_tree = LastTree::default();
     Child::task(name.clone(), move |cx| {
@@ -136,7 +155,7 @@ async fn serve(
     cx: TaskContext,
     mut election: SingletonElection,
     groups: ClusterGroups,
-    make: Arc<impl Fn(Term) -> Supervisor>,
+    make: Arc<impl Fn(Term, Deposed) -> Supervisor>,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
     tokio::select! {
@@ -148,6 +167,7 @@ async fn serve(
     let system = cx.system().clone();
     let mut tree = TreeGuard(None);
     let mut name_precedence = None;
+    let mut deposed = Deposed::default();
     let held = Held::show(&system, &election);
     loop {
         tokio::select! {
@@ -159,8 +179,10 @@ async fn serve(
                         SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
                     });
 
+                    deposed = Deposed::default();
+                    let supervisor = make(term, deposed.clone());
+
                     // The mark comes first, because an actor may register as soon as it is launched.
-                    let supervisor = make(term);
                     name_precedence = Some(groups.mark_singleton_tree(&supervisor.root_path()));
 
                     // Do not wait for the start, because a stop may arrive before it completes.
@@ -169,6 +191,7 @@ async fn serve(
                 }
                 Some(SingletonCommand::Stop) => {
                     drop(name_precedence.take());
+                    deposed.0.store(!election.is_handing_over(), Ordering::Relaxed);
                     stop(&mut tree, &election).await;
                     held.set(false);
                     let path = format!("singleton/{}", election.name());

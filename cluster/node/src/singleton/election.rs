@@ -265,6 +265,15 @@ impl SingletonElection {
         }
     }
 
+    /// Returns whether the work stops in favor of a member that waits for it, because this node is
+    /// leaving or an older candidate has appeared.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_handing_over(&self) -> bool {
+        let steps_down = self.host() != Some(self.agent.id());
+        self.agent.state() == State::Alive && steps_down && !self.runs_elsewhere()
+    }
+
     /// Resolves when the lease has expired, so that another member may start the singleton. The
     /// caller must then kill any work that is still running.
     ///

@@ -6,11 +6,13 @@
 //! | `program` | The program on each node: a singleton with a name, and an actor in a group |
 //! | `cluster` | Starts, stops and faults, and the checks that go with them |
 //! | `cases` | One test for each rule |
+//! | `calls` | Calls through the handle of a `Singleton` while it moves |
 //! | `histories` | Random sequences of operations and faults |
 //!
 //! The network is that of the simulation of `App`. It is included by path, so that these tests do
 //! not have to build that crate.
 
+mod calls;
 mod cases;
 mod cluster;
 mod histories;

@@ -1,0 +1,221 @@
+//! [`Singleton`], an actor that runs on one node and can be called from all of them.
+//!
+//! Its tree has two children: the actor, and a task that holds the actor's cluster-wide name. The
+//! task starts last and stops first, so callers find only an actor that is running.
+
+use std::{
+    fmt,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
+
+use tokio::time::{sleep, timeout};
+use treewarden_cluster::{
+    ActorHandle, Node,
+    remote::RemoteMessage,
+    singleton::{SingletonConfig, SingletonOptions, Term},
+};
+use treewarden_runtime::{Actor, AddressState, Failure};
+use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
+
+use super::{Deposed, tree_child};
+
+/// How long the actor keeps serving after its name has been withdrawn, so that the messages that
+/// other nodes have already sent still reach it.
+const GRACE_PERIOD: Duration = Duration::from_millis(250);
+
+/// How long a handover waits for the mailbox to become empty.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How often a handover checks whether the mailbox is empty.
+const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
+
+/// An actor that runs on one node of the cluster at a time, and that every node can call. It
+/// corresponds to Pekko's cluster singleton with its proxy.
+///
+/// Declare it on each node that may run it, take its [`handle`](Self::handle), and add it to a
+/// supervisor as a child. A node that only calls it uses
+/// [`ClusterGroups::named`](treewarden_cluster::groups::ClusterGroups::named) with the same name.
+/// [`cluster::singleton`](treewarden_cluster::singleton) describes the election and its guarantees.
+///
+/// The actor's state does not move: each holder builds a new actor.
+///
+/// # Calls during a failover
+///
+/// Calls wait for the next holder, within their timeout and the handle's
+/// [limits](treewarden_cluster::groups::WaitLimits).
+///
+/// - When the holder stops gracefully, it withdraws the name, keeps serving for 250 ms, and then has
+///   up to 5 seconds to empty its mailbox. Asks that are left over go to the next holder, and tells
+///   become dead letters.
+/// - When the holder crashes or is cut off, the asks that were sent to it fail with an error that is
+///   not [safe to retry](treewarden_cluster::remote::RemoteAskError::is_safe_to_retry). They are not
+///   repeated, and the tells that were sent to it may be lost.
+///
+/// # Examples
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use serde::{Deserialize, Serialize};
+/// # use treewarden_cluster::{Node, NodeConfig, node::Key, remote::RemoteMessage};
+/// # use treewarden_placement::singleton::Singleton;
+/// # use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+/// # use treewarden_supervisor::Supervisor;
+/// # #[derive(Serialize, Deserialize)] struct Next(Reply<u64>);
+/// # impl RemoteMessage for Next { const NAME: &'static str = "next"; const VERSION: u32 = 1; }
+/// # struct Counter(u64);
+/// # impl Actor for Counter {
+/// #     type Msg = Next;
+/// #     type Error = Failure;
+/// #     async fn handle(&mut self, Next(reply): Next, _: &mut Context<Self>) -> Result<(), Failure> {
+/// #         self.0 += 1;
+/// #         reply.send(self.0);
+/// #         Ok(())
+/// #     }
+/// # }
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Failure> {
+/// # let config = NodeConfig::new("demo", "a").key(Key::generate()?).plaintext_links_on_loopback();
+/// # let node = Arc::new(Node::start(&System::new("demo"), config).await?);
+/// let singleton = Singleton::new("counter", &node, |_term| async { Ok(Counter(0)) });
+/// let counter = singleton.handle();
+/// let tree = Supervisor::one_for_one("app").child(singleton).start(node.system()).await?;
+///
+/// assert_eq!(counter.ask(Next).await?, 1);
+/// # Ok(())
+/// # }
+/// ```
+#[doc(alias = "ClusterSingleton", alias = "global")]
+#[must_use = "a singleton runs only as the child of a supervisor"]
+pub struct Singleton<M> {
+    name: Arc<str>,
+    node: Arc<Node>,
+    options: SingletonOptions,
+    handle: ActorHandle<M>,
+    actor: Box<dyn Fn(Term) -> Child + Send + Sync>,
+}
+
+impl<M: RemoteMessage> Singleton<M> {
+    /// Declares the singleton `name`, which is also its cluster-wide name.
+    ///
+    /// `factory` builds the actor when this node becomes the holder, and again at each restart.
+    pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
+    where
+        A: Actor<Msg = M>,
+        F: Fn(Term) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
+        let factory = Arc::new(factory);
+        let actor = move |term: Term| {
+            let factory = factory.clone();
+            Child::actor("actor", move |_init| factory(term))
+        };
+
+        Self {
+            name: name.into(),
+            node: node.clone(),
+            options: SingletonConfig::default().into(),
+            handle: node.groups().named(name),
+            actor: Box::new(actor),
+        }
+    }
+
+    /// Sets the configuration of the election, such as a role or a
+    /// [lease](SingletonConfig::exclusive). It must be the same on all nodes.
+    pub fn config(mut self, config: impl Into<SingletonOptions>) -> Self {
+        self.options = config.into();
+        self
+    }
+
+    /// Changes the settings of the actor's [`Child`], such as its mailbox, backoff or shutdown time.
+    pub fn configure_actor(
+        mut self,
+        configure: impl Fn(Child) -> Child + Send + Sync + 'static,
+    ) -> Self {
+        let actor = self.actor;
+        self.actor = Box::new(move |term| configure(actor(term)));
+        self
+    }
+
+    /// Returns a handle that calls the singleton, wherever it runs. It converts into the actor's
+    /// generated client.
+    #[must_use]
+    pub fn handle(&self) -> ActorHandle<M> {
+        self.handle.clone()
+    }
+}
+
+impl<M: RemoteMessage> From<Singleton<M>> for Child {
+    fn from(singleton: Singleton<M>) -> Self {
+        let Singleton {
+            name,
+            node,
+            options,
+            actor,
+            ..
+        } = singleton;
+
+        tree_child(name.clone(), node.clone(), options, move |term, deposed| {
+            let tree = Supervisor::one_for_one(name.clone()).child(actor(term));
+            let holder = NameHolder {
+                node: node.clone(),
+                name: name.clone(),
+                deposed,
+            };
+            let holder = Child::task("name", move |cx| holder.clone().run::<M>(cx));
+
+            // The task limits its own wait.
+            tree.child(holder.shutdown(Shutdown::Infinity))
+        })
+    }
+}
+
+/// The task that holds the actor's name during one term.
+#[derive(Clone)]
+struct NameHolder {
+    node: Arc<Node>,
+    name: Arc<str>,
+    deposed: Deposed,
+}
+
+impl NameHolder {
+    async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
+        let actor = cx.system().actor::<M>(&format!("/{}/actor", self.name))?;
+        self.node.groups().register(&self.name, &actor)?;
+        cx.ready();
+
+        cx.cancelled().await;
+        self.node.groups().unregister(&self.name);
+
+        // A deposed holder that worked off its mailbox would overlap with its successor.
+        if self.deposed.0.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+
+        // The mailbox stays open, unlike in `ActorRef::drain`, because further messages can be
+        // waiting in the links for its capacity.
+        sleep(GRACE_PERIOD).await;
+        let drained = async {
+            while actor.queue_depth() > 0 && actor.state() == AddressState::Running {
+                sleep(DRAIN_CHECK_INTERVAL).await;
+            }
+        };
+        if timeout(DRAIN_TIMEOUT, drained).await.is_err() {
+            tracing::warn!(
+                singleton = &*self.name,
+                queued = actor.queue_depth(),
+                "the singleton did not empty its mailbox within {DRAIN_TIMEOUT:?} of a handover; \
+                 the remaining asks go to the next holder, and the tells become dead letters"
+            );
+        }
+        Ok(())
+    }
+}
+
+impl<M> fmt::Debug for Singleton<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Singleton")
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,232 @@
+//! Calls through the handle of a [`Singleton`] while it moves.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::{ActorHandle, remote::RemoteMessage};
+use treewarden_placement::singleton::Singleton;
+use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_test_support::seeds::for_seeds;
+
+use super::cluster::{Cluster, Kind, SECOND, Stop};
+use super::process::now;
+
+/// The machine that only calls the singleton.
+const CALLER: usize = 3;
+
+#[derive(Serialize, Deserialize)]
+struct Record {
+    number: u32,
+    /// Gets the holder's machine.
+    reply: Option<Reply<usize>>,
+}
+
+impl RemoteMessage for Record {
+    const NAME: &'static str = "test/record";
+    const VERSION: u32 = 1;
+}
+
+struct Handled {
+    number: u32,
+    machine: usize,
+    at: Duration,
+}
+
+#[derive(Clone)]
+struct Recorder {
+    machine: usize,
+    delay: Duration,
+    handled: Arc<Mutex<Vec<Handled>>>,
+}
+
+impl Actor for Recorder {
+    type Msg = Record;
+    type Error = Failure;
+
+    async fn handle(&mut self, record: Record, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.handled.locked().push(Handled {
+            number: record.number,
+            machine: self.machine,
+            at: now(),
+        });
+        sleep(self.delay).await;
+        if let Some(reply) = record.reply {
+            reply.send(self.machine);
+        }
+        Ok(())
+    }
+}
+
+struct Service {
+    cluster: Cluster,
+    recorder: Recorder,
+}
+
+impl Service {
+    /// Starts three candidates and the caller. The singleton takes `delay` for each message.
+    fn new(seed: u64, delay: Duration) -> Self {
+        let mut service = Self {
+            cluster: Cluster::new(seed, 4, Duration::ZERO),
+            recorder: Recorder {
+                machine: 0,
+                delay,
+                handled: Arc::default(),
+            },
+        };
+        service.cluster.start(CALLER, Kind::Plain);
+        (0..CALLER).for_each(|machine| service.start(machine));
+        service.cluster.run_for(3 * SECOND);
+        service
+    }
+
+    fn start(&mut self, machine: usize) {
+        self.cluster.start(machine, Kind::Plain);
+        let recorder = Recorder {
+            machine,
+            ..self.recorder.clone()
+        };
+        self.cluster.on(machine, async move |program| {
+            let factory = move |_term| std::future::ready(Ok(recorder.clone()));
+            let singleton = Singleton::new("recorder", &program.node, factory);
+            program.tree.start_child(singleton).await.unwrap();
+        });
+
+        let pause = SECOND / 10 + self.cluster.random.duration_below(2 * SECOND);
+        self.cluster.run_for(pause);
+    }
+
+    fn handle(&self) -> ActorHandle<Record> {
+        self.cluster.program(CALLER).node.groups().named("recorder")
+    }
+
+    fn tell_all(&mut self, count: u32) {
+        let handle = self.handle();
+        self.cluster.on(CALLER, async move |_| {
+            for number in 0..count {
+                tell(&handle, number).await;
+            }
+        });
+    }
+
+    fn ask(&mut self, number: u32) -> usize {
+        let handle = self.handle();
+        self.cluster
+            .on(CALLER, async move |_| ask(&handle, number).await)
+    }
+
+    fn assert_handled_once_in_order(&self, count: u32) {
+        let handled = self.recorder.handled.locked();
+        assert_eq!(handled.len(), count as usize);
+        assert!(handled.iter().map(|handled| handled.number).eq(0..count));
+    }
+}
+
+async fn tell(handle: &ActorHandle<Record>, number: u32) {
+    handle
+        .tell(Record {
+            number,
+            reply: None,
+        })
+        .await
+        .unwrap();
+}
+
+async fn ask(handle: &ActorHandle<Record>, number: u32) -> usize {
+    handle
+        .ask(|reply| Record {
+            number,
+            reply: Some(reply),
+        })
+        .await
+        .unwrap()
+}
+
+#[test]
+fn rolling_restart_handles_each_tell_and_ask_once() {
+    for_seeds(3, |seed| {
+        let mut service = Service::new(seed, Duration::ZERO);
+        let handle = service.handle();
+        let is_over = Arc::new(AtomicBool::new(false));
+        let seen_by_load = is_over.clone();
+        let load = service.cluster.spawn(CALLER, async move {
+            let mut sent = 0;
+            while !seen_by_load.load(Ordering::Relaxed) {
+                tell(&handle, sent).await;
+                ask(&handle, sent + 1).await;
+                sent += 2;
+            }
+            sent
+        });
+
+        for machine in 0..CALLER {
+            let order = [Stop::TreeFirst, Stop::NodeFirst][service.cluster.random.below(2)];
+            service.cluster.stop(machine, order);
+            service.start(machine);
+        }
+        is_over.store(true, Ordering::Relaxed);
+        let sent = service.cluster.join(load);
+        service.assert_handled_once_in_order(sent);
+    });
+}
+
+#[test]
+fn handover_works_off_more_tells_than_the_mailbox_holds() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        let mut service = Service::new(0, Duration::from_millis(1));
+        service.tell_all(2000);
+        service.cluster.stop(0, order);
+        service.assert_handled_once_in_order(2000);
+    }
+}
+
+#[test]
+fn ask_behind_a_backlog_that_outlasts_the_handover_goes_to_the_next_holder() {
+    let mut service = Service::new(0, SECOND);
+    service.tell_all(60);
+    let handle = service.handle();
+    let asking = service
+        .cluster
+        .spawn(CALLER, async move { ask(&handle, 60).await });
+
+    service.cluster.run_for(SECOND);
+    service.cluster.stop(0, Stop::TreeFirst);
+    assert_eq!(service.cluster.join(asking), 1);
+}
+
+#[test]
+fn call_after_a_kill_succeeds_within_four_seconds() {
+    for_seeds(3, |seed| {
+        let mut service = Service::new(seed, Duration::ZERO);
+        assert_eq!(service.ask(0), 0);
+
+        let killed_at = service.cluster.now;
+        service.cluster.kill(0);
+        service.cluster.run_for(SECOND / 10);
+        assert_eq!(service.ask(1), 1);
+        assert!(service.cluster.now - killed_at < 4 * SECOND);
+        service.assert_handled_once_in_order(2);
+    });
+}
+
+#[test]
+fn isolated_holder_stops_within_the_margin_despite_its_backlog() {
+    let mut service = Service::new(0, SECOND / 10);
+    service.tell_all(500);
+    service.cluster.run_for(SECOND);
+
+    let cut_at = service.cluster.now;
+    service.cluster.partition(&[0]);
+    service.cluster.run_for(15 * SECOND);
+    assert_eq!(service.ask(500), 1);
+
+    let handled = service.recorder.handled.locked();
+    let last = handled
+        .iter()
+        .rfind(|handled| handled.machine == 0)
+        .unwrap();
+    assert!(last.at < cut_at + 2 * SECOND, "{:?}", last.at - cut_at);
+}
