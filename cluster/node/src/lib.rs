@@ -3,13 +3,56 @@
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! This is a building block. For one stateful actor per key, use [`treewarden::app`][app-guide],
+//! For one stateful actor per key, use [`treewarden::app`][app-guide],
 //! which starts its node itself.
 //!
 //! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
 //!
-//! An application starts a [`Node`]. The node takes part in its cluster's gossip, exposes local
-//! actors to other nodes, and creates references to their actors.
+//! A program starts a [`Node`], which takes part in its cluster's gossip. It gives its actors names
+//! or puts them into groups, and calls the actors of all nodes through an [`ActorHandle`].
+//!
+//! ```
+//! # mod treewarden { pub use {treewarden_cluster as cluster, treewarden_macros::actor, treewarden_runtime as runtime}; }
+//! use treewarden::cluster::{Node, NodeConfig, node::Key};
+//! use treewarden::runtime::{Failure, System};
+//!
+//! struct Greeter;
+//!
+//! #[treewarden::actor(
+//!     remote = "example/greeter",
+//! #   crate = treewarden,
+//! )]
+//! impl Greeter {
+//!     #[ask]
+//!     fn greet(&self, name: String) -> String {
+//!         format!("hello, {name}")
+//!     }
+//! }
+//!
+//! #[tokio::main]
+//! async fn main() -> Result<(), Failure> {
+//!     let key = Key::generate()?;
+//!     let config = |name| NodeConfig::new("demo", name).key(key.clone()).plaintext_links_on_loopback();
+//!     let a = Node::start(&System::new("a"), config("a")).await?;
+//!     let b = Node::start(&System::new("b"), config("b").seeds([a.local_addr()])).await?;
+//!
+//!     a.groups().register("greeter", &a.system().spawn(Greeter))?;
+//!     let greeter = GreeterClient::from(b.groups().named("greeter"));
+//!     assert_eq!(greeter.greet("b".into()).await?, "hello, b");
+//!     Ok(())
+//! }
+//! ```
+//!
+//! The first node has no seeds only because this program never restarts it. In a deployment, give all
+//! nodes the same [seeds](NodeConfig::seeds).
+//!
+//! | To | Use |
+//! |---|---|
+//! | Start a node | `Node::from_env`, or [`Node::start`] |
+//! | Call an actor by name | [`register`](groups::ClusterGroups::register), [`named`](groups::ClusterGroups::named) |
+//! | Balance load over nodes | [`join`](groups::ClusterGroups::join), [`router`](groups::ClusterGroups::router) |
+//! | Run an actor on one node at a time | `treewarden::singleton::Singleton` |
+//! | Notice failed actors and nodes | [`ActorHandle::monitor`], [`Node::events`] |
 //!
 //! | Module | Contents |
 //! |---|---|

@@ -16,11 +16,11 @@ use tokio::{runtime::Handle, task::coop::poll_proceed};
 use treewarden_base::env::thread::unparker;
 
 use crate::{
-    ask::AskError,
+    ask::{Ask, AskError},
     reference::ActorRef,
     reply::Reply,
     router::{RouteError, RoutedAskError},
-    tell::TellError,
+    tell::{Tell, TellError},
 };
 
 impl<M: Send + 'static> ActorRef<M> {
@@ -38,20 +38,7 @@ impl<M: Send + 'static> ActorRef<M> {
         if is_async_context() {
             return Err(BlockingTellError::InAsyncContext(message));
         }
-        let mut tell = self.tell(message);
-        loop {
-            let told = block_on(&mut |cx| Pin::new(&mut tell).poll(cx), timeout);
-            match told {
-                Some(told) => return told.map_err(BlockingTellError::Rejected),
-                None if tell.is_waiting() => break,
-                // The tell has its result, and has only yielded.
-                None => {}
-            }
-        }
-        match tell.cancel() {
-            Some(message) => Err(BlockingTellError::Timeout(message)),
-            None => Ok(()),
-        }
+        self.tell(message).blocking(timeout)
     }
 
     /// Sends a request from synchronous code, and blocks the thread until the reply arrives or
@@ -90,10 +77,54 @@ impl<M: Send + 'static> ActorRef<M> {
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> M,
     {
+        self.ask(question).blocking(timeout)
+    }
+}
+
+impl<M: Send + 'static> Tell<'_, M> {
+    /// Completes the tell from synchronous code, in place of `.await`. With a generated client, write
+    /// `counter.add(1).blocking(timeout)`.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`ActorRef::blocking_tell`], with one difference. A tell is queued when it is
+    /// created if the mailbox has capacity, so in async code it fails only if it was not queued.
+    pub fn blocking(mut self, timeout: Duration) -> Result<(), BlockingTellError<M>> {
+        if is_async_context() {
+            return match self.cancel() {
+                Some(message) => Err(BlockingTellError::InAsyncContext(message)),
+                None => Ok(()),
+            };
+        }
+
+        loop {
+            match block_on(&mut |cx| Pin::new(&mut self).poll(cx), timeout) {
+                Some(told) => return told.map_err(BlockingTellError::Rejected),
+                None if self.is_waiting() => break,
+                // The tell has its result, and has only yielded.
+                None => {}
+            }
+        }
+        match self.cancel() {
+            Some(message) => Err(BlockingTellError::Timeout(message)),
+            None => Ok(()),
+        }
+    }
+}
+
+impl<M: Send + 'static, T: Send + 'static, F: FnOnce(Reply<T>) -> M> Ask<'_, M, T, F> {
+    /// Completes the ask from synchronous code, in place of `.timeout(timeout).await`. With a
+    /// generated client, write `counter.total().blocking(timeout)`.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`ActorRef::blocking_ask`].
+    pub fn blocking(self, timeout: Duration) -> Result<T, BlockingAskError> {
         if is_async_context() {
             return Err(BlockingAskError::InAsyncContext);
         }
-        let mut ask = self.ask(question).timeout(timeout);
+
+        let mut ask = self.timeout(timeout);
         let answer = block_on(&mut |cx| ask.poll_with(cx, |_, _| Poll::Pending), timeout);
         answer
             .unwrap_or_else(|| Err(ask.time_out()))
@@ -102,7 +133,10 @@ impl<M: Send + 'static> ActorRef<M> {
 }
 
 /// Polls until there is a result. Returns `None` at the timeout.
-fn block_on<T>(poll: &mut dyn FnMut(&mut Context<'_>) -> Poll<T>, timeout: Duration) -> Option<T> {
+pub fn block_on<T>(
+    poll: &mut dyn FnMut(&mut Context<'_>) -> Poll<T>,
+    timeout: Duration,
+) -> Option<T> {
     let began = Instant::now();
     let waker = unparker();
     loop {
@@ -117,7 +151,7 @@ fn block_on<T>(poll: &mut dyn FnMut(&mut Context<'_>) -> Poll<T>, timeout: Durat
 ///
 /// A current [`Handle`] does not show that, because threads that may block have one too. However,
 /// tokio limits the cooperative budget exactly while it polls a task or the future of `block_on`.
-pub(crate) fn is_async_context() -> bool {
+pub fn is_async_context() -> bool {
     if Handle::try_current().is_err() {
         return false;
     }

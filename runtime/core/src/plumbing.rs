@@ -17,6 +17,7 @@
 //! | [`TaskScheduler`] | test kits that choose the order in which tasks run |
 
 pub use crate::{
+    blocking::{block_on, is_async_context},
     cell::poll_budget::YieldNow,
     host, injection,
     mailbox::Standing,

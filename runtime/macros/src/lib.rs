@@ -100,6 +100,7 @@ use proc_macro::TokenStream;
 ///   moves between threads; otherwise use `&mut self`.
 /// - The other arguments are the fields of the message, in order. They must be owned values,
 ///   because the message outlives the call.
+/// - Synchronous code replaces `.await` with `.blocking(timeout)`.
 /// - Documentation, `cfg`, `deprecated` and visibility are copied from the method.
 /// - An error becomes the actor's error with `?`, and the
 ///   [`Failure`](../treewarden_runtime/struct.Failure.html) names the line at which the method

@@ -43,7 +43,7 @@ mod tests;
 mod versioned_entries;
 
 pub use ask::ClusterAsk;
-pub use calls::{ClusterMonitor, HandleAsk, HandleTell, WaitLimits};
+pub use calls::{BlockingCallError, ClusterMonitor, HandleAsk, HandleTell, WaitLimits};
 pub use change::Change;
 pub(crate) use entry::ENTRIES_CEILING;
 pub use entry::{Address, ENTRIES_MAX, Found, GroupError, TOPIC_BYTES_MAX};

@@ -5,11 +5,11 @@ mod names;
 mod references;
 
 use treewarden_cluster::Node;
-use treewarden_cluster::groups::ClusterTellError;
+use treewarden_cluster::groups::{BlockingCallError, ClusterTellError};
 use treewarden_cluster::remote::{RemoteAskError, RemoteTellError};
 use treewarden_runtime::{ActorRef, Context, MonitorEvent, Reply, Router, Routing};
 use treewarden_test_node::start;
-use treewarden_test_support::{soon, until};
+use treewarden_test_support::{DEADLINE, soon, until};
 
 /// The paths that generated code expects in the facade, which depends on this crate.
 mod facade {
@@ -126,6 +126,71 @@ async fn one_client_calls_actors_names_and_routers() {
             1
         );
     }
+
+    for desk in clients {
+        assert_eq!(
+            desk.total().blocking(DEADLINE),
+            Err(BlockingCallError::InAsyncContext)
+        );
+        let total = on_thread(move || {
+            desk.add(1).blocking(DEADLINE).unwrap();
+            desk.total().blocking(DEADLINE)
+        });
+        assert_eq!(total.await, Ok(43));
+    }
+}
+
+/// Runs `work` on a thread that has no runtime.
+async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    let thread = std::thread::spawn(work);
+    until("the thread", || thread.is_finished()).await;
+    thread.join().unwrap()
+}
+
+#[tokio::test]
+async fn blocking_calls_end_at_their_timeout_and_never_block_async_code() {
+    let node = start("a", &[]).await;
+    let desk = DeskClient::from(node.groups().named("desk"));
+    let told = desk.add(1).blocking(DEADLINE);
+    assert!(matches!(told, Err(BlockingCallError::InAsyncContext)));
+
+    let short = std::time::Duration::from_millis(5);
+    on_thread(move || {
+        assert!(matches!(
+            desk.add(1).blocking(short),
+            Err(BlockingCallError::Timeout)
+        ));
+        assert!(matches!(
+            desk.total().blocking(short),
+            Err(BlockingCallError::Failed(_))
+        ));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn client_of_a_local_actor_has_blocking_calls_too() {
+    struct Sum(u64);
+
+    #[treewarden_macros::actor(crate = facade)]
+    impl Sum {
+        #[tell]
+        fn add(&mut self, n: u64) {
+            self.0 += n;
+        }
+
+        #[ask]
+        fn total(&self) -> u64 {
+            self.0
+        }
+    }
+
+    let sum = SumClient::from(treewarden_runtime::System::new("test").spawn(Sum(0)));
+    let total = on_thread(move || {
+        sum.add(2).blocking(DEADLINE).unwrap();
+        sum.total().blocking(DEADLINE)
+    });
+    assert_eq!(total.await, Ok(2));
 }
 
 #[tokio::test]

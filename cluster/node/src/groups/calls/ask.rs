@@ -85,10 +85,10 @@ impl<M: RemoteMessage> ActorHandle<M> {
 /// handled, and its reply is discarded.
 #[must_use = "an ask is not sent until it is awaited"]
 pub struct HandleAsk<'a, M, T: Send + 'static> {
-    handle: &'a ActorHandle<M>,
+    pub(super) handle: &'a ActorHandle<M>,
     /// Present until the first poll, which creates `asking`.
-    question: Option<Question<'a, M, T>>,
-    terms: AskTerms,
+    pub(super) question: Option<Question<'a, M, T>>,
+    pub(super) terms: AskTerms,
     asking: Option<Asking<'a, T>>,
 }
 

@@ -1,6 +1,7 @@
 //! [`ActorHandle`], which calls an actor in the same way wherever it runs.
 
 mod ask;
+mod blocking;
 mod monitor;
 mod named;
 mod tell;
@@ -17,7 +18,10 @@ use treewarden_runtime::{ActorRef, Router, routing::Routes};
 
 use self::named::Named;
 pub(crate) use self::travel::add_site;
-pub use self::{ask::HandleAsk, monitor::ClusterMonitor, named::WaitLimits, tell::HandleTell};
+pub use self::{
+    ask::HandleAsk, blocking::BlockingCallError, monitor::ClusterMonitor, named::WaitLimits,
+    tell::HandleTell,
+};
 use super::{ClusterGroups, ClusterRef, GroupRouter};
 use crate::remote::{RemoteMessage, RemoteRef};
 

@@ -127,22 +127,24 @@ impl<M: RemoteMessage> Named<M> {
         }
         drop(lookup);
 
-        let holder = self.look_up();
-        *self.lookup.locked() = Lookup {
-            generation: Some(generation),
-            holder: holder.clone(),
-        };
-        holder
+        self.look_up()
     }
 
-    /// Like [`holder`](Self::holder), without the cache. A call that a change has woken needs this,
-    /// because the directory publishes a change before it raises its generation.
+    /// Reads the holder from the directory, and caches it. A call that a change has woken cannot use
+    /// the cache, because the directory publishes a change before it raises its generation.
     fn look_up(&self) -> Option<ClusterRef<M>> {
+        let generation = Some(self.groups.generation());
         let found = self
             .groups
             .whereis(&self.name)
-            .filter(|found| found.is_reachable)?;
-        self.groups.reference(&found)
+            .filter(|found| found.is_reachable);
+        let holder = found.and_then(|found| self.groups.reference(&found));
+
+        *self.lookup.locked() = Lookup {
+            generation,
+            holder: holder.clone(),
+        };
+        holder
     }
 
     pub(super) async fn tell(&self, mut message: M) -> Result<(), ClusterTellError<M>> {
@@ -213,6 +215,9 @@ impl<M: RemoteMessage> Named<M> {
         if let Some(holder) = self.holder().filter(is_connected) {
             return Ok(holder);
         }
+
+        // Without its node, a blocking caller has no runtime for the timer below.
+        self.groups.directory.links().ok_or(NoHolder::ShutDown)?;
 
         let _permit = self
             .capacity

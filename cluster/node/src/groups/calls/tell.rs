@@ -31,7 +31,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
     /// If the future is dropped, the message is either already queued or dropped.
     #[inline]
     pub fn tell(&self, message: M) -> HandleTell<'_, M> {
-        HandleTell(match &self.0 {
+        let telling = match &self.0 {
             Route::Actor(ClusterRef::Local(actor)) => Telling::Local(actor.tell(message)),
             Route::Actor(ClusterRef::Remote(actor)) => Telling::Remote(actor.tell(message)),
             Route::Name(named) => Telling::Routed(Box::pin(named.tell(message))),
@@ -43,7 +43,11 @@ impl<M: RemoteMessage> ActorHandle<M> {
                 let told = router.tell(message).await;
                 told.map_err(|error| self.group_error(error))
             })),
-        })
+        };
+        HandleTell {
+            handle: self,
+            telling,
+        }
     }
 
     /// Like [`tell`](Self::tell), but never waits.
@@ -93,7 +97,10 @@ impl<M: RemoteMessage> ActorHandle<M> {
 
 /// The future of [`ActorHandle::tell`].
 #[must_use = "a tell may have to wait: await it"]
-pub struct HandleTell<'a, M>(Telling<'a, M>);
+pub struct HandleTell<'a, M> {
+    pub(super) handle: &'a ActorHandle<M>,
+    telling: Telling<'a, M>,
+}
 
 /// A tell to one actor allocates nothing.
 enum Telling<'a, M> {
@@ -107,7 +114,7 @@ impl<M: RemoteMessage> Future for HandleTell<'_, M> {
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        match &mut self.0 {
+        match &mut self.telling {
             Telling::Local(tell) => Pin::new(tell).poll(cx).map_err(ClusterTellError::Local),
             Telling::Remote(tell) => Pin::new(tell).poll(cx).map_err(ClusterTellError::Remote),
             Telling::Routed(tell) => tell.as_mut().poll(cx),

@@ -290,6 +290,10 @@ impl<M: RemoteMessage> GroupRouter<M> {
         self.with_member(member, |member| note(self, member, outcome))
     }
 
+    pub(super) fn groups(&self) -> &ClusterGroups {
+        &self.inner.groups
+    }
+
     /// Returns the name of the group.
     pub(super) fn group(&self) -> &str {
         &self.inner.group
@@ -325,8 +329,9 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
             let zone = inner.groups.zone();
             let known = cached.1.clone();
             let member = |found: Found| {
-                let before = known.iter().find(|known| known.address == found.address);
-                let measured = before.map(|known| known.measured.clone());
+                // The directory lists the members in the order of their addresses.
+                let before = known.binary_search_by(|known| known.address.cmp(&found.address));
+                let measured = before.ok().map(|index| known[index].measured.clone());
                 let reference = inner.groups.reference(&found)?;
                 Some(Member::new(found, reference, &zone, measured))
             };
