@@ -188,42 +188,6 @@ async fn change_subscription_ends_when_the_node_stops() {
 }
 
 #[tokio::test]
-async fn many_entries_reach_a_member_and_a_node_that_joins_after_churn() {
-    let count = treewarden_test_support::soak(10_000, 100_000);
-    let name = |number: usize| format!("user-{number}");
-    let (a, greeter) = start("a", &[]).await;
-    let (b, _) = start("b", &[&a]).await;
-    let groups = a.groups();
-    let sees = async |node: &Node, name: &str| {
-        until(node, name, |node| node.groups().whereis(name).is_some()).await;
-    };
-
-    groups.register("first", &greeter).unwrap();
-    sees(&b, "first").await;
-    for number in 0..count {
-        groups.register(&name(number), &greeter).unwrap();
-    }
-    sees(&b, &name(count - 1)).await;
-
-    // These are more removals than a node remembers, so both other nodes need the whole set.
-    groups.unregister("first");
-    for _ in 0..count + 10 {
-        groups.register("visitor", &greeter).unwrap();
-        groups.unregister("visitor");
-    }
-    groups.register("last", &greeter).unwrap();
-    let (c, _) = start("c", &[&a]).await;
-
-    for node in [&b, &c] {
-        sees(node, "last").await;
-        let groups = node.groups();
-        assert!((0..count).all(|number| groups.whereis(&name(number)).is_some()));
-        assert_eq!(groups.whereis("first"), None);
-        assert_eq!(groups.whereis("visitor"), None);
-    }
-}
-
-#[tokio::test]
 async fn limit_of_entries_is_a_setting() {
     let config = |entries| test_node::config("a").directory_entries_max(entries);
     let error = config(0).check().unwrap_err();

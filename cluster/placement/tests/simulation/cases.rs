@@ -5,9 +5,10 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_test_support::seeds::for_seeds;
+use treewarden_test_support::soak;
 
 use super::cluster::{Cluster, Kind, Kind::Candidate, SECOND, Stop};
-use super::program::{LEADER, Program};
+use super::program::{LEADER, Program, Worker};
 
 const QUICK: Duration = Duration::ZERO;
 
@@ -193,5 +194,49 @@ fn calls_during_a_graceful_stop_succeed_or_are_safe_to_retry() {
         for error in results.into_iter().filter_map(Result::err) {
             assert!(error.is_safe_to_retry(), "{error:?}");
         }
+    }
+}
+
+#[test]
+fn many_entries_reach_a_member_and_a_node_that_joins_after_churn() {
+    let count = soak(10_000, 100_000);
+    let user = |number: usize| format!("user-{number}");
+    let finds_soon = |cluster: &mut Cluster, machine: usize, name: &str| {
+        let groups = cluster.program(machine).node.groups();
+        let since = cluster.now;
+        cluster.run_until(name, |_| groups.whereis(name).is_some());
+        assert!(cluster.now - since < 3 * SECOND, "{name} on {machine}");
+    };
+    let mut cluster = formed(0, &[Candidate; 3], QUICK);
+    cluster.stop(2, Stop::TreeFirst);
+
+    let actor = cluster.on(0, async move |program| {
+        let groups = program.node.groups();
+        let actor = program.node.system().spawn(Worker(program.journal));
+        for number in 0..=count {
+            groups.register(&user(number), &actor).unwrap();
+        }
+        actor
+    });
+    finds_soon(&mut cluster, 1, &user(count));
+
+    // These are more removals than a node remembers, so both other nodes need the whole set.
+    cluster.on(0, async move |program| {
+        let groups = program.node.groups();
+        groups.unregister(&user(0));
+        for _ in 0..count + 10 {
+            groups.register("visitor", &actor).unwrap();
+            groups.unregister("visitor");
+        }
+        groups.register("last", &actor).unwrap();
+    });
+    cluster.start(2, Candidate);
+
+    for machine in [1, 2] {
+        finds_soon(&mut cluster, machine, "last");
+        let groups = cluster.program(machine).node.groups();
+        assert!((1..=count).all(|number| groups.whereis(&user(number)).is_some()));
+        assert_eq!(groups.whereis(&user(0)), None);
+        assert_eq!(groups.whereis("visitor"), None);
     }
 }

@@ -97,7 +97,7 @@ impl Drop for Process {
     }
 }
 
-const NO_THREADS: &str = "a node of plain actors starts no threads";
+const NEVER_BLOCKS: &str = "a node of plain actors never blocks a thread";
 
 impl env::Process for Host {
     fn now(&self) -> std::time::Instant {
@@ -120,16 +120,17 @@ impl env::Process for Host {
         &self.statics
     }
 
-    fn spawn_thread(&self, _: BoxFuture<'static, ()>) {
-        unreachable!("{NO_THREADS}")
+    fn spawn_thread(&self, work: BoxFuture<'static, ()>) {
+        // Threads only decode large messages, so a task can stand in.
+        tokio::spawn(work);
     }
 
     fn unparker(&self) -> Waker {
-        unreachable!("{NO_THREADS}")
+        unreachable!("{NEVER_BLOCKS}")
     }
 
     fn park(&self, _: Option<std::time::Instant>) {
-        unreachable!("{NO_THREADS}")
+        unreachable!("{NEVER_BLOCKS}")
     }
 
     fn wait_for_lock(&self) {
