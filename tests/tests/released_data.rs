@@ -11,12 +11,14 @@ use treewarden::persistence::backup::{Backup, Moment};
 use treewarden::persistence::storage::{Files, Postgres, Storage};
 use treewarden::persistence::{Expected, NewEvent, Store};
 use treewarden_tests::blackbox::Deployment;
-use treewarden_tests::samples::{app, cluster, dump, jobs, regions, store};
+use treewarden_tests::samples::{app, cluster, dump, jobs, regions, sql, store};
 
 /// The releases that have samples of the formats without `App`.
 const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
 /// The releases that have the samples of [`jobs`].
-const JOBS_RELEASES: [&str; 2] = ["13857481", "8eaa4cfb"];
+const JOBS_RELEASES: [&str; 3] = ["13857481", "8eaa4cfb", "f9acdcd9"];
+/// The releases that have the sample of [`sql`].
+const SQL_RELEASES: [&str; 1] = ["f9acdcd9"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
@@ -212,4 +214,14 @@ fn released_jobs_complete_on_a_cluster_with_postgresql_and_after_a_restore() {
 #[test]
 fn released_jobs_complete_on_replicas_and_after_a_restore() {
     verify_jobs(Deployment::Replicas);
+}
+
+#[test]
+fn released_inbox_exports_and_requests_continue() {
+    if server::programs().is_none() {
+        return treewarden_test_support::skip("PostgreSQL");
+    }
+    for dir in unpack_of(&SQL_RELEASES, &[sql::NAME]) {
+        sql::verify(&dir.path().join(sql::NAME), NODE).unwrap();
+    }
 }

@@ -13,7 +13,7 @@ use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::prelude::Failure;
 use treewarden_tests::blackbox::Deployment;
-use treewarden_tests::samples::{cluster, dump, jobs, regions, store};
+use treewarden_tests::samples::{cluster, dump, jobs, regions, sql, store};
 
 #[tokio::main]
 async fn main() -> Result<(), Failure> {
@@ -39,6 +39,7 @@ async fn main() -> Result<(), Failure> {
     regions::write(&dir.join("regions")).await?;
 
     let node = std::env::current_exe()?.with_file_name("test_node");
+    sql::write(&dir.join(sql::NAME), &node.to_string_lossy())?;
     for deployment in Deployment::APPS.into_iter().chain([Deployment::Replicas]) {
         jobs::write(
             &dir.join(jobs::name(deployment)),

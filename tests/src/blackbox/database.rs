@@ -47,7 +47,7 @@ pub(super) fn second_cluster(driver: &mut Driver) -> io::Result<()> {
     driver.until_solved(|_| {
         let mut logs = String::new();
         for node in second.nodes() {
-            logs += &std::fs::read_to_string(second.cluster.log_file(node))?;
+            logs += &second.log_of(node)?;
         }
         Ok((!logs.contains(REFUSAL)).then(|| "the second cluster was not refused".into()))
     })?;

@@ -179,6 +179,10 @@ impl Driver {
         self.cluster.dir()
     }
 
+    pub(crate) fn log_of(&self, node: usize) -> io::Result<String> {
+        std::fs::read_to_string(self.cluster.log_file(node))
+    }
+
     /// Returns the calls so far.
     pub fn history(&self) -> &[Operation] {
         &self.history

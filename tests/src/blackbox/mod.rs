@@ -37,6 +37,6 @@ pub use driver::{Access, Driver};
 pub use effects::KeyedAppend;
 pub use faults::{FAULTS, Fault};
 pub use protocol::{
-    ALONE, Call, DELIVERED_FILE, Effects, HOLD_FILE, Key, Outcome, Request, SAVED_FILE, SLOWDOWN,
-    Step, VOLUMES, has_idempotency_key,
+    ALONE, Call, DELIVERED_FILE, Effects, FED_FILE, HOLD_FILE, Key, LISTS_FILE, ListStep, Outcome,
+    Request, SAVED_FILE, SLOWDOWN, Step, VOLUMES, has_idempotency_key,
 };

@@ -26,6 +26,12 @@ pub const DELIVERED_FILE: &str = "delivered";
 /// The file in the cluster's directory that an activity creates once it has saved its progress.
 pub const SAVED_FILE: &str = "saved";
 
+/// If the cluster's directory has this file, the app `jobs` also has the lists of the sample `sql`.
+pub const LISTS_FILE: &str = "lists";
+
+/// The file in the cluster's directory to which the feed of those lists appends each number.
+pub const FED_FILE: &str = "fed";
+
 /// Returns whether an app writes this value with an idempotency key.
 pub fn has_idempotency_key(value: u64) -> bool {
     value.is_multiple_of(2)
@@ -126,6 +132,38 @@ pub enum Step {
         /// The kind of backup, or the number of the run.
         value: String,
     },
+    /// A step of the sample `sql`.
+    Lists(ListStep),
+}
+
+/// A request to the lists of the sample `sql`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum ListStep {
+    /// Returns the list with this key.
+    Read(u64),
+    /// Appends a number without an idempotency key, so that the call's ID is stored. Unlike the other
+    /// steps, it takes effect again if it is repeated.
+    Push {
+        /// The key of the list.
+        key: u64,
+        /// The number to append.
+        number: u64,
+    },
+    /// Makes one list request an append from another.
+    Request {
+        /// The list that appends the reply, which is the next number.
+        from: u64,
+        /// The list that appends the number.
+        to: u64,
+        /// The number to append.
+        number: u64,
+    },
+    /// Pauses the deliveries to a list.
+    Pause(u64),
+    /// Resumes the deliveries to a list.
+    Resume(u64),
+    /// Waits for the exports and the feed.
+    CatchUp,
 }
 
 /// A request to a node. A node handles requests concurrently.

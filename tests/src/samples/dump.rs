@@ -12,9 +12,22 @@ use treewarden_test_support::postgres::Server;
 ///
 /// Fails with the output of `pg_dump`.
 pub fn write(server: &Server, schema: &str, dir: &Path) -> io::Result<()> {
+    write_selected(server, &["--schema", schema], dir)
+}
+
+/// Like [`write()`], for the whole database.
+///
+/// # Errors
+///
+/// Fails with the output of `pg_dump`.
+pub fn write_all(server: &Server, dir: &Path) -> io::Result<()> {
+    write_selected(server, &[], dir)
+}
+
+fn write_selected(server: &Server, selection: &[&str], dir: &Path) -> io::Result<()> {
     std::fs::create_dir_all(dir)?;
     let mut dump = server.program("pg_dump");
-    dump.args(["--schema", schema, "--no-owner", "--file"]);
+    dump.args(selection).args(["--no-owner", "--file"]);
     run(dump.arg(dir.join("dump.sql")))
 }
 

@@ -1,4 +1,5 @@
-//! The data of an app of format level 2 that was killed with SIGKILL, and a backup of its service.
+//! The data of an app that was killed with SIGKILL, and a backup of its service. It has the newest
+//! format level of its release.
 //!
 //! Each deployment has a sample with events, snapshots, a state, an indexed view, idempotency keys
 //! and a pause. PostgreSQL has rows, and the other deployments have index files. The pending work
@@ -166,7 +167,10 @@ fn prepare(deployment: Deployment, program: &str) -> io::Result<Driver> {
 }
 
 /// Starts the nodes, runs the steps, and kills the nodes. A failure keeps their logs.
-fn run(driver: &mut Driver, steps: impl FnOnce(&mut Driver) -> io::Result<()>) -> io::Result<()> {
+pub(super) fn run(
+    driver: &mut Driver,
+    steps: impl FnOnce(&mut Driver) -> io::Result<()>,
+) -> io::Result<()> {
     driver.start(&driver.nodes())?;
     let result = steps(driver);
     driver.kill(&driver.nodes())?;
@@ -180,7 +184,7 @@ fn run(driver: &mut Driver, steps: impl FnOnce(&mut Driver) -> io::Result<()>) -
 }
 
 /// Repeats a step until it succeeds, and returns its reply.
-fn ask(driver: &mut Driver, node: usize, step: Step) -> io::Result<Value> {
+pub(super) fn ask(driver: &mut Driver, node: usize, step: Step) -> io::Result<Value> {
     let request = Request::Jobs(step);
     let mut value = Value::Null;
     driver.until_solved(|driver| {
@@ -195,7 +199,7 @@ fn ask(driver: &mut Driver, node: usize, step: Step) -> io::Result<Value> {
 }
 
 /// Repeats a step until it has the expected reply.
-fn expect(driver: &mut Driver, step: Step, expected: Value) -> io::Result<()> {
+pub(super) fn expect(driver: &mut Driver, step: Step, expected: Value) -> io::Result<()> {
     driver.until_solved(|driver| {
         let reply = ask(driver, 0, step.clone())?;
         Ok((reply != expected).then(|| format!("{step:?} returns {reply} instead of {expected}")))

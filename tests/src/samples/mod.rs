@@ -10,6 +10,7 @@ pub mod cluster;
 pub mod dump;
 pub mod jobs;
 pub mod regions;
+pub mod sql;
 pub mod store;
 
 use std::time::{Duration, Instant};

@@ -2,6 +2,7 @@
 //! not change.
 
 mod entities;
+mod lists;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,9 +18,10 @@ use treewarden::prelude::{Failure, Supervisor, System, Tree};
 use treewarden::runtime::ActionOrder;
 
 use self::entities::{INBOX, Inbox, Job, Notice, Outside, Row, import};
+use self::lists::Lists;
 use crate::blackbox::input::NodeSettings;
 use crate::blackbox::network::VOTERS;
-use crate::blackbox::protocol::{ALONE, DELIVERED_FILE, HOLD_FILE, Request, Step};
+use crate::blackbox::protocol::{ALONE, DELIVERED_FILE, HOLD_FILE, LISTS_FILE, Request, Step};
 
 /// The keys of the jobs.
 const TIMERS: u64 = 1;
@@ -38,6 +40,7 @@ pub(crate) struct Service {
     jobs: Entities<Job>,
     inboxes: Entities<Inbox>,
     by_events: Index<Job, Row, u64>,
+    lists: Option<Lists>,
 }
 
 impl crate::blackbox::Service for Service {
@@ -75,7 +78,10 @@ impl crate::blackbox::Service for Service {
         let view = app.view(&jobs, "events", |row: &mut Option<Row>, _, _| {
             row.get_or_insert_default().0 += 1;
         })?;
+        let has_lists = settings.dir.join(LISTS_FILE).exists();
+        let lists = has_lists.then(|| Lists::add_to(&mut app, &settings.dir));
         let service = Self {
+            lists: lists.transpose()?,
             node: app.node().cloned(),
             admin: app.admin(),
             inboxes: app.entities()?,
@@ -136,6 +142,10 @@ impl Service {
                 let import = self.jobs.of(IMPORT).read().await?.1;
                 let inbox = self.inboxes.of(INBOX).read().await?;
                 json!({"timers": timers, "counter": counter, "import": import, "inbox": inbox})
+            }
+            Step::Lists(step) => {
+                let lists = self.lists.as_ref().expect("the sample has enabled them");
+                lists.run(step).await?
             }
             Step::Index => json!(self.by_events.range(..).await?.rows),
             Step::Metric(name) => json!(self.metric(&name)),
