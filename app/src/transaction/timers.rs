@@ -46,7 +46,7 @@ impl Recorder {
         load(&self.state.timers, &mut self.has_timers).await?;
         let disk_timers = &self.state.disk_timers;
         let steady = disk_timers.steady().await.map_err(unavailable)?;
-        if disk_timers.count() == 0 {
+        if disk_timers.needs_no_read() {
             self.rows = None;
         } else if self.rows.as_ref().is_none_or(|rows| rows.0 != *steady) {
             let rows = Box::pin(disk_timers.rows_of(&steady, entity)).await;

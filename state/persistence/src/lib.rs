@@ -70,6 +70,8 @@ pub mod outbox;
 mod pool;
 #[doc(hidden)]
 pub mod rows;
+#[doc(hidden)]
+pub mod shortcuts;
 pub mod standby;
 pub mod storage;
 mod store;

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use treewarden_persistence::shortcuts;
 use treewarden_runtime::Failure;
 
 use super::marks::Marks;
@@ -51,8 +52,13 @@ impl Listing {
                 Selected::Index(range) => keys_in_range(shared, range, self.after.take()).await?,
                 Selected::Prefix(prefix) => {
                     let after = self.after.take().or_else(|| inspect::just_below(prefix));
-                    let mut page =
-                        inspect::keys(shared, &bulk.entity_type, after.as_deref(), PAGE).await?;
+                    let mut page = inspect::keys(
+                        shared,
+                        &bulk.entity_type,
+                        after.as_deref(),
+                        shortcuts::sized(PAGE),
+                    )
+                    .await?;
                     page.keys.retain(|key| key.starts_with(prefix));
                     (
                         page.keys,

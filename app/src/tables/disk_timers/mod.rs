@@ -21,7 +21,9 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::{RwLock, RwLockReadGuard};
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::{AppendError, Expected, Journal, NewEvent, Store, Transaction};
+use treewarden_persistence::{
+    AppendError, Expected, Journal, NewEvent, Store, Transaction, shortcuts,
+};
 use treewarden_runtime::Failure;
 
 pub(crate) use self::mover::{EVICTIONS_MAX, Mover};
@@ -75,6 +77,11 @@ impl DiskTimers {
     /// Returns the number of rows, including dead ones that have not been swept yet.
     pub(crate) fn count(&self) -> usize {
         self.lanes.locked().count() as usize
+    }
+
+    /// Returns whether the count shows that no entity has a row.
+    pub(crate) fn needs_no_read(&self) -> bool {
+        self.count() == 0 && !shortcuts::are_verified()
     }
 
     /// Returns when the most overdue row was due.
@@ -177,10 +184,14 @@ impl DiskTimers {
 
     /// Returns the rows of the entity `type/key`, including dead ones.
     pub(crate) async fn rows_of(&self, _: &Steady<'_>, entity: &str) -> Result<Vec<Row>, Failure> {
-        match self.count() {
-            0 => Ok(Vec::new()),
-            _ => self.rows.of(entity, None).await,
+        if self.needs_no_read() {
+            return Ok(Vec::new());
         }
+        let rows = self.rows.of(entity, None).await?;
+        if shortcuts::are_verified() && self.count() == 0 && !rows.is_empty() {
+            shortcuts::report_missed(format_args!("a timer of {entity}"));
+        }
+        Ok(rows)
     }
 
     /// Returns the record of a row, or `None` if the row is gone.

@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::OnceCell;
 use treewarden_base::join::try_join_all;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::{AppendError, Expected, NewEvent};
+use treewarden_persistence::{AppendError, Expected, NewEvent, shortcuts};
 use treewarden_runtime::Failure;
 
 use super::Keys;
@@ -240,7 +240,24 @@ impl KeyIndex {
                 return Ok(Some(replied));
             }
         }
+
+        if shortcuts::are_verified() {
+            Box::pin(self.verify_absence(last, entity, key)).await;
+        }
         Ok(None)
+    }
+
+    /// Checks that no readable record up to `last` has a key that the filter has not found.
+    async fn verify_absence(&self, last: u64, entity: &str, key: &str) {
+        let journal = &self.keys.journal;
+        let mut replay = journal.replay(journal.first_sequence()..=last);
+        while let Ok(Some(events)) = replay.next().await {
+            for event in events.iter() {
+                if names_in(event.payload) == Some((entity, key)) {
+                    shortcuts::report_missed(format_args!("the key {key:?} of {entity}"));
+                }
+            }
+        }
     }
 
     async fn load(&self) -> Result<(), Failure> {

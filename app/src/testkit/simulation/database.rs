@@ -223,6 +223,21 @@ impl Connection {
         Ok(request(stores, timeline))
     }
 
+    /// Reads a store without a request. Returns `None` if the timeline has ended.
+    pub(super) fn peek<T>(
+        &self,
+        store: &str,
+        timeline: &Timeline,
+        read: impl FnOnce(&mut Stored) -> Option<T>,
+    ) -> Option<T> {
+        let mut server = self.world.database.locked();
+        if server.timeline != timeline.number {
+            return None;
+        }
+        let stores = server.contents.stores.get_mut(&self.schema)?;
+        read(stores.get_mut(store)?)
+    }
+
     fn request<T: 'static>(
         &self,
         request: fn(&mut Stores, &Timeline) -> T,

@@ -234,6 +234,11 @@ impl RowBackend for Handle {
         self.with_rows(|store| Ok(self.claimed(store)?.rows.read(query)))
     }
 
+    fn peek(&self, query: Query) -> Option<Found> {
+        let read = |store: &mut Stored| Some(self.claimed(store).ok()?.rows.read(query));
+        self.connection.peek(&self.name, self.claim(), read)
+    }
+
     fn write(&self, commit: Commit) -> StorageFuture<'_, ()> {
         self.with_rows(|store| {
             let marker = FileName::new(MARKER).filter(|_| commit.creates_marker);

@@ -237,6 +237,14 @@ impl Simulation {
         panics::forbid();
     }
 
+    /// Limits the internal pages and caches of this run to a number of items, and verifies each
+    /// filter with the read that it saves. Not part of the public API.
+    #[doc(hidden)]
+    pub fn stress_shortcuts(items_max: usize) {
+        Self::note(format_args!("pages and caches have {items_max} items"));
+        treewarden_persistence::shortcuts::stress(items_max);
+    }
+
     /// Adds a line to the timeline that a failure prints. It does nothing outside a simulation.
     pub fn note(text: impl Display) {
         if let Some(world) = World::current() {

@@ -27,9 +27,10 @@ pub(super) fn forbid() {
     IS_FORBIDDEN.set(true);
 }
 
-/// Fails the run if there has been a forbidden panic.
+/// Fails the run if there has been a forbidden panic, or if a shortcut has given a wrong answer.
 pub(super) fn check() {
-    if let Some(first) = FIRST.with(|first| first.get().cloned()) {
+    let first = FIRST.with(|first| first.get().cloned());
+    if let Some(first) = first.or_else(treewarden_persistence::shortcuts::wrong_answer) {
         panic!("{first}");
     }
 }

@@ -13,6 +13,7 @@ use crate::log::Shared;
 use crate::log::format::entry::Kind;
 use crate::log::index::OnMiss;
 use crate::pool::block_on;
+use crate::shortcuts;
 
 /// The number of existing journals whose names are kept from one batch to the next.
 const CACHED_MAX: usize = 4096;
@@ -75,7 +76,7 @@ impl Names {
 
     /// Bounds the memory. It is called between two batches.
     pub(super) fn trim(&mut self) {
-        if self.cached.len() > CACHED_MAX {
+        if self.cached.len() > shortcuts::sized(CACHED_MAX) {
             self.cached.clear();
         }
     }

@@ -12,6 +12,7 @@ use crate::ReadError;
 use crate::log::Shared;
 use crate::rows::read::{PAGE, ReadAhead, heads, missing};
 use crate::rows::{END, EntryKind, Query, Request, Select, Span, Table};
+use crate::shortcuts;
 
 /// Returns the segment of a position, unless the sweep may have deleted entries that a reader at
 /// that position needs.
@@ -175,7 +176,7 @@ impl ExistingRows {
         {
             let select = Select::Page {
                 first,
-                limit: PAGE,
+                limit: shortcuts::sized(PAGE),
                 prefix: filter.follow.prefix(),
             };
             let page = heads(&*table.backend, select, self.begun)

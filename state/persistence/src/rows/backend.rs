@@ -24,6 +24,12 @@ pub trait RowBackend: Send + Sync {
     /// Runs a query.
     fn read(&self, query: Query) -> StorageFuture<'_, Found>;
 
+    /// Runs a query in no time and without faults, to verify a [shortcut](crate::shortcuts). Only a
+    /// simulated database can do that, and only while the claim is valid.
+    fn peek(&self, _query: Query) -> Option<Found> {
+        None
+    }
+
     /// Makes a commit durable, once. After any error except `Full`, its outcome is unknown.
     fn write(&self, commit: Commit) -> StorageFuture<'_, ()>;
 

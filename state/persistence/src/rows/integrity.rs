@@ -22,6 +22,7 @@ use super::totals::{Change, Slot, Totals};
 use super::{END, Entry, JournalRow, Query, Request, RowBackend, Select, Span};
 use crate::log::scrub::Pacer;
 use crate::pool;
+use crate::shortcuts;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// The number of journals in one step of a pass.
@@ -254,7 +255,7 @@ impl Integrity {
         }
         let select = |prefix: &str| Select::Page {
             first: start,
-            limit: PAGE,
+            limit: shortcuts::sized(PAGE),
             prefix: prefix.into(),
         };
         // The writer must know where the page ends. A page always has its last journal.

@@ -10,6 +10,7 @@ use super::head::Head;
 use super::{END, Entry, Found, JournalRow, Query, Request, RowBackend, Select, Span, Table};
 use crate::log::format::entry::Record;
 use crate::log::{ReadError, Shared};
+use crate::shortcuts;
 use crate::storage::StorageError;
 use crate::{Scan, Snapshot, SnapshotError};
 
@@ -330,7 +331,7 @@ impl Table {
         loop {
             let select = Select::Page {
                 first,
-                limit: PAGE,
+                limit: shortcuts::sized(PAGE),
                 prefix: prefix.clone(),
             };
             let page = heads(&*self.backend, select, END).await?;

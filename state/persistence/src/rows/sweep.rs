@@ -10,6 +10,7 @@ use super::{END, EntryKind, Garbage, Query, Request, Select, Span, Table};
 use crate::log::format::entry::Kind;
 use crate::log::tidy::Submit;
 use crate::log::{AppendError, Shared, Transaction, Write};
+use crate::shortcuts;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// A follower that may return without a hold is awaited up to this many segments of garbage.
@@ -78,7 +79,7 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
             }
         }
         while !spans.is_empty() {
-            let some = spans.iter().take(PAGE).copied().collect();
+            let some = spans.iter().take(shortcuts::sized(PAGE)).copied().collect();
             let done = table
                 .backend
                 .delete(Garbage {

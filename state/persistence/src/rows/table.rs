@@ -22,13 +22,14 @@ use super::read::heads_in;
 use super::{END, Entry, Found, Query, Request, RowBackend, RowOptions, Select, Span};
 use crate::log::index::is_resident;
 use crate::log::{Binding, Shared};
+use crate::shortcuts;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// The number of journals that one query loads.
 const LOADED_MAX: usize = 1024;
-/// The size of the entries that an activation gets together with its head.
+/// An activation gets entries together with its head, up to the size of this many empty ones.
 #[cfg(feature = "actors")]
-const FETCHED_BYTES_MAX: usize = 16 << 10;
+const FETCHED_MAX: usize = 256;
 
 pub(crate) struct Table {
     pub(crate) backend: Arc<dyn RowBackend>,
@@ -88,7 +89,11 @@ impl Heads {
             return;
         }
         let replace = |held: &mut Held| std::mem::replace(&mut held.head, head.map(Box::new));
-        if self.held.get_mut(name).and_then(replace).is_none() {
+        let previous = self.held.get_mut(name).and_then(replace);
+
+        // One commit can erase a journal and create another with its name. A running pass visits
+        // neither of them, so the number decides whether a journal is new.
+        if previous.map(|head| head.number) != head.map(|head| head.number) {
             self.names.add(name);
         }
     }
@@ -153,7 +158,7 @@ impl Table {
         mut bindings: Vec<&Binding>,
     ) -> Result<(), StorageError> {
         bindings.retain(|binding| !self.hold(shared, binding));
-        for bindings in bindings.chunks(LOADED_MAX) {
+        for bindings in bindings.chunks(shortcuts::sized(LOADED_MAX)) {
             let names = bindings
                 .iter()
                 .map(|binding| binding.name.clone())
@@ -238,24 +243,47 @@ impl Table {
         binding: &Binding,
     ) -> Result<Option<Fetched>, StorageError> {
         if self.hold(shared, binding) {
+            self.verify_absence(shared, &binding.name);
             return Ok(None);
         }
+
         let is_new = self.heads.locked().names.lacks(&binding.name);
         let found = if is_new {
             Found::default()
         } else {
-            let request = Request::Journal(binding.name.clone(), FETCHED_BYTES_MAX);
+            let bytes = shortcuts::sized(FETCHED_MAX) * Entry::OVERHEAD;
+            let request = Request::Journal(binding.name.clone(), bytes);
             self.query(request).await?
         };
+
         // The keys of a head have no name. The next query reports a damaged entry.
         let is_whole = |entry: &&Entry| !entry.name.is_empty() && entry.is_intact();
         let entries: Vec<_> = found.entries.iter().filter(is_whole).cloned().collect();
         self.set_loaded(&[binding], found);
+        self.verify_absence(shared, &binding.name);
+
         let journal = entries.first().map(|entry| entry.journal);
         Ok(journal.map(|journal| {
             self.heads.locked().fetched.insert(journal, entries);
             Fetched(self.clone(), journal)
         }))
+    }
+
+    /// In a simulation, checks that a loaded journal without a head has no row either.
+    fn verify_absence(&self, shared: &Shared, name: &Arc<str>) {
+        if !treewarden_base::env::is_simulated() || self.head(name).is_some() {
+            return;
+        }
+        let request = Request::Heads(Select::Named(vec![name.clone()]), END);
+        let Some(found) = self.backend.peek(Query(request)) else {
+            return;
+        };
+
+        // The database can also have a commit whose reply is under way or lost.
+        let published = shared.index().position;
+        if found.journals.iter().any(|row| row.created < published) {
+            shortcuts::report_missed(format_args!("the journal {name:?}"));
+        }
     }
 
     /// Notes that an actor has ended whose writes may still be in the queue.

@@ -13,6 +13,7 @@ use crate::log::index::pinned::Pinned;
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{Batch, Cursor, read_snapshot_with};
 use crate::log::{ReadError, Shared};
+use crate::shortcuts;
 use crate::storage::StorageError;
 
 /// The rows must have been copied exactly up to the pin.
@@ -92,7 +93,7 @@ async fn written(
 ) -> Result<Vec<(JournalRow, Head)>, StorageError> {
     let mut journals = Vec::new();
     while !numbers.is_empty() {
-        let limit = (numbers.end - numbers.start).min(PAGE as u64) as usize;
+        let limit = (numbers.end - numbers.start).min(shortcuts::sized(PAGE) as u64) as usize;
         let select = Select::Page {
             first: numbers.start,
             limit,

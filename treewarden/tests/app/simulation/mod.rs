@@ -14,4 +14,5 @@ mod reply_order;
 mod reply_versions;
 mod rollback;
 mod saga;
+mod shortcuts;
 mod time;

@@ -24,7 +24,7 @@ const KEYS: u32 = 32;
 
 #[derive(Default, Clone, Serialize, Deserialize, Stored)]
 #[stored(name = "tally", version = 1)]
-struct Tally(u64);
+pub(super) struct Tally(u64);
 
 #[treewarden::entity(name = "tallies", key = u32)]
 impl Tally {

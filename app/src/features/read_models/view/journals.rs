@@ -11,7 +11,9 @@ use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use serde::de::DeserializeOwned;
 use treewarden_entities::admin::Merge;
 use treewarden_persistence::actor::cbor;
-use treewarden_persistence::{Expected, Journal, NewEvent, Scan, Snapshot, Store, Transaction};
+use treewarden_persistence::{
+    Expected, Journal, NewEvent, Scan, Snapshot, Store, Transaction, shortcuts,
+};
 use treewarden_runtime::Failure;
 
 use crate::base::{Range, Ranges};
@@ -162,7 +164,7 @@ impl Journals {
 
     /// Deletes the journals with a prefix, unless the next part of their name is one of `kept`.
     async fn delete_below(&self, prefix: &str, kept: &[String]) -> Result<(), Failure> {
-        let mut scan = Scan::prefix(prefix, PAGE);
+        let mut scan = Scan::prefix(prefix, shortcuts::sized(PAGE));
         loop {
             let names = self.store.scan(scan.clone()).await?;
             let Some(last) = names.last() else {
@@ -185,7 +187,7 @@ impl Journals {
         let mut transaction = self.store.transaction();
         let mut writes = 0;
         for range in self.ranges.iter() {
-            let mut ids = self.ids_in(range, None, PAGE).await?;
+            let mut ids = self.ids_in(range, None, shortcuts::sized(PAGE)).await?;
             while let Some(last) = ids.last().map(|id| id.slot.clone()) {
                 for ids in ids.chunks(BATCH * CONCURRENT_BATCHES) {
                     let rows = self.read_rows(generation, ids.to_vec());
@@ -197,13 +199,15 @@ impl Journals {
                             Some(row) => self.add_entries(transaction, &row, &added)?,
                             None => transaction.delete(&self.row(id), Expected::Any),
                         };
-                        if writes >= PAGE {
+                        if writes >= shortcuts::sized(PAGE) {
                             transaction.commit().await?;
                             (transaction, writes) = (self.store.transaction(), 0);
                         }
                     }
                 }
-                ids = self.ids_in(range, Some(last), PAGE).await?;
+                ids = self
+                    .ids_in(range, Some(last), shortcuts::sized(PAGE))
+                    .await?;
             }
         }
         transaction.commit().await?;

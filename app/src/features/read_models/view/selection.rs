@@ -9,6 +9,7 @@ use futures_util::future::BoxFuture;
 use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::follow::ProjectionHandle;
+use treewarden_persistence::shortcuts;
 use treewarden_runtime::Failure;
 
 use super::query::contains;
@@ -54,7 +55,7 @@ pub(crate) async fn keys_in_range(
     let mut slot = after.map(|key| RowId::of(&key).slot);
     let mut keys = Vec::new();
     loop {
-        let (rows, next) = page(&view, slot.as_deref(), PAGE).await?;
+        let (rows, next) = page(&view, slot.as_deref(), shortcuts::sized(PAGE)).await?;
         for row in &rows {
             if has_key_within(&definition, row, bounds)? {
                 keys.push(row.key().to_owned());

@@ -10,6 +10,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::IndexCache;
 use super::tree::{self, Block, Pointer, Tree};
+use crate::shortcuts;
 use crate::storage::{FileName, Reader, Storage, StorageError, StorageErrorKind};
 
 /// The number of blocks that a sequential reader fetches at a time.
@@ -223,6 +224,13 @@ impl Files {
             let found = self.at_least(tree, key, Some(hash)).await?;
             if let Some(found) = found.filter(|found| found.key() == key) {
                 return Ok(Some(found).filter(|found| !found.value().is_empty()));
+            }
+
+            if shortcuts::are_verified() {
+                let unfiltered = Box::pin(self.at_least(tree, key, None)).await?;
+                if unfiltered.is_some_and(|found| found.key() == key) {
+                    shortcuts::report_missed(format_args!("the index key {}", key.escape_ascii()));
+                }
             }
         }
         Ok(None)

@@ -10,6 +10,7 @@ use treewarden::app::{
     EntityOptions, Index, NotDelivered, Outcome, Schedule, Selection, Stored, View,
 };
 use treewarden::runtime::{Failure, System};
+use treewarden::testkit::Simulation;
 
 use super::super::reply_versions::Release;
 use super::cards::{Cards, cards};
@@ -296,6 +297,8 @@ pub(super) fn bank(
     deliveries: Deliveries,
     prices: fn(&mut App) -> Result<Release, Failure>,
 ) -> impl Fn(&mut App) -> Result<Bank, Failure> {
+    // With a short time, most calls find their tally passivated.
+    let tally_idle = Duration::from_secs([1, 1, 5, 120][Simulation::random(0..4) as usize]);
     move |app| {
         let options = EntityOptions::new().idle_after(Duration::from_secs(3));
         let accounts = app.entities_with::<Account>(options)?;
@@ -332,7 +335,7 @@ pub(super) fn bank(
             tokio::time::sleep(Duration::from_millis(50)).await;
             Ok(())
         })?;
-        let tallies = app.entities::<Tally>()?;
+        let tallies = app.entities_with::<Tally>(EntityOptions::new().idle_after(tally_idle))?;
         app.schedule(
             "audit",
             &Schedule::cron("*/10 * * * * *", "UTC")?,

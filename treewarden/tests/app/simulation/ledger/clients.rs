@@ -14,6 +14,8 @@ use treewarden::testkit::{Simulation, TestClient};
 use super::bank::{ACCOUNTS, AUDITS, Bank, HEARTBEAT, Transfer};
 
 const CLIENTS: u32 = 3;
+/// The tallies whose calls race with deletions. No other work uses them.
+const RACED: std::ops::Range<u32> = 1_000_000..1_000_016;
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(6);
 /// No sequence of faults lasts this long.
 const OUTAGE_MAX: Duration = Duration::from_secs(900);
@@ -78,6 +80,7 @@ impl Clients {
         tokio::join!(
             join_all((0..CLIENTS).map(|client| self.client(client))),
             join_all((0..ACCOUNTS as u32).map(|key| self.probe(key))),
+            self.race_with_deletions(),
             self.watch_health(),
         );
     }
@@ -140,6 +143,40 @@ impl Clients {
         sleep(Duration::from_millis(Simulation::random(0..1000))).await;
         self.retry(|bank| bank.tallies.delete(key)).await;
         self.history.borrow_mut().deleted.push(key);
+    }
+
+    /// Deletes each tally in turn while it counts, and checks its total at the next visit.
+    async fn race_with_deletions(&self) {
+        let mut totals = vec![0; RACED.len()];
+        for (round, key) in RACED.cycle().enumerate() {
+            sleep(Duration::from_millis(Simulation::random(0..1500))).await;
+            if self.is_done.get() {
+                return;
+            }
+            let _turn = self.turn.read().await;
+            let total = &mut totals[round % RACED.len()];
+            let read = |bank: Bank| bank.tallies.of(key).audits();
+            assert_eq!(self.retry(read).await, *total, "tally {key} has changed");
+
+            // Calls through one node often share a commit.
+            let race = |bank: Bank| async move {
+                let delete = bank.tallies.delete(key);
+                let count = bank.tallies.of(key).count();
+                tokio::try_join!(
+                    delete.idempotency_key(format!("delete {round}")),
+                    count.idempotency_key(format!("count {round}")),
+                )
+            };
+            let (_, counted) = self.retry(race).await;
+
+            let before = std::mem::replace(total, self.retry(read).await);
+            let is_recreated = counted == 1 && *total == 1;
+            let is_deleted = counted == before + 1 && *total == 0;
+            assert!(
+                is_recreated || is_deleted,
+                "tally {key} had {before}, counted {counted} beside a deletion, and has {total}"
+            );
+        }
     }
 
     fn next_transfer(&self) -> Transfer {

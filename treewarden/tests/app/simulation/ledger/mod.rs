@@ -3,6 +3,7 @@
 //! - Safety: accounts are linearizable, each effect happens once and in order, and the view and a
 //!   restored backup have exact totals. Subscribers get each event once and in order.
 //!   Requests and bulk operations take effect once, and a deleted entity does not return.
+//!   A call that races with a deletion takes effect either before or after it.
 //!   A reply precedes the later messages of its sender, and no call starts after its deadline.
 //! - Each run also checks one of the [duties]: bulk operations, fairness, broadcasts and rollouts.
 //! - Half of the runs upgrade their formats during the faults, and an operator pauses work in half.
@@ -159,6 +160,10 @@ pub(super) async fn run_briefly(nodes: usize, storage: Storage) {
 pub(super) async fn run(nodes: usize, storage: Storage) {
     let deliveries = Deliveries::default();
     let backups = temp_dir();
+    // With tiny pages, a few entities take the paths of a large service.
+    if let Some(&items_max) = [2, 3, 8].get(Simulation::random(0..4) as usize) {
+        Simulation::stress_shortcuts(items_max);
+    }
     // With a tiny cache, nearly all journals are in index files, which are merged all the time.
     let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
     let mut cluster = start(nodes, storage, cache, &deliveries, backups.path()).await;
