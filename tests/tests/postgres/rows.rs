@@ -407,3 +407,29 @@ async fn read_notices_commits_that_have_vanished_from_a_running_server() {
     process.service.check().await.unwrap();
     assert!(store.has_failed() && process.service.status().rollbacks == 1);
 }
+
+#[tokio::test]
+async fn index_may_have_any_name_and_a_missing_one_is_named() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let open = || Store::open(Process::new(server.url(), "reindexed").storage(true));
+    open().await.unwrap().close().await.unwrap();
+    let indexes = server.sql("SELECT indexname FROM pg_indexes WHERE schemaname = 'reindexed'");
+    for index in indexes.lines() {
+        server.sql(&format!(
+            "ALTER INDEX reindexed.{index} RENAME TO {index}_new"
+        ));
+    }
+    open().await.unwrap().close().await.unwrap();
+
+    // An index that is not unique is no substitute.
+    server.sql(
+        "DROP INDEX reindexed.store_journal_name_new;
+         CREATE INDEX ON reindexed.store_journal (store, name) WHERE erased IS NULL",
+    );
+    let error = open().await.unwrap_err().to_string();
+    assert!(error.contains("store_journal_name is missing"), "{error}");
+    server.sql(error.split_once("run: ").unwrap().1);
+    put_all(&open().await.unwrap(), 1, 1).await;
+}

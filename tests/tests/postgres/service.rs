@@ -287,3 +287,24 @@ async fn restart_starts_a_timeline_if_the_server_hides_its_identity() {
     assert_eq!(write(&node.open(0).await).await.unwrap(), 2);
     assert_eq!(node.counts(), (1, 0));
 }
+
+#[tokio::test]
+async fn sessions_that_round_floats_differently_agree_on_the_server() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let node = |digits: i8| {
+        let url = format!("{}&options=-cextra_float_digits%3D{digits}", server.url());
+        Node::of(url, "digits", ("production", "id", "key"))
+    };
+    let nodes = [3, 0, -15].map(node);
+    let mut stores = Vec::new();
+    for (range, node) in (0..).zip(&nodes) {
+        stores.push(node.open(range).await);
+    }
+    for (node, store) in nodes.iter().zip(&stores) {
+        node.service.check().await.unwrap();
+        assert_eq!(write(store).await.unwrap(), 1);
+        assert_eq!(node.counts(), (0, 0));
+    }
+}

@@ -15,16 +15,6 @@ use crate::storage::postgres::schema::{Format, Schema};
 /// Adds the tables to the first schema of the search path.
 pub(in super::super) const ROW_TABLES: &str = include_str!("rows.sql");
 
-const INDEXES: [&str; 7] = [
-    "store_head_pkey",
-    "store_journal_pkey",
-    "store_journal_name",
-    "store_journal_part",
-    "store_journal_resident",
-    "store_entry_pkey",
-    "store_entry_position",
-];
-
 pub(in super::super) async fn has_all(
     client: &Client,
     schema: &Schema,
@@ -41,14 +31,6 @@ pub(in super::super) async fn has_all(
 
 pub(in super::super) async fn exist(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     has_all(client, schema, &["store_head"]).await
-}
-
-/// Returns whether a dump is being restored, which adds the indexes after the rows.
-pub(in super::super) async fn lack_indexes(
-    client: &Client,
-    schema: &Schema,
-) -> Result<bool, Failure> {
-    Ok(exist(client, schema).await? && !has_all(client, schema, &INDEXES).await?)
 }
 
 /// Returns the number of commits of each store that has rows.

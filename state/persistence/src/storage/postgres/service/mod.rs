@@ -14,6 +14,8 @@
 mod boots;
 mod claims;
 mod cluster;
+mod indexes;
+mod instance;
 mod member;
 mod owner;
 mod record;

@@ -17,6 +17,8 @@ use tokio_postgres::types::{ToSql, Type};
 
 use super::boots::BOOTS;
 use super::claims::{Acknowledged, Found, REVOKED};
+use super::indexes;
+use super::instance::Instance;
 use super::owner::Owner;
 use crate::storage::StorageErrorKind::Failed;
 use crate::storage::postgres::failure::Failure;
@@ -34,13 +36,12 @@ const OF_SERVICE: &str = "(name = '' OR name LIKE 'ranges/%')";
 pub(in super::super) const GUARD_SETTING: &str = "treewarden.database_was_restarted_or_replaced";
 
 /// Identifies a copy of the tables.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Place {
     /// The system identifier, the WAL timeline, and the IDs of the database, the schema and a
     /// table. It survives a restart, and is empty if the server does not reveal it.
     location: String,
-    /// The start of the server process and the file of a table, which are cheap to check.
-    pub(super) instance: String,
+    pub(super) instance: Instance,
 }
 
 impl Place {
@@ -63,12 +64,6 @@ impl Place {
     }
 }
 
-fn instance_of(schema: &Schema) -> String {
-    format!(
-        "concat(date_part('epoch', pg_postmaster_start_time()), pg_relation_filepath('{schema}.log'))"
-    )
-}
-
 /// The SQL conditions under which the statements of a service may run.
 #[derive(Debug)]
 pub(in super::super) struct Guard {
@@ -87,11 +82,7 @@ impl Guard {
     };
 
     pub(super) fn new(schema: &Schema, timeline: i64, place: &Place) -> Self {
-        let instance = format!(
-            "{} = '{}'",
-            instance_of(schema),
-            place.instance.replace('\'', "''")
-        );
+        let instance = place.instance.condition(schema);
         let both = format!(
             "{instance} AND {timeline} = \
              (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}' FOR KEY SHARE SKIP LOCKED)"
@@ -153,15 +144,9 @@ impl<'a> Tables<'a> {
         Ok(self.client.execute_typed(&sql, values).await?)
     }
 
-    /// Returns `false` during the restore of a dump, which adds the keys after the rows.
-    pub(super) async fn are_complete(&self) -> Result<bool, Failure> {
-        let schema = self.schema;
-        let keys = format!(
-            "SELECT FROM pg_catalog.pg_index WHERE indisprimary AND indrelid IN \
-             (to_regclass('{schema}.log'), to_regclass('{schema}.file'), to_regclass('{schema}.chunk'))"
-        );
-        Ok(self.execute(keys, &[]).await? == 3
-            && !tables::lack_indexes(self.client, schema).await?)
+    /// Describes an index that the tables lack. The restore of a dump adds them after the rows.
+    pub(super) async fn missing_index(&self) -> Result<Option<String>, Failure> {
+        indexes::first_missing(self.client, self.schema).await
     }
 
     /// Returns the number of commits of each store that has rows.
@@ -181,8 +166,10 @@ impl<'a> Tables<'a> {
     /// the transaction durable.
     pub(super) async fn place(&self) -> Result<Place, Failure> {
         let Self { client, schema } = *self;
-        let lock =
-            format!("LOCK {schema}.log IN ACCESS SHARE MODE; SELECT {DURABLY}; SAVEPOINT here");
+        let lock = format!(
+            "LOCK {schema}.log IN ACCESS SHARE MODE; SELECT {DURABLY}, {}; SAVEPOINT here",
+            Instance::PRECISELY
+        );
         client.batch_execute(&lock).await?;
         let mut location = here(client, schema).await?;
         // The query fails on a server that does not reveal its identity.
@@ -191,13 +178,13 @@ impl<'a> Tables<'a> {
             .await?;
         let select = format!(
             "SELECT {}, '{schema}.log'::regclass::oid",
-            instance_of(schema)
+            Instance::expression(schema)
         );
         let row = client.query_typed_one(&select, &[]).await?;
         if !location.is_empty() {
             location = format!("{location}/{}", row.try_get::<_, u32>(1)?);
         }
-        let instance = row.try_get(0)?;
+        let instance = Instance::parse(row.try_get(0)?);
         Ok(Place { location, instance })
     }
 
@@ -230,7 +217,7 @@ impl<'a> Tables<'a> {
         };
         let place = Place {
             location: location.into(),
-            instance: instance.into(),
+            instance: Instance::parse(instance),
         };
         Ok(Some(Record {
             owner,
@@ -279,21 +266,27 @@ impl<'a> Tables<'a> {
         );
         let row = self.client.query_typed_one(&select, &[]).await?;
         let mark = String::from_utf8_lossy(row.try_get(0)?);
-        let recorded: BTreeSet<_> = mark.lines().collect();
+        let recorded: BTreeSet<_> = mark
+            .lines()
+            .filter_map(|line| line.split_once(' '))
+            .filter(|(instance, _)| Instance::parse(instance) == place.instance)
+            .map(|(_, store)| store)
+            .collect();
+
         let mut added = String::new();
         let mut given = 0;
         let mut missing = 0;
         for name in row.try_get::<_, Vec<&str>>(1)? {
-            let line = format!("{} {name}", place.instance);
-            if recorded.contains(&*line) {
+            if recorded.contains(name) {
                 given += 1;
             } else if stores.iter().any(|store| **store == *name) {
-                added.extend([&line, "\n"]);
+                added += &format!("{} {name}\n", place.instance);
                 given += 1;
             } else {
                 missing += 1;
             }
         }
+
         if !added.is_empty() {
             let append =
                 format!("UPDATE {schema}.log SET mark = mark || $1 WHERE name = '{RECORD}'");

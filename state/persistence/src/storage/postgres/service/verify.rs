@@ -154,9 +154,10 @@ impl Service {
         expired: Expired,
     ) -> Result<Verdict, Failure> {
         let known = self.state.locked().known.clone();
-        if !tables.are_complete().await? {
-            return Ok(Verdict::Refused(GONE.into()));
+        if let Some(missing) = tables.missing_index().await? {
+            return Ok(Verdict::Refused(missing));
         }
+
         let place = tables.place().await?;
         let earlier = known.as_ref().map_or(&place, |(_, place)| place);
         if known.is_some() && tables.are_empty().await? {
@@ -167,6 +168,7 @@ impl Service {
                         failover; stop it, or restart the service to continue with its data";
             return Err(Failure::Unverified(text.into()));
         }
+
         tables.create_record(identity, earlier).await?;
         let record = tables.lock_record().await?;
         let is_inherited = match record.owner.relation_to(identity) {
@@ -179,6 +181,7 @@ impl Service {
                 number => return Ok(Verdict::Contested(number)),
             },
         };
+
         let has_left = |timeline| known.as_ref().is_some_and(|known| known.0 != timeline);
         let mut lost = usize::from(self.state.locked().loss_in == Some(record.timeline));
         // In both cases no store can write, so the comparison does not race with its changes.
@@ -189,6 +192,7 @@ impl Service {
         let is_handled = has_left(record.timeline) && record.place.instance == place.instance;
         let is_reverted = (lost > 0 || has_left(record.timeline)) && !is_handled;
         let mut is_replaced = is_reverted || place.differs_from(&record.place);
+
         // A restored disk snapshot looks like a restart to a node that has lost nothing. No node of
         // a cluster may write until the writers of all stores have found their commits.
         let has_restarted = !is_replaced && place.instance != record.place.instance;
@@ -204,12 +208,14 @@ impl Service {
                 is_replaced = known.is_some() || confirmations.given > 0;
             }
         }
+
         let has_ended = is_replaced || is_inherited || is_unconfirmed;
         let timeline = match (has_ended, place.succeeds(&record.place)) {
             (false, _) => record.timeline,
             (true, true) => tables.start_timeline(Cause::Promoted).await?,
             (true, false) => tables.start_timeline(Cause::Replaced).await?,
         };
+
         // The last process to start has the newest keys.
         let is_newer = known.is_none() || record.owner.id != identity.id;
         let owner = if is_newer { identity } else { &record.owner };
