@@ -9,12 +9,12 @@ use treewarden_persistence::follow::{Cursor, Follow};
 use treewarden_persistence::rows::ConvertError;
 use treewarden_persistence::storage::{Postgres, PostgresService, StorageErrorKind};
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, ReadError, Store};
-use treewarden_test_support::temp_dir;
+use treewarden_test_support::{temp_dir, until};
 
 use super::proxy::{Cut, Proxy};
 use super::row_fixture::{backups, check_backup_of_an_earlier_cut, model, options, put_all};
 use super::server::Server;
-use super::{append, open, payloads};
+use super::{Session, append, open, payloads};
 
 /// One process of an app.
 pub(super) struct Process {
@@ -432,4 +432,46 @@ async fn index_may_have_any_name_and_a_missing_one_is_named() {
     assert!(error.contains("store_journal_name is missing"), "{error}");
     server.sql(error.split_once("run: ").unwrap().1);
     put_all(&open().await.unwrap(), 1, 1).await;
+}
+
+/// Returns how many entries of an index all scans have visited, once no store is connected.
+async fn visited_entries(server: &Server, index: &str) -> u64 {
+    // A server process publishes its statistics when it exits.
+    let end = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity \
+               WHERE application_name = 'treewarden'";
+    until("the sessions end", || server.sql(end) == "0").await;
+    let visited = format!("SELECT pg_stat_get_tuples_returned('{index}'::regclass)");
+    server.sql(&visited).parse().unwrap()
+}
+
+#[tokio::test]
+async fn open_snapshot_does_not_slow_the_sweep_or_a_takeover() {
+    const WRITES: u64 = 1000;
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let open = || Store::open(Process::new(server.url(), "dumped").storage(true));
+    let store = open().await.unwrap();
+    let snapshot = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1";
+    let _dump = Session::holding(&server, &server.url(), snapshot);
+
+    let hot = store.journal("hot");
+    for _ in 0..WRITES {
+        let state = NewEvent::new("state", 1, &[7; 500]);
+        hot.put(Expected::Any, state).await.unwrap();
+    }
+    let is_swept = "SELECT count(*) < 100 FROM dumped.store_entry";
+    until("the sweep", || server.sql(is_swept) == "t").await;
+    store.close().await.unwrap();
+    let visited = visited_entries(&server, "dumped.store_entry_pkey").await;
+    assert!(visited < 8 * WRITES, "the sweeps have visited {visited}");
+
+    // The index has an entry for each of the 31 laps, and a takeover needs only the last one.
+    let before = visited_entries(&server, "dumped.store_head_pkey").await;
+    let header = "SELECT count(*) FROM dumped.log, dumped.rows_read('dumped', '{0}', ARRAY[''], \
+                  ARRAY[epoch], '{0}', '{header}', '{0}', '{}', '{0}', '{}') WHERE name = ''";
+    let header = format!("SET application_name = treewarden; {header}");
+    assert_eq!(server.sql(&header), "1");
+    let visited = visited_entries(&server, "dumped.store_head_pkey").await - before;
+    assert!((1..16).contains(&visited), "a read has visited {visited}");
 }

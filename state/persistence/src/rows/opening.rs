@@ -115,6 +115,7 @@ impl RowWriter {
             heads: heads.into(),
             integrity: Integrity::new(&header),
             swept: header.swept.into(),
+            deleted: Default::default(),
             latest: Default::default(),
             fenced: Default::default(),
         });

@@ -5,6 +5,8 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
+use treewarden_base::sync::MutexExt;
+
 use super::read::{PAGE, heads_in};
 use super::{END, EntryKind, Garbage, Query, Request, Select, Span, Table};
 use crate::log::format::entry::Kind;
@@ -15,6 +17,49 @@ use crate::storage::{StorageError, StorageErrorKind};
 
 /// A follower that may return without a hold is awaited up to this many segments of garbage.
 const AWAITED_SEGMENTS: u64 = 64;
+
+/// A shorter journal has too few dead rows to be worth remembering.
+const LONG_JOURNAL: usize = 64;
+const DELETED_SPANS_MAX: usize = 256;
+
+/// The last spans that the sweep has deleted from long journals, the oldest first.
+///
+/// An open snapshot of the database keeps deleted rows in the index. If each deletion started at
+/// the first sequence number, it would visit all of them again.
+#[derive(Default)]
+pub(super) struct Deleted(Vec<Span>);
+
+impl Deleted {
+    fn find(&self, span: &Span) -> Option<usize> {
+        let is_same = |known: &Span| known.journal == span.journal && known.kind == span.kind;
+        self.0.iter().position(is_same)
+    }
+
+    /// Returns the part of a span that can still have rows. That includes the last sequence number
+    /// of the previous deletion, which has spared the entries from some position on.
+    fn rest_of(&self, mut span: Span) -> Span {
+        if let Some(index) = self.find(&span) {
+            span.first = self.0[index].last.min(span.last);
+        }
+        span
+    }
+
+    fn add(&mut self, span: Span) {
+        // A snapshot can be written for any earlier sequence number.
+        let only_rises = matches!(
+            span.kind,
+            EntryKind::Event | EntryKind::State | EntryKind::Trimmed
+        );
+        if !only_rises || span.last < shortcuts::sized(LONG_JOURNAL) as u64 {
+            return;
+        }
+        let oldest = (self.0.len() >= shortcuts::sized(DELETED_SPANS_MAX)).then_some(0);
+        if let Some(replaced) = self.find(&span).or(oldest) {
+            self.0.remove(replaced);
+        }
+        self.0.push(span);
+    }
+}
 
 /// Retires the segments that no reader holds, except the last finished one.
 pub(crate) async fn tidy(
@@ -67,6 +112,7 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
         let found = table.backend.read(Query(changed)).await?;
         let end = found.reached;
         let page = heads_in(found, floor);
+
         let mut spans = Vec::new();
         for (row, head) in page {
             if row.is_erased_before(floor) {
@@ -75,9 +121,15 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
                     ..Span::events(row.number, 0, END)
                 });
             } else {
-                spans.extend(head.garbage(floor));
+                let deleted = table.deleted.locked();
+                spans.extend(
+                    head.garbage(floor)
+                        .into_iter()
+                        .map(|span| deleted.rest_of(span)),
+                );
             }
         }
+
         while !spans.is_empty() {
             let some = spans.iter().take(shortcuts::sized(PAGE)).copied().collect();
             let done = table
@@ -87,8 +139,10 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
                     spans: Some(some),
                 })
                 .await?;
-            spans.drain(..done);
+            let mut deleted = table.deleted.locked();
+            spans.drain(..done).for_each(|span| deleted.add(span));
         }
+
         table.swept.store(end, Relaxed);
         start = end;
     }

@@ -19,6 +19,7 @@ use super::integrity::{Integrity, Purpose};
 use super::latest::Latest;
 use super::names::Names;
 use super::read::heads_in;
+use super::sweep::Deleted;
 use super::{END, Entry, Found, Query, Request, RowBackend, RowOptions, Select, Span};
 use crate::log::index::is_resident;
 use crate::log::{Binding, Shared};
@@ -38,6 +39,7 @@ pub(crate) struct Table {
     pub(crate) integrity: Integrity,
     /// It reaches the header with the next commit.
     pub(super) swept: AtomicU64,
+    pub(super) deleted: Mutex<Deleted>,
     pub(super) latest: Mutex<Latest>,
     /// Set when a load has found that another writer has the store.
     pub(crate) fenced: OnceLock<StorageError>,

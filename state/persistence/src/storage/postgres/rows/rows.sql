@@ -329,7 +329,10 @@ BEGIN
                 SELECT j.number FROM store_journal j WHERE j.store = own AND j.is_resident AND coalesce(j.erased, -1) < 0
             );
         WHEN 'header' THEN
-            FOR kind, sequence, payload IN SELECT -1, h.commits, h.header FROM store_head h WHERE h.name = log_name LOOP
+            <<newest_head>>
+            FOR kind, sequence, payload IN
+                SELECT -1, h.commits, h.header FROM store_head h WHERE h.name = log_name ORDER BY h.lap DESC LIMIT 1
+            LOOP
                 RETURN NEXT;
             END LOOP;
         END CASE;

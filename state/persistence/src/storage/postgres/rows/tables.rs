@@ -83,11 +83,11 @@ pub(super) async fn size(
     })
 }
 
-/// Replaces the function `rows_read` of release 0.1.4, with which an activation needs two queries.
-/// That release works with the new function too.
+/// Replaces the function `rows_read` of the releases up to 0.1.5, which read more than they need.
+/// They work with the new function too.
 async fn update_functions(client: &Client, schema: &Schema) -> Result<(), Failure> {
     let outdated = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
-                    WHERE n.nspname = $1 AND p.proname = 'rows_read' AND strpos(p.prosrc, '<<activation>>') = 0 \
+                    WHERE n.nspname = $1 AND p.proname = 'rows_read' AND strpos(p.prosrc, '<<newest_head>>') = 0 \
                     AND pg_has_role(p.proowner, 'USAGE')";
     let name = schema.name();
     if client
@@ -120,7 +120,7 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
         match client.watch(update_functions(&client, schema)).await {
             Err(failure) if failure.is_rejection() && !failure.may_pass() => {
                 let error = failure.text();
-                crate::log_limited!(info, %error, "failed to replace the function rows_read; activations need two queries");
+                crate::log_limited!(info, %error, "failed to replace the function rows_read; activations and failovers can be slower");
             }
             updated => updated?,
         }
