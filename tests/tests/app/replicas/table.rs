@@ -2,7 +2,7 @@
 
 use treewarden::persistence::storage::Postgres;
 use treewarden_test_support::postgres::Server;
-use treewarden_test_support::until_blocking;
+use treewarden_test_support::{until, until_blocking};
 
 /// The table and the function of release 0.1.4.
 pub(super) const RELEASED: &str = include_str!("released.sql");
@@ -172,4 +172,32 @@ fn update_keeps_the_leases_and_the_privileges_of_a_release() {
     // The script of that release can be applied again.
     table.sql(RELEASED);
     assert_eq!(table.acquire("lease", "a", HOUR), token);
+}
+
+#[tokio::test]
+async fn unfinished_statement_of_a_dead_replica_loses_its_locks() {
+    let Some(table) = Table::create("unfinished") else {
+        return;
+    };
+    table.acquire("lease", "dead", 300).unwrap();
+    let address = treewarden_postgres::Address::parse(&table.0.url()).unwrap();
+    let dead = address.connect().await.unwrap();
+    let operator = address.connect().await.unwrap();
+    operator
+        .batch_execute("BEGIN; SELECT txid_current()")
+        .await
+        .unwrap();
+
+    let renew = table.call(1, "Acquire", "'lease'", "'dead'", HOUR);
+    let renew = format!(r#"SELECT * FROM "unfinished".{renew}"#);
+    dead.batch_execute("BEGIN").await.unwrap();
+    dead.batch_execute(&renew).await.unwrap();
+    until("the statement is ended", || {
+        table.acquire("other", "survivor", HOUR).unwrap();
+        dead.is_closed()
+    })
+    .await;
+
+    assert!(table.acquire("lease", "survivor", HOUR).is_some());
+    operator.batch_execute("COMMIT").await.unwrap();
 }

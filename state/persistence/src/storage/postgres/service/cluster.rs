@@ -147,6 +147,7 @@ async fn call(
             "the schema has tables of format 1; run `treewarden store migrate`",
         ));
     };
+    // The function recognizes the statements of dead replicas by the start of this text.
     let select = format!(
         "SELECT * FROM {schema}.cluster_exchange($1, {DURABLY} AND {instance} AND \
          $2 = (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}'), $2, $3, $4, $5, $6, $7, $8)"
@@ -190,10 +191,10 @@ async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     has_all(client, schema, &["cluster_entry"]).await
 }
 
-/// Returns whether the schema has more than the table and the function of release 0.1.4.
+/// Returns whether the schema has both tables, and a newer function than that of release 0.1.5.
 async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     let select = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
-                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ 'cluster_renewal'";
+                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<unfinished>>'";
     let name = [(&schema.name() as _, Type::TEXT)];
     Ok(client.execute_typed(select, &name).await? > 0
         && has_all(client, schema, &["cluster_entry", "cluster_renewal"]).await?)
@@ -225,10 +226,10 @@ async fn create(link: &Link) -> Result<(), Failure> {
                 let text = format!("failed to create the table for replicas: {reason}");
                 return Err(Failure::Refused(text));
             }
-            // The function of release 0.1.4 has the same arguments and results.
+            // The functions of earlier releases have the same arguments and results.
             tracing::warn!(
-                "failed to update the table for replicas, which therefore remains sensitive to \
-                 long transactions and to steps of the server's clock: {reason}"
+                "failed to update the table for replicas, which therefore lacks the fixes of this \
+                 release: {reason}"
             );
             Ok(())
         }

@@ -92,6 +92,22 @@ BEGIN
         END;
     END IF;
 
+    -- If a replica dies before the last message of its statement arrives, the statement keeps its
+    -- locks, and none of the server's timeouts applies. This runs once per second, or while the
+    -- clock is locked.
+    IF date_trunc('second', moment) > tick THEN
+        <<unfinished>>
+        BEGIN
+            PERFORM pg_terminate_backend(a.pid) FROM pg_stat_get_activity(NULL) a
+            WHERE a.wait_event_type = 'Client' AND a.backend_xid IS NOT NULL
+                AND a.datid = (SELECT oid FROM pg_database WHERE datname = current_database())
+                AND starts_with(a.query, format('SELECT * FROM "%s".cluster_exchange(', schema_name))
+                AND abs(date_part('epoch', clock_timestamp() - a.query_start)) > 1;
+        EXCEPTION WHEN insufficient_privilege THEN
+            -- The locks remain until the server notices that the connection is dead.
+        END;
+    END IF;
+
     FOR r IN
         SELECT * FROM unnest(verbs, names, contents, revisions, millis)
         WITH ORDINALITY u (verb, name, value, revision, ttl, nth) ORDER BY u.name COLLATE "C", u.nth
