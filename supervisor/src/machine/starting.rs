@@ -74,10 +74,13 @@ impl<H, R: Reason> Machine<H, R> {
         child.started_at = now;
         let id = child.spec.id.clone();
         let has_extras = child.spec.extras.is_some();
+        let brings_work = child.spec.brings_work();
         self.children.set_status(key, Status::Running);
         self.clear_deadline();
         if has_extras {
             self.expect_renewal(key, now);
+        }
+        if brings_work {
             self.review_intake(key, now);
         }
         self.report(key, Report::Started { id, generation });

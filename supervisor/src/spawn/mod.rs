@@ -119,9 +119,10 @@ impl Child {
     fn supervised_as_spawned(mut self, stops: Stops) -> Self {
         if stops == Stops::Unaware {
             self.spec.shutdown = AFTER_GRACE;
-            self.spec.extras_mut().ignores_stop = true;
         }
-        self.spec.extras_mut().is_spawned = true;
+        let extras = self.spec.extras_mut();
+        extras.is_spawned = true;
+        extras.ignores_stop = stops == Stops::Unaware;
         self.restart(Restart::Transient)
             .backoff(Backoff::exponential(FIRST_DELAY, LONGEST_DELAY))
     }
