@@ -131,7 +131,7 @@ impl Listener for SteadyClients {
 pub(super) type Step = Box<dyn FnOnce(&Tree)>;
 
 enum Built {
-    Listed(Child),
+    Listed(Box<Child>),
     Spawned(Step),
 }
 
@@ -145,7 +145,7 @@ where
 {
     let name = worker.name.clone();
     if worker.is_listed {
-        return Built::Listed(Child::spawned(name, make).shutdown(shutdown));
+        return Built::Listed(Box::new(Child::spawned(name, make).shutdown(shutdown)));
     }
     Built::Spawned(Box::new(move |tree| {
         drop(tree.spawn(name, make).shutdown(shutdown))
@@ -160,7 +160,7 @@ fn build_worker(
     let worker = captured.worker.clone();
     let name = worker.name.clone();
     let shutdown = worker.shutdown;
-    let listed = |child: Child| Built::Listed(child.shutdown(shutdown));
+    let listed = |child: Child| Built::Listed(Box::new(child.shutdown(shutdown)));
 
     match worker.kind {
         Kind::Actor => listed(Child::actor(name, move |_| ready(Ok(captured.recorder())))),
