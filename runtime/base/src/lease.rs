@@ -94,4 +94,12 @@ pub trait Lease: fmt::Debug + Send + Sync {
     ///
     /// See [`LeaseError`]. The lease then expires on its own.
     fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()>;
+
+    /// Returns whether a holder waits for a slow request for nearly the whole TTL. That suits a
+    /// provider whose repeated request would only queue behind the first, if its holders can stop at
+    /// once. Not part of the public API.
+    #[doc(hidden)]
+    fn awaits_slow_requests(&self) -> bool {
+        false
+    }
 }

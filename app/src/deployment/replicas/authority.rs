@@ -134,17 +134,22 @@ impl Lease for Leases {
             if !self.authority.takes_part.load(Relaxed) {
                 return Err(LeaseError::Held);
             }
-            let delay = if self.is_candidacy && self.was_refused.load(Relaxed) {
-                POLL_DELAY.min(ttl / 4)
-            } else {
-                Duration::ZERO
-            };
+
             let known = self
                 .held
                 .locked()
                 .get(name)
                 .filter(|holder| holder.0 == owner)
                 .map(|holder| holder.1);
+            // The requests for the coordinator's lease can share the statements of the session.
+            let delay = if self.is_candidacy && self.was_refused.load(Relaxed) {
+                POLL_DELAY.min(ttl / 4)
+            } else if self.is_candidacy && known.is_some() {
+                ttl / 12
+            } else {
+                Duration::ZERO
+            };
+
             let acquire = Request {
                 value: owner.into(),
                 ttl,
@@ -157,6 +162,7 @@ impl Lease for Leases {
                 .await
                 .map_err(unknown)?
                 .pop();
+
             self.was_refused.store(granted.is_none(), Relaxed);
             let mut held = self.held.locked();
             let Some(Entry { revision, .. }) = granted else {
@@ -166,6 +172,10 @@ impl Lease for Leases {
             held.insert(name.into(), (owner.into(), revision));
             Ok(Token(revision))
         })
+    }
+
+    fn awaits_slow_requests(&self) -> bool {
+        true
     }
 
     fn release<'l>(&'l self, name: &'l str, _: &'l str, token: Token) -> LeaseFuture<'l, ()> {

@@ -2,11 +2,12 @@
 //!
 //! Requests that only poll wait for the next renewal of the session, and share its statement.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
@@ -18,7 +19,13 @@ pub(super) const POLL_DELAY: Duration = Duration::from_millis(450);
 /// The most requests in a statement, and in the queue.
 const REQUESTS_MAX: usize = 256;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// After a statement that takes this long, the next renewals may be due already. They get a moment
+/// to join the next statement, because waiting behind it would double their time.
+const SLOW_STATEMENT: Duration = Duration::from_millis(200);
+const PAUSE_FOR_RENEWALS: Duration = Duration::from_millis(10);
 
+/// How long the last three successful statements have taken.
+type Latencies = Mutex<[Duration; 3]>;
 type Reply = Result<Vec<Entry>, StorageError>;
 
 struct Waiting {
@@ -29,13 +36,23 @@ struct Waiting {
 
 /// Its task ends when the last clone is dropped.
 #[derive(Clone, Debug)]
-pub(super) struct Batches(mpsc::Sender<Waiting>);
+pub(super) struct Batches {
+    sender: mpsc::Sender<Waiting>,
+    latencies: Arc<Latencies>,
+}
 
 impl Batches {
     pub(super) fn start(schema: Arc<dyn Schema>) -> Self {
         let (sender, queue) = mpsc::channel(REQUESTS_MAX);
-        task::spawn(run(schema, queue));
-        Self(sender)
+        let latencies = Arc::<Latencies>::default();
+        task::spawn(run(schema, queue, latencies.clone()));
+        Self { sender, latencies }
+    }
+
+    /// Returns the time that each of the last statements has taken at least.
+    pub(super) fn latency(&self) -> Duration {
+        let latencies = *self.latencies.locked();
+        latencies.into_iter().fold(Duration::MAX, Duration::min)
     }
 
     /// Sends a request at once. After an error, its outcome is unknown.
@@ -48,7 +65,7 @@ impl Batches {
         let (reply, replied) = oneshot::channel();
         let due = Instant::now() + delay;
         let replied = timeout(REQUEST_TIMEOUT, async {
-            self.0
+            self.sender
                 .send(Waiting {
                     request,
                     due,
@@ -64,7 +81,11 @@ impl Batches {
     }
 }
 
-async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
+async fn run(
+    schema: Arc<dyn Schema>,
+    mut queue: mpsc::Receiver<Waiting>,
+    latencies: Arc<Latencies>,
+) {
     let mut highest = 0;
     while let Some(first) = queue.recv().await {
         let mut due = first.due;
@@ -79,14 +100,22 @@ async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
         if batch.is_empty() {
             continue;
         }
+
         let (requests, callers): (Vec<_>, Vec<_>) = batch
             .into_iter()
             .map(|call| (call.request, call.reply))
             .unzip();
+        let sent = Instant::now();
         let replies = match schema.exchange(requests, highest).await {
-            Ok(replies) => replies.into_iter().map(Ok).collect(),
+            Ok(replies) => {
+                let mut latencies = latencies.locked();
+                latencies.rotate_right(1);
+                latencies[0] = sent.elapsed();
+                replies.into_iter().map(Ok).collect()
+            }
             Err(error) => vec![Err(error); callers.len()],
         };
+
         for (caller, reply) in callers.into_iter().zip(replies) {
             highest = reply
                 .iter()
@@ -95,6 +124,9 @@ async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
                 .fold(highest, u64::max);
             // The caller may have given up.
             let _ = caller.send(reply);
+        }
+        if sent.elapsed() >= SLOW_STATEMENT {
+            sleep(PAUSE_FOR_RENEWALS).await;
         }
     }
 }

@@ -39,8 +39,6 @@ use crate::base::{AppConfig, AppError, ON_POSTGRES};
 
 /// The ID of the schema's owner. All replicas with access to the schema are one cluster.
 const CLUSTER_ID: &str = "replicas";
-/// The shortest time for which the row of a replica is valid. It is the default session.
-const TTL_MIN: Duration = Duration::from_millis(2800);
 /// The monitor can check rarely, because each renewal of the session also verifies the database.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
 
@@ -122,10 +120,7 @@ pub(super) async fn start(
             node
         }
     };
-    let ttl = config
-        .settings
-        .session
-        .map_or(TTL_MIN, |session| session.0.max(TTL_MIN));
+    let session = config.settings.session.map(|session| session.0);
     Ok(Foundation {
         replica: Some(Replica::new(
             name,
@@ -133,7 +128,7 @@ pub(super) async fn start(
             authority.clone(),
             schema,
             policy,
-            ttl,
+            session,
         )),
         node,
         authority: Arc::new(authority),

@@ -26,6 +26,8 @@ use crate::deployment::schema::Schema;
 use crate::protocol::replicas::{Row, Standing};
 
 const PREFIX: &str = "replica/";
+/// It is also the shortest time for which the row of a replica is valid.
+const DEFAULT_SESSION: Duration = Duration::from_millis(2800);
 /// Expired rows and leases are removed after this time.
 const RETENTION: Duration = Duration::from_secs(30);
 /// The time between two rounds of a replica that is joining or has news.
@@ -70,6 +72,7 @@ pub(in crate::deployment) struct Replica {
     schema: Arc<dyn Schema>,
     policy: ByDatabase,
     links: Links,
+    session: Duration,
     /// How long a row is valid.
     ttl: Duration,
     /// The revision of this replica's row.
@@ -87,8 +90,9 @@ impl Replica {
         authority: DatabaseAuthority,
         schema: Arc<dyn Schema>,
         policy: ByDatabase,
-        ttl: Duration,
+        session: Option<Duration>,
     ) -> Arc<Self> {
+        let session = session.unwrap_or(DEFAULT_SESSION);
         let replica = Arc::new(Self {
             component: format!("app/{app}/replicas"),
             node,
@@ -96,7 +100,8 @@ impl Replica {
             schema,
             policy,
             links: Links::default(),
-            ttl,
+            session,
+            ttl: session.max(DEFAULT_SESSION),
             revision: AtomicU64::new(0),
             cut_off: Mutex::default(),
             error: Mutex::default(),
@@ -327,6 +332,20 @@ impl Replica {
                 problem("this replica cannot register in its database").with_detail(error),
             );
         }
+
+        // The coordinator's lease must outlast two statements, and has three quarters of a session.
+        let latency = self.authority.batches.latency();
+        if latency > self.session / 3 {
+            let detail = format!(
+                "each statement takes {} ms, and the session of {:?} allows {} ms; speed up the \
+                 database, or raise the setting session to four times its latency",
+                latency.as_millis(),
+                self.session,
+                (self.session / 3).as_millis()
+            );
+            return Some(problem("the database is too slow to renew leases").with_detail(detail));
+        }
+
         match self.cut_off.locked().clone() {
             Some(detail) => {
                 Some(problem("the replicas cannot reach each other").with_detail(detail))

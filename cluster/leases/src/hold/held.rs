@@ -50,13 +50,17 @@ pub async fn hold(
     owner: impl Into<String>,
     ttl: Duration,
 ) -> Held {
+    let mut machine = Machine::new(ttl);
+    if lease.awaits_slow_requests() {
+        machine.await_slow_requests();
+    }
     let shared = Arc::new(Shared {
         lease,
         name: name.into(),
         owner: owner.into(),
         ttl: ttl.max(TTL_LEAST),
         start: Moment::now(),
-        machine: Mutex::new(Machine::new(ttl)),
+        machine: Mutex::new(machine),
         news: watch::Sender::new(()),
     });
     let mut log = Log::default();

@@ -72,10 +72,22 @@ enum Phase {
     Ended(End),
 }
 
+/// The times of a lease, each from the moment at which a request is sent.
+#[derive(Debug)]
+struct Timing {
+    first_timeout: Duration,
+    /// A later grant is renewed before it is used.
+    granted_within: Duration,
+    renew_after: Duration,
+    renewal_timeout: Duration,
+    usable: Duration,
+}
+
 /// The state of one lease for one holder.
 #[derive(Debug)]
 pub(super) struct Machine {
     ttl: Duration,
+    timing: Timing,
     phase: Phase,
     /// When the last request was sent. `kept_since` is the same for the last successful request.
     asked_at: Duration,
@@ -89,8 +101,18 @@ pub(super) struct Machine {
 impl Machine {
     /// Creates a machine that is waiting for the lease.
     pub(super) fn new(ttl: Duration) -> Self {
+        let ttl = ttl.max(TTL_LEAST);
+        let usable = ttl - ttl / 4;
         Self {
-            ttl: ttl.max(TTL_LEAST),
+            ttl,
+            timing: Timing {
+                // The first request may have to connect.
+                first_timeout: ttl / 2,
+                granted_within: usable,
+                renew_after: ttl / 3,
+                renewal_timeout: ttl / 3,
+                usable,
+            },
             phase: Phase::Waits,
             asked_at: Duration::ZERO,
             kept_since: Duration::ZERO,
@@ -100,14 +122,28 @@ impl Machine {
         }
     }
 
+    /// Keeps the lease while each request takes up to nearly half of the TTL.
+    pub(super) fn await_slow_requests(&mut self) {
+        let usable = self.ttl - self.ttl / 20;
+        self.timing = Timing {
+            first_timeout: usable,
+            granted_within: usable / 2,
+            renew_after: self.ttl / 4,
+            renewal_timeout: usable,
+            usable,
+        };
+    }
+
     /// Returns the next command.
     pub(super) fn next(&mut self, now: Duration) -> Next {
         let request_max = match self.phase {
             _ if self.is_done() => return Next::Done,
             _ if self.ask_again_at > now => return Next::Sleep(self.ask_again_at - now),
-            // The first request may have to connect.
-            Phase::Waits | Phase::Ended(_) => self.ttl / 2,
-            Phase::Holds(_) => (self.ttl / 3).min(self.ends_at().saturating_sub(now)),
+            Phase::Waits | Phase::Ended(_) => self.timing.first_timeout,
+            Phase::Holds(_) => self
+                .timing
+                .renewal_timeout
+                .min(self.ends_at().saturating_sub(now)),
         };
         self.asked_at = now;
         Next::Ask(request_max)
@@ -123,11 +159,11 @@ impl Machine {
         match (self.phase, answer) {
             (Phase::Ended(_), _) => Change::None,
             (Phase::Waits, Ok(token)) => {
-                if now < self.asked_at + self.usable() {
+                if now < self.asked_at + self.timing.granted_within {
                     self.keep(token);
                     Change::Began(token)
                 } else {
-                    // The grant has no usable time left. The next request renews it.
+                    // The grant has too little time left. The next request renews it.
                     Change::None
                 }
             }
@@ -176,7 +212,7 @@ impl Machine {
 
     /// Returns when the holder must start to stop its work, unless the lease is renewed first.
     pub(super) fn ends_at(&self) -> Duration {
-        self.kept_since + self.usable()
+        self.kept_since + self.timing.usable
     }
 
     /// Returns when another owner can acquire the lease, unless it is renewed first.
@@ -192,13 +228,9 @@ impl Machine {
         self.latest
     }
 
-    fn usable(&self) -> Duration {
-        self.ttl - self.ttl / 4
-    }
-
     fn keep(&mut self, token: Token) {
         self.phase = Phase::Holds(token);
         self.kept_since = self.asked_at;
-        self.ask_again_at = self.asked_at + self.ttl / 3;
+        self.ask_again_at = self.asked_at + self.timing.renew_after;
     }
 }

@@ -525,3 +525,38 @@ fn contradictory_settings_name_their_remedy() {
         assert!(error.contains(expected), "{settings}: {error}");
     }
 }
+
+#[test]
+fn replicas_serve_and_fail_over_while_each_statement_takes_900_ms() {
+    simulate_small(async || {
+        let mut cluster = start(3).await;
+        let database = cluster.database().unwrap();
+        for (round, millis) in (1..).zip([500, 700, 900]) {
+            database.set_latency(Duration::from_millis(millis));
+            sleep(10 * SECOND).await;
+            count_all(cluster.node(0), round).await;
+        }
+
+        cluster.kill(0);
+        sleep(30 * SECOND).await;
+        count_all(cluster.node(1), 4).await;
+        assert!(!problems(cluster.system(1)).contains("too slow"));
+    });
+}
+
+#[test]
+fn health_names_a_latency_that_the_session_does_not_allow() {
+    simulate_small(async || {
+        let cluster = start(1).await;
+        let database = cluster.database().unwrap();
+        database.set_latency(2 * SECOND);
+        sleep(10 * SECOND).await;
+        let health = format!("{:?}", cluster.system(0).health().read());
+        assert!(health.contains("each statement takes 200"), "{health}");
+        assert!(health.contains("raise the setting session"), "{health}");
+
+        database.set_latency(Duration::ZERO);
+        count_all(cluster.node(0), 1).await;
+        assert!(!problems(cluster.system(0)).contains("too slow"));
+    });
+}
