@@ -4,7 +4,8 @@ use std::error::Error as _;
 use std::future::poll_fn;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::task::Context;
 use std::time::Duration;
 
 use tokio::net::lookup_host;
@@ -18,10 +19,11 @@ use treewarden_base::task;
 
 use crate::address::{CONNECT_TIMEOUT, Server};
 use crate::error::has_transient_code;
+use crate::socket::{Peer, Socket};
 use crate::{Address, ConnectError, ConnectErrorKind, describe, passfile};
 
 /// Receives the payload of each notification of a connection.
-type Listener = Arc<dyn Fn(&str) + Send + Sync>;
+pub(crate) type Listener = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// Makes the next connection start with the following server, unless this attempt succeeds. The
 /// caller's timeout can end an attempt, so a silent server must not stay first in that case either.
@@ -60,6 +62,13 @@ impl Address {
     ///
     /// Returns an error if no server accepts the connection.
     pub async fn connect_with(&self, listener: Option<Listener>) -> Result<Client, ConnectError> {
+        Ok(self.open(listener).await?.0)
+    }
+
+    pub(crate) async fn open(
+        &self,
+        listener: Option<Listener>,
+    ) -> Result<(Client, Socket), ConnectError> {
         let tls = self.tls.connector().map_err(|text| ConnectError {
             kind: ConnectErrorKind::Certificate,
             text,
@@ -70,6 +79,7 @@ impl Address {
         } else {
             servers.rotate_left(self.first_server.load(Relaxed));
         }
+
         let mut kind = ConnectErrorKind::Other;
         let mut causes = Vec::new();
         for (index, server) in servers {
@@ -110,7 +120,7 @@ impl Address {
         tls: &MakeRustlsConnect,
         listener: &Option<Listener>,
         failures: &mut Vec<ConnectError>,
-    ) -> Option<Client> {
+    ) -> Option<(Client, Socket)> {
         let limit = self.connect_timeout();
         let transient = |cause: &dyn std::fmt::Display| ConnectError {
             kind: ConnectErrorKind::Transient,
@@ -121,6 +131,7 @@ impl Address {
                 "no response within {limit:?} (connect_timeout)"
             ))
         };
+
         let mut ips = vec![server.ip];
         if server.ip.is_none() && !server.is_socket() {
             ips.clear();
@@ -130,6 +141,7 @@ impl Address {
                 Err(_) => failures.push(silence()),
             }
         }
+
         let modes = if server.is_socket() {
             &[SslMode::Disable]
         } else {
@@ -137,12 +149,17 @@ impl Address {
         };
         for ip in ips {
             let mut config = self.config_for(server);
-            if let Some(ip) = ip {
-                config.hostaddr(ip);
-            }
+            let peer = match ip {
+                Some(ip) => {
+                    config.hostaddr(ip);
+                    Peer::Tcp((ip, server.port).into())
+                }
+                None => Peer::Unix(format!("{}/.s.PGSQL.{}", server.host, server.port)),
+            };
             let attempt = async {
                 for &mode in modes {
-                    let error = match open(config.ssl_mode(mode), tls, listener.clone()).await {
+                    let opening = open(config.ssl_mode(mode), peer.clone(), tls, listener.clone());
+                    let error = match opening.await {
                         Ok(client) => return Some(client),
                         Err(error) => error,
                     };
@@ -263,13 +280,21 @@ impl Address {
 
 async fn open(
     config: &Config,
+    peer: Peer,
     tls: &MakeRustlsConnect,
     listener: Option<Listener>,
-) -> Result<Client, Error> {
+) -> Result<(Client, Socket), Error> {
     let (client, mut connection) = config.connect(tls.clone()).await?;
+    let activity = Arc::<AtomicU64>::default();
+    let polls = activity.clone();
+    let mut poll = move |cx: &mut Context<'_>| {
+        polls.fetch_add(1, Relaxed);
+        connection.poll_message(cx)
+    };
+
     // Pending requests fail when this task ends, so their callers report the error.
-    task::spawn(async move {
-        while let Some(message) = poll_fn(|cx| connection.poll_message(cx)).await {
+    let task = task::spawn(async move {
+        while let Some(message) = poll_fn(&mut poll).await {
             match message {
                 // Only this warning distinguishes the commit from a replicated one. Its text
                 // depends on the server's language.
@@ -293,7 +318,14 @@ async fn open(
             }
         }
     });
-    Ok(client)
+
+    let socket = Socket {
+        peer,
+        task: task.abort_handle(),
+        activity,
+        unfinished: AtomicUsize::new(0),
+    };
+    Ok((client, socket))
 }
 
 /// Returns whether the same server could accept the connection with the opposite TLS choice.

@@ -16,7 +16,10 @@ mod connect;
 mod error;
 mod parameters;
 mod passfile;
+#[doc(hidden)]
+pub mod pool;
 mod route;
+mod socket;
 #[cfg(all(test, unix))]
 mod tests;
 mod tls;

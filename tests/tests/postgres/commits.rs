@@ -396,3 +396,53 @@ async fn caller_that_blocks_the_only_worker_gets_its_commit() {
     });
     soon(blocking).await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn commit_without_a_response_is_written_once_on_a_new_connection() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let check = async |schema, cuts: &[Cut]| {
+        let proxy = Proxy::to(server.port);
+        let process = Process::new(server.trusted_url_at(proxy.port), schema);
+        let stores = ranges(&process, 1, 3).await;
+        let journals = held(&stores).await;
+        // A statement is prepared at its first use, and the first one also creates the journal.
+        for payload in [b"1", b"2"] {
+            write(&stores[0], payload).await.unwrap();
+        }
+
+        cuts.iter().for_each(|cut| proxy.cut(*cut));
+        soon(write(&stores[0], b"3")).await.unwrap();
+        assert_ne!(proxy.broken.load(Relaxed), 0);
+        assert_eq!(payloads(&journals[0]), [b"1", b"2", b"3"]);
+    };
+    // On a slow network, each attempt is silent for longer than the first limit.
+    let slow_network = [Cut::Delayed(std::time::Duration::from_millis(4500)); 100];
+    tokio::join!(
+        check("commit_silent", &[Cut::Silent]),
+        check("commit_unfinished", &[Cut::Unfinished]),
+        check("commit_delayed", &slow_network),
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_commit_does_not_hold_up_other_stores_after_a_burst() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let schema = "commit_overdue";
+    let stores = ranges(&Stall::process(server, schema), 20, 3).await;
+    let _journals = held(&stores).await;
+    // Only the first store creates a journal during the stall.
+    let burst = || write_all(stores[1..].iter().map(|store| write(store, b"")));
+    burst().await;
+    let stall = Stall::at(server, schema, "AFTER INSERT ON store_journal", "ROW");
+    let slow = write(&stores[0], b"");
+    stall.until_stopped(1).await;
+
+    burst().await;
+    soon(write(&stores[1], b"")).await.unwrap();
+    drop(stall);
+    soon(slow).await.unwrap();
+}

@@ -3,6 +3,7 @@
 mod actors;
 mod command;
 mod commits;
+mod connections;
 mod copies;
 mod damage;
 mod format1;

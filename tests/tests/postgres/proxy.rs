@@ -34,6 +34,12 @@ pub(crate) enum Cut {
     Before,
     /// The server executes the request, but the client gets no response.
     After,
+    /// The server never gets the request, and both ends stay open.
+    Silent,
+    /// The same, but only the final message `Sync` is lost, so the statement keeps its locks.
+    Unfinished,
+    /// The server gets the request after this time.
+    Delayed(Duration),
 }
 
 impl Proxy {
@@ -116,9 +122,15 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
             } else {
                 None
             };
-            if cut.is_some() {
-                proxy.broken.fetch_add(1, Ordering::Relaxed);
-                let _ = client.shutdown(Shutdown::Both);
+            proxy
+                .broken
+                .fetch_add(cut.is_some().into(), Ordering::Relaxed);
+            match cut {
+                None => {}
+                Some(Cut::Before | Cut::After) => drop(client.shutdown(Shutdown::Both)),
+                Some(Cut::Silent) => return,
+                Some(Cut::Unfinished) => return drop((&*server).write_all(&request[..read - 5])),
+                Some(Cut::Delayed(delay)) => thread::sleep(delay),
             }
             if matches!(cut, Some(Cut::Before)) || (&*server).write_all(request).is_err() {
                 break;

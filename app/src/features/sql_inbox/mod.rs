@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 use treewarden_base::random::fresh_seed;
+use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, TaskContext};
 
@@ -25,7 +26,6 @@ use self::monitor::Task;
 use self::schema::Inbox;
 use crate::base::{AppError, Range};
 use crate::deployment::{StartOrder, Wiring};
-use crate::features::read_models::postgres::Pool;
 use crate::protocol::sql_inbox::SERVICE;
 
 /// The connections of a process, apart from the watcher's. Read models cannot take them.
@@ -41,11 +41,12 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 #[inline]
 pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSender, AppError> {
     let sender = settings.sender()?;
+    let address = settings.target.0.address().clone();
     let inbox = Arc::new(Inbox {
         app: wiring.shared.name.clone(),
         schema: format!("\"{}\"", settings.schema),
         process: fresh_seed().cast_signed(),
-        pool: Pool::new(settings.target.0.address().clone(), CONNECTIONS),
+        pool: Pool::new(address, CONNECTIONS, Purpose::Statements).share(),
         commands: settings.commands,
         monitor: monitor::register(&wiring.shared),
     });

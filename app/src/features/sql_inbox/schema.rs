@@ -6,21 +6,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use deadpool::managed::Object;
-use futures_util::future::BoxFuture;
 use serde_json::Value;
 use tokio::time::timeout;
 use tokio_postgres::Transaction;
 use tokio_postgres::types::Type;
+use treewarden_postgres::pool::{Share, Work};
 use treewarden_runtime::Failure;
 
 use super::commands::Exposed;
 use super::monitor::Monitor;
-use crate::features::read_models::postgres::{Connection, Pool, begin};
 
 /// The number of lanes, which `inbox.sql` has too.
 pub(super) const LANES: u16 = 16;
-/// After this time, a connection counts as lost.
+/// After this time, a statement is cancelled.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 /// The key of the advisory lock that serializes registrations: "twrdinbx" in ASCII.
 const REGISTER_LOCK: i64 = 0x7477_7264_696e_6278;
@@ -31,38 +29,18 @@ pub(super) struct Inbox {
     pub(super) schema: String,
     /// A random number that identifies this process in `inbox_command`.
     pub(super) process: i64,
-    pub(super) pool: Pool,
+    pub(super) pool: Share,
     pub(super) commands: Vec<Exposed>,
     pub(super) monitor: Arc<Monitor>,
 }
 
-/// A connection that is closed unless its work succeeds, because it may never respond again.
-struct InUse(Option<Connection>);
-
-impl Drop for InUse {
-    fn drop(&mut self) {
-        drop(self.0.take().map(Object::take));
-    }
-}
-
-/// The work of one transaction. The second lifetime lets it borrow from its caller.
-pub(super) type Work<'t, T> = BoxFuture<'t, Result<T, Failure>>;
-
 impl Inbox {
     /// Runs `work` in a transaction, and commits it.
-    pub(super) async fn transact<'a, T>(
+    pub(super) async fn transact<'a, T: Send>(
         &'a self,
-        work: impl for<'t> FnOnce(&'t Transaction<'t>, &'t &'a ()) -> Work<'t, T>,
+        work: impl for<'t> FnOnce(&'t Transaction<'t>, &'t &'a ()) -> Work<'t, T, Failure> + Send,
     ) -> Result<T, Failure> {
-        let transacting = async {
-            let mut in_use = InUse(None);
-            let connection = in_use.0.insert(self.pool.get().await?);
-            let transaction = begin(connection).await?;
-            let output = work(&transaction, &&()).await?;
-            transaction.commit().await?;
-            drop(in_use.0.take());
-            Ok(output)
-        };
+        let transacting = async { self.pool.get().await?.transact(work).await };
         let late = |_| Failure::msg(format!("a transaction has not ended within {TIMEOUT:?}"));
         timeout(TIMEOUT, transacting).await.map_err(late)?
     }

@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Client;
 use treewarden_base::backoff::grown;
 use treewarden_base::join::join_all;
+use treewarden_postgres::pool::{Pool, Purpose, Share};
 use treewarden_runtime::Failure;
 
 use super::monitor::{Polled, Task};
@@ -52,10 +53,14 @@ pub(super) async fn run(shared: &Shared, inbox: &Inbox) {
     let signals = Arc::<Signals>::default();
     let lanes = (0..LANES).zip(&signals.lanes);
     let lanes = join_all(lanes.map(|(lane, wake)| drive(shared, inbox, lane, wake)));
+
+    let notified = signals.clone();
+    let purpose = Purpose::Notifications(Arc::new(move |payload: &str| notified.notify(payload)));
+    let pool = Pool::new(inbox.pool.pool().address().clone(), 1, purpose).share();
     let polls = async {
         let mut failures = 0;
         loop {
-            let Err(error) = watch(inbox, &signals, &mut failures).await;
+            let Err(error) = watch(inbox, &pool, &signals, &mut failures).await;
             inbox.monitor.note(Task::Poll, Some(&error));
             failures += 1;
             sleep(grown(RETRY.0, RETRY.1, 2.0, failures)).await;
@@ -104,14 +109,20 @@ async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
 /// Polls on one connection until that fails.
 async fn watch(
     inbox: &Inbox,
-    signals: &Arc<Signals>,
+    pool: &Share,
+    signals: &Signals,
     failures: &mut u32,
 ) -> Result<std::convert::Infallible, Failure> {
     // The database may have been restored to a time before the tables.
     inbox.register().await?;
-    let (client, interval) = timeout(TIMEOUT, connect(inbox, signals.clone())).await??;
+    let client = timeout(TIMEOUT, pool.get()).await??;
+    // This function returns only after a failure, and the next call needs a new connection.
+    client.replace_all();
+    let interval = client.watch(listen(inbox, &client)).await??;
+
     loop {
-        let next = timeout(TIMEOUT, poll(inbox, &client, signals)).await??;
+        let polling = async { client.watch(poll(inbox, &client, signals)).await? };
+        let next = timeout(TIMEOUT, polling).await??;
         inbox.monitor.note(Task::Poll, None);
         *failures = 0;
         sleep(POLL_MIN).await;
@@ -120,10 +131,8 @@ async fn watch(
     }
 }
 
-/// Returns a connection, and the pause between its polls.
-async fn connect(inbox: &Inbox, signals: Arc<Signals>) -> Result<(Client, Duration), Failure> {
-    let listener = Arc::new(move |payload: &str| signals.notify(payload));
-    let client = inbox.pool.address().connect_with(Some(listener)).await?;
+/// Subscribes to the notifications if possible, and returns the pause between two polls.
+async fn listen(inbox: &Inbox, client: &Client) -> Result<Duration, Failure> {
     // Behind a pooler, `LISTEN` would stay on a connection that others use. The server then has not
     // received this setting in the startup message.
     let source = "SELECT source = 'client' FROM pg_settings WHERE name = 'client_encoding'";
@@ -132,7 +141,7 @@ async fn connect(inbox: &Inbox, signals: Arc<Signals>) -> Result<(Client, Durati
         .await?
         .try_get::<_, bool>(0)?
     {
-        return Ok((client, POLL_POOLED));
+        return Ok(POLL_POOLED);
     }
     // The channel has the name of the schema, including its quotes.
     let channel = inbox.schema.replace('"', "\"\"");
@@ -140,7 +149,7 @@ async fn connect(inbox: &Inbox, signals: Arc<Signals>) -> Result<(Client, Durati
     let listen =
         format!("LISTEN \"{channel}\"; SET default_transaction_isolation = 'read committed'");
     client.batch_execute(&listen).await?;
-    Ok((client, POLL_LISTENING))
+    Ok(POLL_LISTENING)
 }
 
 /// Wakes the lanes that have rows, and returns the time until the next row is due.
@@ -149,7 +158,8 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
     let select = format!(
         "SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead LIMIT {DEAD_MAX}) AS dead),
             lanes.lane::text, due_at <= now(),
-            extract(epoch FROM greatest(due_at, sent_at) - now())::float8, error
+            extract(epoch FROM greatest(due_at, sent_at) - now())::float8, error,
+            current_setting('transaction_read_only') = 'on'
         FROM generate_series(0, {LANES} - 1) AS lanes (lane) LEFT JOIN LATERAL (
             SELECT due_at, sent_at, error FROM {schema}.inbox
             WHERE lane = lanes.lane ORDER BY due_at, id LIMIT 1
@@ -158,6 +168,9 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
     let mut polled = Polled::default();
     let mut next = Duration::MAX;
     for row in client.query_typed(&select, &[]).await? {
+        if row.try_get(5)? {
+            return Err(Failure::msg("the server has become read-only"));
+        }
         polled.dead_letters = row.try_get(0)?;
         let Some(is_due) = row.try_get::<_, Option<bool>>(2)? else {
             continue;

@@ -1,22 +1,26 @@
-//! A connection that reconnects, and the classification of errors.
+//! The connection that all requests share, and the classification of errors.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use tokio::sync::Mutex;
+use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client, Error};
 use treewarden_base::task;
+use treewarden_postgres::pool::{Connection, Pool, PoolError, Purpose};
 use treewarden_postgres::{Address, ConnectErrorKind, describe, ends_session, is_transient};
 
 use super::statements::Statements;
 use crate::provider::Failure;
 
+/// One connection is in use. The others have statements that have timed out, but not yet ended.
+const CONNECTIONS: usize = 4;
+
 /// One connection, on which concurrent requests are pipelined.
 #[derive(Debug)]
 pub(super) struct Link {
-    address: Arc<Address>,
-    client: Arc<Mutex<Option<Arc<Client>>>>,
+    pool: Pool,
+    client: Arc<Mutex<Option<Arc<Connection>>>>,
     /// Until the server has been reached, a wrong address is more likely than an outage.
     has_connected: AtomicBool,
 }
@@ -24,7 +28,7 @@ pub(super) struct Link {
 impl Link {
     pub(super) fn new(address: Address) -> Self {
         Self {
-            address: Arc::new(address),
+            pool: Pool::new(address, CONNECTIONS, Purpose::Statements),
             client: Arc::default(),
             has_connected: AtomicBool::new(false),
         }
@@ -33,18 +37,20 @@ impl Link {
     /// Returns the connection, and reconnects if it was lost.
     ///
     /// Connecting can outlast the caller's timeout. It continues in a task, for the next caller.
-    pub(super) async fn client(&self) -> Result<Arc<Client>, Failure> {
+    pub(super) async fn client(&self) -> Result<Arc<Connection>, Failure> {
         // While one caller connects, the others wait for the same connection.
         let mut current = self.client.clone().lock_owned().await;
         if let Some(client) = current.as_ref().filter(|client| !client.is_closed()) {
             return Ok(client.clone());
         }
-        let address = self.address.clone();
+
+        *current = None;
+        let pool = self.pool.clone();
         let connecting = task::spawn(async move {
-            let connected = address.connect().await;
+            let connected = pool.get().await;
             connected.map(|client| current.insert(Arc::new(client)).clone())
         });
-        let place = self.address.place();
+        let place = self.pool.address().place();
         match connecting.await {
             Ok(Ok(client)) => {
                 self.has_connected.store(true, Relaxed);
@@ -52,8 +58,8 @@ impl Link {
             }
             Ok(Err(error)) => {
                 let why = format!("{place}: {error}");
-                let is_outage =
-                    error.kind() == ConnectErrorKind::Transient || self.has_connected.load(Relaxed);
+                let is_refused = matches!(error, PoolError::Connect(error) if error.kind() != ConnectErrorKind::Transient);
+                let is_outage = !is_refused || self.has_connected.load(Relaxed);
                 Err(if is_outage {
                     Failure::passing(why)
                 } else {
@@ -67,14 +73,15 @@ impl Link {
     }
 
     /// Discards a connection after a request on it has timed out.
-    pub(super) async fn timed_out(&self, client: &Arc<Client>) -> Failure {
+    pub(super) async fn timed_out(&self, client: &Arc<Connection>) -> Failure {
         self.forget(client).await;
-        let place = self.address.place();
+        let place = self.pool.address().place();
         Failure::passing(format!("{place}: the request timed out"))
     }
 
     /// Discards a connection. The next one may reach another server.
-    async fn forget(&self, client: &Arc<Client>) {
+    async fn forget(&self, client: &Arc<Connection>) {
+        client.replace_all();
         let mut current = self.client.lock().await;
         current.take_if(|current| Arc::ptr_eq(current, client));
     }
@@ -82,7 +89,7 @@ impl Link {
     /// Classifies an error. Creates missing tables, and reconnects after a transient error.
     pub(super) async fn failed(
         &self,
-        client: &Arc<Client>,
+        client: &Arc<Connection>,
         error: &Error,
         statements: &Statements,
     ) -> Failure {
@@ -90,7 +97,10 @@ impl Link {
             .iter()
             .any(|code| error.code() == Some(code));
         if is_missing {
-            return match client.batch_execute(&statements.setup).await {
+            let Ok(created) = client.watch(client.batch_execute(&statements.setup)).await else {
+                return self.timed_out(client).await;
+            };
+            return match created {
                 Ok(()) => Failure::passing("the lease table was missing and has been created"),
                 // Another client is creating them at the same time.
                 Err(error) if is_duplicate(&error) => Failure::passing(describe(&error)),
@@ -105,7 +115,7 @@ impl Link {
     }
 
     fn explain(&self, error: &Error) -> Failure {
-        let why = format!("{}: {}", self.address.place(), describe(error));
+        let why = format!("{}: {}", self.pool.address().place(), describe(error));
         match error.code().map(SqlState::code) {
             Some("42501") => Failure::Lasting(format!(
                 "{why}; the role may not use or create the lease table, so an administrator must \

@@ -45,6 +45,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 use treewarden_base::lease::Token;
+use treewarden_postgres::pool::{Abandoned, Connection};
 use treewarden_postgres::{Address, AddressError};
 
 use crate::provider::{Ask, Failure, Provider, RELEASE_EACH, Server, impl_lease};
@@ -144,7 +145,7 @@ impl Server for Rows {
                 None => statements.keep(&client, ask).await,
             }
         };
-        match timeout(ask.time_each(), done).await {
+        match within(ask.time_each(), &client, done).await {
             Ok(Ok(Some(token))) => Ok(token),
             Ok(Ok(None)) => Err(Failure::Held),
             Err(_) => Err(self.link.timed_out(&client).await),
@@ -160,12 +161,22 @@ impl Server for Rows {
     async fn release(&self, name: &str, owner: &str, token: Token) -> Result<(), Failure> {
         let client = self.link.client().await?;
         let released = self.statements.release(&client, name, owner, token);
-        match timeout(RELEASE_EACH, released).await {
+        match within(RELEASE_EACH, &client, released).await {
             Ok(Ok(())) => Ok(()),
             Err(_) => Err(self.link.timed_out(&client).await),
             Ok(Err(error)) => Err(self.link.failed(&client, &error, &self.statements).await),
         }
     }
+}
+
+/// Runs statements with a timeout.
+async fn within<T>(
+    limit: Duration,
+    client: &Connection,
+    statements: impl Future<Output = T> + Send,
+) -> Result<T, Abandoned> {
+    let watched = timeout(limit, client.watch(statements)).await;
+    watched.unwrap_or(Err(Abandoned))
 }
 
 /// Converts a TTL to microseconds, rounding up.

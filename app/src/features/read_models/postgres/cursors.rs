@@ -8,7 +8,7 @@
 
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
-use tokio_postgres::{Client, Error, IsolationLevel, Row, Transaction};
+use tokio_postgres::{Client, Error, Row, Transaction};
 use treewarden_base::sorted::SortedMap;
 
 use crate::base::Range;
@@ -57,16 +57,6 @@ impl Saved {
             cursor: row.try_get(4)?,
         })
     }
-}
-
-/// Starts a transaction. The server ends it if this process is paused while it holds a lock.
-pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>, Error> {
-    let builder = client.build_transaction();
-    let builder = builder.isolation_level(IsolationLevel::ReadCommitted);
-    let transaction = builder.start().await?;
-    let limit = "SET LOCAL idle_in_transaction_session_timeout = '20s'";
-    transaction.batch_execute(limit).await?;
-    Ok(transaction)
 }
 
 impl Cursors {

@@ -1,7 +1,6 @@
 //! Read models in the user's PostgreSQL tables.
 
 mod cursors;
-mod pool;
 mod projection;
 mod writer;
 
@@ -12,12 +11,11 @@ use tokio_postgres::Transaction;
 use treewarden_persistence::Store;
 use treewarden_persistence::follow::{Change, Followed};
 use treewarden_postgres::Address;
+use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
 
 use self::cursors::Cursors;
-pub(crate) use self::cursors::begin;
-pub(crate) use self::pool::{Connection, Pool};
 use self::projection::{Database, PostgresPart, watch_cursors};
 pub(super) use self::writer::{Sweep, Writer};
 use super::change::EntityChange;
@@ -157,6 +155,10 @@ impl<M: PostgresReadModel> Writer for Custom<M> {
 }
 
 /// A bounded pool of connections to the database of read models. Clones share the pool.
+///
+/// It is separate from the pool of the stores, so a slow read model cannot delay a commit. If several
+/// read models share two or more connections, none of them takes all. While a statement is silent
+/// for over three seconds, one more connection checks whether the server is working on it.
 #[derive(Clone)]
 #[cfg(feature = "postgres")]
 pub struct PostgresTarget(pub(crate) Pool);
@@ -182,7 +184,7 @@ impl PostgresTarget {
             return Err(AppError::invalid(error));
         }
         let address = Address::parse(url).map_err(AppError::invalid)?;
-        Ok(Self(Pool::new(address, connections)))
+        Ok(Self(Pool::new(address, connections, Purpose::Statements)))
     }
 }
 
@@ -222,7 +224,7 @@ impl ReadModels {
                 version: options.version.into(),
                 stores: wiring.shared.profile.layout.homes().count() as i32,
             },
-            pool: target.0.clone(),
+            pool: target.0.share(),
             writer,
         });
         let shared = database.clone();

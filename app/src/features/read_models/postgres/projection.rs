@@ -8,15 +8,16 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
+use tokio_postgres::Transaction;
 use treewarden_base::join::join_all;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
 use treewarden_persistence::{Expected, NewEvent, Store};
+use treewarden_postgres::pool::Share;
 use treewarden_runtime::Failure;
 
-use super::cursors::{Cursors, Saved, begin};
-use super::pool::Pool;
+use super::cursors::{Cursors, Saved};
 use super::writer::{Sweep, Writer};
 use crate::base::{Range, Ranges};
 use crate::features::read_models::parts::{Parts, Target};
@@ -28,8 +29,18 @@ const HAS_RESUMED: &str = "a projection resumes or resets before it handles even
 
 pub(super) struct Database<W> {
     pub(super) cursors: Cursors,
-    pub(super) pool: Pool,
+    pub(super) pool: Share,
     pub(super) writer: W,
+}
+
+impl<W: Writer> Database<W> {
+    /// Locks the row of a store, and fails if another process has changed it.
+    async fn lock(&self, transaction: &Transaction<'_>, saved: &Saved) -> Result<(), Failure> {
+        if !self.cursors.lock(transaction, saved).await? {
+            return Err(FollowError::CursorChanged.into());
+        }
+        Ok(())
+    }
 }
 
 pub(super) struct PostgresPart<W> {
@@ -94,15 +105,13 @@ impl<W: Writer> PostgresPart<W> {
         });
         while let Some(sweep) = next {
             let mut client = database.pool.get().await?;
-            let transaction = begin(&mut client).await?;
-            if !database.cursors.lock(&transaction, &saved).await? {
-                return Err(FollowError::CursorChanged.into());
-            }
-            next = database
-                .writer
-                .sweep(&transaction, &self.store, sweep)
-                .await?;
-            transaction.commit().await?;
+            let sweeping = client.transact(|transaction, _| {
+                Box::pin(async {
+                    database.lock(transaction, &saved).await?;
+                    database.writer.sweep(transaction, &self.store, sweep).await
+                })
+            });
+            next = sweeping.await?;
         }
         Ok(())
     }
@@ -127,7 +136,9 @@ impl<W: Writer> Target for PostgresPart<W> {
     async fn has_changed(&self) -> Result<bool, Failure> {
         let client = self.database.pool.get().await?;
         let before = self.saved();
-        let found = self.database.cursors.load(&client, self.home).await?;
+        let found = client
+            .watch(self.database.cursors.load(&client, self.home))
+            .await??;
         Ok(self.differs(before, found.as_ref()))
     }
 }
@@ -138,7 +149,10 @@ impl<W: Writer> Projection for PostgresProjection<W> {
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
         let Database { cursors, pool, .. } = &*self.part.database;
-        let saved = cursors.load(&*pool.get().await?, self.part.home).await?;
+        let client = pool.get().await?;
+        let saved = client
+            .watch(cursors.load(&client, self.part.home))
+            .await??;
         self.generation = saved.as_ref().map(|saved| saved.generation);
         let saved = check(cursors, self.part.home, saved)?;
         let cursor = saved.cursor.parse()?;
@@ -162,21 +176,27 @@ impl<W: Writer> Projection for PostgresProjection<W> {
             generation: requested.flatten().unwrap_or(fresh_seed().cast_signed()),
             cursor: Cursor::start().to_string(),
         };
+
         let mut client = database.pool.get().await?;
-        let transaction = begin(&mut client).await?;
-        // Many stores have the same reason to reset, and only the first one does.
-        let current = database.cursors.lock_for_reset(&transaction).await?;
-        if current == Some(first.generation) {
-            return Ok(());
-        }
-        if !is_requested && current != self.generation {
-            return Err(FollowError::CursorChanged.into());
-        }
-        database.cursors.delete_all(&transaction).await?;
-        database.writer.reset(&transaction).await?;
-        database.cursors.insert_all(&transaction, &first).await?;
-        transaction.commit().await?;
-        *part.saved.locked() = Some(first);
+        let resetting = client.transact(|transaction, _| {
+            Box::pin(async {
+                // Many stores have the same reason to reset, and only the first one does.
+                let current = database.cursors.lock_for_reset(transaction).await?;
+                if current == Some(first.generation) {
+                    return Ok(None);
+                }
+                if !is_requested && current != self.generation {
+                    return Err(Failure::from(FollowError::CursorChanged));
+                }
+
+                database.cursors.delete_all(transaction).await?;
+                database.writer.reset(transaction).await?;
+                database.cursors.insert_all(transaction, &first).await?;
+                Ok(Some(first))
+            })
+        });
+        let saved = resetting.await?;
+        *part.saved.locked() = saved;
         Ok(())
     }
 
@@ -193,16 +213,20 @@ impl<W: Writer> Projection for PostgresProjection<W> {
         let batch = database.writer.prepare(&self.cache, store, events).await?;
         let saved = self.part.saved.locked().take();
         let mut saved = saved.expect(HAS_RESUMED);
+
         let mut client = database.pool.get().await?;
-        let transaction = begin(&mut client).await?;
-        if !database.cursors.lock(&transaction, &saved).await? {
-            return Err(FollowError::CursorChanged.into());
-        }
-        database.writer.write(&transaction, batch).await?;
-        // This fails if the handler has ignored an SQL error. The commit would roll back silently.
-        saved.cursor = cursor.to_string();
-        database.cursors.save(&transaction, &saved).await?;
-        transaction.commit().await?;
+        let writing = client.transact(|transaction, _| {
+            Box::pin(async move {
+                database.lock(transaction, &saved).await?;
+                database.writer.write(transaction, batch).await?;
+                // This fails if the handler has ignored an SQL error. The commit would roll back
+                // silently.
+                saved.cursor = cursor.to_string();
+                database.cursors.save(transaction, &saved).await?;
+                Ok::<_, Failure>(saved)
+            })
+        });
+        let saved = writing.await?;
         *self.part.saved.locked() = Some(saved);
         Ok(())
     }
@@ -248,7 +272,7 @@ pub(super) async fn watch_cursors<W>(
         let client = database.pool.get().await?;
         let parts = parts.all();
         let before: Vec<_> = parts.iter().map(|part| part.target.saved()).collect();
-        let found = database.cursors.load_all(&client).await?;
+        let found = client.watch(database.cursors.load_all(&client)).await??;
         drop(client);
         let mut resuming = Vec::new();
         for (part, before) in parts.iter().zip(before) {

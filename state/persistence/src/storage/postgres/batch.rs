@@ -20,13 +20,13 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 use treewarden_base::task::erased;
 use treewarden_postgres::SHOW_WARNINGS;
+use treewarden_postgres::pool::Parameter;
 
 use super::failure::Failure;
 use super::operations::Chunks;
 use super::pool::{Connection, Pool};
 use super::schema::Schema;
 use super::service::GUARD_SETTING;
-use super::session::Parameter;
 use crate::storage::StorageErrorKind::Failed;
 
 pub(super) const CALLS_MAX: usize = 256;
@@ -311,7 +311,7 @@ pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec
     if matches!(calls[0].function, Function::ReadRows)
         && arrays.len() == 1 + calls[0].arguments.len()
     {
-        return client.query_prepared(&statement, &parameters).await;
+        return Ok(client.query_prepared(&statement, &parameters).await?);
     }
     Ok(client.query_typed(&statement, &parameters).await?)
 }

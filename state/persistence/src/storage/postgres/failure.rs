@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use tokio_postgres::error::SqlState;
+use treewarden_postgres::pool::{Abandoned, PoolError};
 use treewarden_postgres::{ConnectError, ConnectErrorKind, describe, is_transient};
 
 use super::service::GUARD_SETTING;
@@ -18,7 +19,7 @@ pub(super) enum Failure {
     Connect(ConnectError),
     /// No connection became ready, for this reason.
     Unready(String),
-    /// The request was sent to a server that was replaced since, or into an interrupted network.
+    /// The request was sent, but will get no response.
     Abandoned,
     /// Another transaction has locked the store, and nothing was changed.
     Locked,
@@ -35,6 +36,16 @@ pub(super) enum Failure {
 impl From<tokio_postgres::Error> for Failure {
     fn from(error: tokio_postgres::Error) -> Self {
         Self::Server(Arc::new(error))
+    }
+}
+
+impl From<PoolError> for Failure {
+    fn from(error: PoolError) -> Self {
+        match error {
+            PoolError::Connect(error) => Self::Connect(error),
+            PoolError::Unready(text) => Self::Unready(text),
+            PoolError::Unsuitable(text) => Self::Found(StorageErrorKind::Failed, text),
+        }
     }
 }
 
@@ -177,9 +188,7 @@ impl Failure {
                 "the database was restarted or replaced".into()
             }
             Self::Unready(text) => text.clone(),
-            Self::Abandoned => {
-                "the server does not respond, and was replaced or unreachable".into()
-            }
+            Self::Abandoned => Abandoned.to_string(),
             Self::Locked => "another transaction has locked the store; see pg_locks".into(),
             Self::Connect(error) => error.to_string(),
             Self::Server(error) => describe(error),

@@ -10,11 +10,11 @@ use futures_util::future::BoxFuture;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::Row;
 use treewarden_base::task;
+use treewarden_postgres::pool::SLOW;
 
 use super::batch::{Call, Function};
 use super::cache::Cache;
 use super::failure::Failure;
-use super::pool::SLOW;
 use super::schema::{Layout, Schema};
 use super::server::Server;
 use super::service::{Guard, Member};
@@ -152,7 +152,7 @@ impl Link {
                 }
                 Err(failure) => failure,
             };
-            if !failure.is_unconnected() || pool.is_connected() {
+            if !failure.is_unconnected() || pool.connections.is_connected() {
                 self.has_answered.store(true, Relaxed);
             }
             if failure.is_outdated() && outdated < OUTDATED_MAX {
@@ -169,7 +169,8 @@ impl Link {
                 is_again |= !failure.is_unconnected();
                 pool.report_unavailable(&failure, timeout);
             } else if waited >= SLOW {
-                pool.report_slow(waited, &format!("{}: {}", self.place(), failure.text()));
+                pool.connections
+                    .report_slow(waited, &format!("{}: {}", self.place(), failure.text()));
             }
             if failure.is_locked() {
                 locked_since.get_or_insert_with(Instant::now);

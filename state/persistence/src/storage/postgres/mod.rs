@@ -7,7 +7,7 @@
 //! - An append takes one round trip, which it shares with other stores. It checks that this writer
 //!   is not fenced, and that the file ends at the offset of the append.
 //! - Changes are idempotent, so one whose connection breaks is sent again.
-//! - Only a direct connection has a `session`, so a pooler may use another connection for each
+//! - Only a direct connection has a session, so a pooler may use another connection for each
 //!   transaction.
 //!
 //! A request passes through `writing` or `reading`, `operations`, the retries in `link`, `format2`
@@ -30,7 +30,6 @@ mod rows;
 mod schema;
 mod server;
 mod service;
-mod session;
 mod writing;
 
 use std::fmt;
@@ -146,6 +145,7 @@ impl Postgres {
     }
 
     /// Sets the maximum number of connections in the pool, from 1 to 1,000. The default is 10.
+    /// While a statement is silent for over three seconds, one more connection probes the server.
     ///
     /// Storages share a pool only if they have the same URL, maximum and
     /// [`idle_timeout`](Self::idle_timeout), so give all of them the same values.

@@ -54,9 +54,10 @@ impl Server {
             Failure::found(Failed, text)
         })?;
         let pool = Arc::new(Pool::new(address, limits));
-        runtime.spawn(erased(pool.clone().close_idle_connections()));
-        runtime.spawn(erased(pool.clone().search_for_new_primary()));
-        runtime.spawn(erased(pool.clone().watch_network()));
+        let connections = pool.connections.clone();
+        runtime.spawn(erased(
+            connections.close_idle_connections(limits.idle_timeout),
+        ));
         Ok(Self {
             batches: Batches::start(&pool, &runtime),
             committer: Committer::start(&pool, &runtime),

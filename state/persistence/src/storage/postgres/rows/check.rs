@@ -28,7 +28,8 @@ impl Postgres {
             }
             let checked = client.watch(check(&client, &link)).await;
             // If this fails, the connection is gone, and the transaction with it.
-            drop(client.batch_execute("ROLLBACK").await);
+            let rollback = async { Ok(client.batch_execute("ROLLBACK").await?) };
+            drop(client.watch(rollback).await);
             checked
         };
         let checked = block_on(async { self.link()?.request(check).await });

@@ -4,11 +4,14 @@
 //! statements never have a store in common.
 
 use std::future::poll_fn;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
+use std::time::Duration;
 
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task::erased;
 
@@ -22,6 +25,8 @@ use crate::storage::postgres::pool::Pool;
 
 /// The most statements in flight. Each has its own connection, and one more is left for reads.
 const SLOTS_MAX: usize = 4;
+/// The longest time for which a statement keeps other commits from using a free slot.
+const OVERDUE_AFTER: Duration = Duration::from_millis(250);
 
 pub(super) enum Reply {
     Finished(Result<(), Failure>),
@@ -47,11 +52,26 @@ pub(in super::super) struct Committer(Arc<Mutex<State>>);
 struct Slot {
     committer: Committer,
     commits: usize,
+    is_overdue: bool,
+}
+
+impl Slot {
+    async fn occupy<T>(mut self, mut statement: Pin<&mut impl Future<Output = T>>) -> T {
+        if let Ok(output) = timeout(OVERDUE_AFTER, &mut statement).await {
+            return output;
+        }
+        self.is_overdue = true;
+        self.committer.change(|window| window.overdue += 1);
+        statement.await
+    }
 }
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        self.committer.change(|window| window.finish(self.commits));
+        self.committer.change(|window| {
+            window.overdue -= usize::from(self.is_overdue);
+            window.finish(self.commits);
+        });
     }
 }
 
@@ -103,6 +123,7 @@ impl Committer {
             let slot = Slot {
                 committer: self.clone(),
                 commits: batch.len(),
+                is_overdue: false,
             };
             tokio::spawn(erased(execute(
                 pool.clone(),
@@ -117,13 +138,15 @@ impl Committer {
 
 async fn execute(pool: Arc<Pool>, texts: Arc<Texts>, form: Form, batch: Vec<Waiting>, slot: Slot) {
     let (drafts, replies): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
-    let sending = async {
-        let connection = pool.get().await?;
-        let sending = statement::send(&connection, &texts, form, &drafts);
-        connection.watch(sending).await
+    let mut verdicts = {
+        let sending = pin!(async {
+            let connection = pool.get().await?;
+            let sending = statement::send(&connection, &texts, form, &drafts);
+            connection.watch(sending).await
+        });
+        slot.occupy(sending).await.map(Vec::into_iter)
     };
-    let mut verdicts = sending.await.map(Vec::into_iter);
-    drop(slot);
+
     // The writers then free the drafts, which this thread has not allocated.
     drop(drafts);
     together(|| {

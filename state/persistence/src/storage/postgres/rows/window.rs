@@ -3,7 +3,8 @@
 //! If no statement is in flight, a commit never waits. If every free slot were used at once too,
 //! most statements would have one commit. So a further statement starts only when waiting would not
 //! make it larger: when as many commits have arrived as the last two statements have completed. The
-//! callers of those commits are then back. A full batch also starts a statement.
+//! callers of those commits are then back. A full batch also starts a statement, and no commit
+//! waits for one that is overdue.
 
 use std::collections::VecDeque;
 
@@ -18,6 +19,8 @@ const FULL_BYTES: usize = 512 << 10;
 pub(super) struct Window<K, T> {
     slots: usize,
     in_flight: usize,
+    /// How many of those take so long that their end is not worth waiting for.
+    pub(super) overdue: usize,
     waiting: VecDeque<(K, usize, T)>,
     bytes: usize,
     /// For the last two statements, the older first: how many commits no new one has followed yet.
@@ -30,6 +33,7 @@ impl<K: Clone + PartialEq, T> Window<K, T> {
         Self {
             slots,
             in_flight: 0,
+            overdue: 0,
             waiting: VecDeque::new(),
             bytes: 0,
             expected: [0; 2],
@@ -49,7 +53,7 @@ impl<K: Clone + PartialEq, T> Window<K, T> {
         let is_full = self.waiting.len() >= FULL_COMMITS || self.bytes >= FULL_BYTES;
         !self.waiting.is_empty()
             && self.in_flight < self.slots
-            && (self.in_flight == 0 || self.expected == [0; 2] || is_full)
+            && (self.in_flight == self.overdue || self.expected == [0; 2] || is_full)
     }
 
     /// Returns the next statement, which has the oldest commit.

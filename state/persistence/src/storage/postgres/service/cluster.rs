@@ -36,7 +36,7 @@ const LIMITS: Limits = Limits {
 };
 const BEGIN: &str =
     "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '2s'";
-/// A connection that takes longer for one statement is replaced.
+/// A statement that takes longer is cancelled.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl PostgresService {
@@ -116,9 +116,10 @@ impl Service {
             Ok(replies)
         };
         let silent = |_| Failure::Unready("the server does not respond".into());
-        let result = client
-            .watch(async { timeout(STATEMENT_TIMEOUT, calling).await.map_err(silent)? })
-            .await;
+        let result = timeout(STATEMENT_TIMEOUT, client.watch(calling))
+            .await
+            .map_err(silent)?;
+
         if let Err(Failure::Unverified(_)) = result {
             let mut state = self.state.locked();
             state.is_doubted |= state

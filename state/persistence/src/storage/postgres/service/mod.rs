@@ -202,7 +202,7 @@ impl PostgresService {
     /// Returns the results of the checks so far.
     #[must_use]
     pub fn status(&self) -> ServiceStatus {
-        let connect_error = self.0.link.server.pool.refusal();
+        let connect_error = self.0.link.server.pool.connections.refusal();
         let state = self.0.state.locked();
         let status = state.status.clone();
         let hold = state.hold.filter(|_| status.timeline.is_some());

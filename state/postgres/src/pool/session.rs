@@ -23,13 +23,14 @@ use treewarden_base::sync::MutexExt;
 /// A schema needs three statements. Beyond this number, the least recently used one is closed.
 const STATEMENTS_MAX: usize = 24;
 
-/// The settings that the functions of `rows.sql` have. A plain statement cannot set them itself,
+/// The settings that the functions of the stores have. A plain statement cannot set them itself,
 /// because it is planned and locks its tables before it runs.
 const SETTINGS: &str = "SET lock_timeout = 100; SET plan_cache_mode = force_generic_plan; \
     SET enable_seqscan = off; SET enable_bitmapscan = off; SET jit = off; \
     SET client_min_messages = warning; SET default_transaction_isolation = 'read committed'";
 
-pub(super) type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
+/// A value for a statement, with its type.
+pub type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
 
 pub(super) struct Session {
     is_direct: AtomicBool,
@@ -121,16 +122,19 @@ impl Session {
 }
 
 /// Returns the process ID of the message `BackendKeyData`. The client reveals it only in a request to
-/// cancel a statement, so this writes such a request to memory. Nothing is sent.
+/// cancel a statement, which ends with the ID and a key of four bytes.
 async fn announced_process(client: &Client) -> Option<i32> {
+    let [id @ .., _, _, _, _] = *cancel_request(client).await?.last_chunk::<8>()?;
+    Some(i32::from_be_bytes(id))
+}
+
+/// Returns the client's message `CancelRequest`. Nothing is sent.
+pub(super) async fn cancel_request(client: &Client) -> Option<[u8; 16]> {
     let written = Arc::new(Mutex::default());
     let token = client.cancel_token();
     let writing = token.cancel_query_raw(Recorder(written.clone()), Recorder(written.clone()));
     writing.await.ok()?;
-    // The request ends with the ID and a key of four bytes.
-    let written = written.locked();
-    let [id @ .., _, _, _, _] = *written.last_chunk::<8>()?;
-    Some(i32::from_be_bytes(id))
+    written.locked().last_chunk().copied()
 }
 
 /// A stream that keeps what is written to it. It accepts a request for TLS, and encrypts nothing.

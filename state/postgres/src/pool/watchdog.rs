@@ -1,0 +1,326 @@
+//! [`Watchdog`]: finds the statements that will get no response, for one of three causes.
+//!
+//! | Cause | Evidence |
+//! |---|---|
+//! | A frozen server was replaced | A new connection reaches another server process. |
+//! | The network was interrupted | New TCP connections were ignored, and are answered again. |
+//! | One connection is dead | It is [silent](Silence), and the server is not working for it. |
+//!
+//! Probes run only while a statement is silent.
+
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::future::{BoxFuture, Either, select};
+use futures_util::stream::FuturesUnordered;
+use tokio::task::AbortHandle;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, Error};
+use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+
+use super::silence::{Backend, LIMIT, Report, Silence, Working};
+use super::{Abandoned, READY};
+use crate::socket::Socket;
+use crate::{Address, describe};
+
+/// The interval of warnings about slow requests.
+pub const SLOW: Duration = Duration::from_secs(10);
+pub(super) const PROBE_EVERY: Duration = Duration::from_secs(1);
+/// The interval of probes while the network is interrupted, and at which slow requests check the
+/// results of probes.
+pub(super) const RECHECK_EVERY: Duration = Duration::from_millis(200);
+/// After this many unanswered probes in a row, the network counts as interrupted.
+const UNANSWERED_MIN: u32 = 2;
+/// A statement that begins this soon after one was given up may be its repetition.
+const REPEATED_WITHIN: Duration = Duration::from_secs(5);
+
+/// The start time of the server, which identifies it.
+pub(super) const INSTANCE: &str =
+    "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
+
+pub(super) struct Watchdog {
+    server: Arc<Server>,
+    /// Connections of earlier generations are not used again.
+    pub(super) generation: AtomicU64,
+    /// When the last silent statement was given up, and its limit.
+    last_silence: Mutex<Option<(Instant, Duration)>>,
+    last_warning: Mutex<Option<Instant>>,
+    server_probe: Probe,
+    network_probe: Probe,
+}
+
+/// What the probes have found.
+struct Server {
+    address: Address,
+    /// The server that the newest connection has reached.
+    instance: AtomicI64,
+    /// The number of interruptions of the network that have ended.
+    interruptions: AtomicU64,
+    report: Mutex<Option<Report>>,
+    /// The processes of dead connections, each with its instance. They may hold locks.
+    orphans: Mutex<Vec<(i64, Backend)>>,
+}
+
+/// A task that runs at most once at a time, and no longer than its pool exists.
+#[derive(Default)]
+struct Probe(Mutex<Option<AbortHandle>>);
+
+impl Probe {
+    fn start(&self, probe: impl Future<Output = ()> + Send + 'static) {
+        let mut running = self.0.locked();
+        if running.as_ref().is_none_or(AbortHandle::is_finished) {
+            *running = Some(task::spawn(probe).abort_handle());
+        }
+    }
+}
+
+impl Drop for Probe {
+    fn drop(&mut self) {
+        self.0.locked().iter().for_each(AbortHandle::abort);
+    }
+}
+
+impl Watchdog {
+    pub(super) fn new(address: Address) -> Self {
+        Self {
+            server: Arc::new(Server {
+                address,
+                instance: AtomicI64::new(0),
+                interruptions: AtomicU64::new(0),
+                report: Mutex::default(),
+                orphans: Mutex::default(),
+            }),
+            generation: AtomicU64::new(0),
+            last_silence: Mutex::default(),
+            last_warning: Mutex::default(),
+            server_probe: Probe::default(),
+            network_probe: Probe::default(),
+        }
+    }
+
+    pub(super) fn address(&self) -> &Address {
+        &self.server.address
+    }
+
+    pub(super) fn interruptions(&self) -> u64 {
+        self.server.interruptions.load(Relaxed)
+    }
+
+    pub(super) fn note_instance(&self, instance: i64) {
+        self.server.instance.store(instance, Relaxed);
+    }
+
+    pub(super) fn probe_network(&self) {
+        self.network_probe
+            .start(self.server.clone().probe_network());
+    }
+
+    fn probe_server(&self) {
+        self.server_probe.start(self.server.clone().probe());
+    }
+
+    /// A large statement in the buffers of a slow network looks like a dead connection. Each
+    /// repetition gets twice the time, so that one of them completes.
+    fn silence_limit(&self, begun: Instant) -> Duration {
+        match *self.last_silence.locked() {
+            Some((at, limit)) if (at..at + REPEATED_WITHIN).contains(&begun) => 2 * limit,
+            _ => LIMIT,
+        }
+    }
+
+    pub(super) fn report_slow(&self, waited: Duration, cause: &str) {
+        let mut last = self.last_warning.locked();
+        if last.is_none_or(|last| last.elapsed() >= SLOW) {
+            *last = Some(Instant::now());
+            drop(last);
+            let server = self.address().place();
+            let seconds = waited.as_secs();
+            tracing::warn!(server, seconds, cause, "still waiting for PostgreSQL");
+        }
+    }
+}
+
+impl Server {
+    /// Asks the server on a new connection, and again while there are orphans to terminate.
+    async fn probe(self: Arc<Self>) {
+        while let Ok((client, socket)) = self.address.open(None).await {
+            if let Ok(Err(error)) = timeout(READY, socket.track(self.ask(&client))).await {
+                tracing::debug!(error = describe(&error), "failed to probe PostgreSQL");
+            }
+            drop((client, socket));
+
+            sleep(PROBE_EVERY).await;
+            if self.orphans.locked().is_empty() {
+                return;
+            }
+        }
+        sleep(PROBE_EVERY).await;
+    }
+
+    async fn ask(&self, client: &Client) -> Result<(), Error> {
+        let orphans = std::mem::take(&mut *self.orphans.locked());
+        let instance = client
+            .query_typed_one(&format!("SELECT {INSTANCE}"), &[])
+            .await?;
+        let instance = instance.try_get(0)?;
+        self.instance.store(instance, Relaxed);
+
+        for (_, orphan) in orphans.iter().filter(|(own, _)| *own == instance) {
+            let terminate = "SELECT pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity \
+                             WHERE pid = $1 AND backend_start <= $2";
+            let values = [
+                (&orphan.pid as _, Type::INT4),
+                (&orphan.seen_at as _, Type::TIMESTAMPTZ),
+            ];
+            client.query_typed(terminate, &values).await?;
+        }
+
+        let select = "SELECT pid, \
+                (usename = session_user AND application_name = current_setting('application_name')) IS TRUE, \
+                date_part('epoch', clock_timestamp() - query_start) \
+            FROM pg_catalog.pg_stat_activity WHERE datname = current_database() \
+                AND pid <> pg_backend_pid() AND wait_event_type IS DISTINCT FROM 'Client'";
+        let asked_at = Instant::now();
+        let mut working = Vec::new();
+        for row in client.query_typed(select, &[]).await? {
+            let seconds: Option<f64> = row.try_get(2)?;
+            working.push(Working {
+                pid: row.try_get(0)?,
+                is_alike: row.try_get(1)?,
+                age: seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()),
+            });
+        }
+
+        // A statement may have ended just now, so its response gets time to arrive.
+        sleep(RECHECK_EVERY).await;
+        *self.report.locked() = Some(Report { asked_at, working });
+        Ok(())
+    }
+
+    /// Notices the end of an interruption of the network. The waiting requests then start again on
+    /// new connections, because TCP retransmits at ever longer intervals.
+    async fn probe_network(self: Arc<Self>) {
+        let mut unanswered = 0;
+        while unanswered < UNANSWERED_MIN && self.address.drops_packets(PROBE_EVERY).await {
+            unanswered += 1;
+        }
+        if unanswered == UNANSWERED_MIN {
+            self.wait_for_network().await;
+            self.interruptions.fetch_add(1, Relaxed);
+        }
+        sleep(PROBE_EVERY).await;
+    }
+
+    /// Returns once a probe is answered. The probes overlap, so a distant server has time to respond.
+    async fn wait_for_network(&self) {
+        let mut probes = FuturesUnordered::new();
+        loop {
+            probes.push(self.address.drops_packets(PROBE_EVERY));
+            let next = Instant::now() + RECHECK_EVERY;
+            while let Ok(Some(is_dropped)) = timeout_at(next, probes.next()).await {
+                if !is_dropped {
+                    return;
+                }
+            }
+        }
+    }
+}
+
+/// One connection, as the watchdog knows it.
+pub(super) struct Watched {
+    pub(super) watchdog: Arc<Watchdog>,
+    pub(super) socket: Socket,
+    pub(super) generation: u64,
+    pub(super) instance: i64,
+    /// It is unknown behind a pooler.
+    pub(super) backend: Mutex<Option<Backend>>,
+}
+
+impl Watched {
+    pub(super) fn is_obsolete(&self) -> bool {
+        self.generation != self.watchdog.generation.load(Relaxed)
+    }
+
+    pub(super) fn replace_all(&self) {
+        let next = self.generation + 1;
+        self.watchdog.generation.fetch_max(next, Relaxed);
+    }
+
+    pub(super) async fn watch<T>(&self, mut work: BoxFuture<'_, T>) -> Result<T, Abandoned> {
+        let begun = Instant::now();
+        let interruptions = self.watchdog.interruptions();
+        let watching = async {
+            if let Ok(output) = timeout_at(begun + PROBE_EVERY, &mut work).await {
+                return Ok(output);
+            }
+            match select(work, self.close_when_lost(begun, interruptions)).await {
+                Either::Left((output, _)) => Ok(output),
+                Either::Right(_) => Err(Abandoned),
+            }
+        };
+        self.socket.track(watching).await
+    }
+
+    fn close_when_lost(&self, begun: Instant, interruptions: u64) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.until_lost(begun, interruptions).await;
+
+            // Whatever has hit this connection has probably hit the idle ones too.
+            self.socket.task.abort();
+            self.replace_all();
+            if let Some(backend) = self.backend.locked().take() {
+                let orphans = &self.watchdog.server.orphans;
+                orphans.locked().push((self.instance, backend));
+                self.watchdog.probe_server();
+            }
+        })
+    }
+
+    async fn until_lost(&self, begun: Instant, interruptions: u64) {
+        let watchdog = &*self.watchdog;
+        let mut activity = self.socket.activity.load(Relaxed);
+        let mut silence = Silence {
+            begun,
+            since: Instant::now(),
+            limit: watchdog.silence_limit(begun),
+            pid: self.backend.locked().map(|backend| backend.pid),
+        };
+        while self.instance == watchdog.server.instance.load(Relaxed) {
+            sleep(RECHECK_EVERY).await;
+            let now = Instant::now();
+            if now - begun >= SLOW {
+                watchdog.report_slow(now - begun, "a statement has not completed");
+            }
+
+            let current = self.socket.activity.load(Relaxed);
+            if std::mem::replace(&mut activity, current) != current {
+                silence.since = now;
+            }
+            if now - silence.since < LIMIT {
+                continue;
+            }
+
+            if interruptions != watchdog.interruptions() {
+                return;
+            }
+            let is_fatal = |report: &Report| silence.is_fatal(report, now);
+            if watchdog
+                .server
+                .report
+                .locked()
+                .as_ref()
+                .is_some_and(is_fatal)
+            {
+                *watchdog.last_silence.locked() = Some((now, silence.limit));
+                let server = watchdog.address().place();
+                return tracing::warn!(server, "replacing a silent connection to PostgreSQL");
+            }
+            watchdog.probe_network();
+            watchdog.probe_server();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! The rules of the connection layer, directly and behind a pooler.
+
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use tokio::time::sleep;
+use treewarden_postgres::Address;
+use treewarden_postgres::pool::{Pool, Purpose};
+use treewarden_runtime::Failure;
+use treewarden_test_support::{soon, until};
+
+use super::Session;
+use super::proxy::{Cut, Proxy};
+use super::server::Server;
+use crate::pooler::Pooler;
+
+const INSERT: &str = "INSERT INTO numbers VALUES (1)";
+/// A dead connection is given up within this time.
+const LONG: Duration = Duration::from_secs(5);
+
+fn pool(url: &str, connections: usize) -> Pool {
+    Pool::new(
+        Address::parse(url).unwrap(),
+        connections,
+        Purpose::Statements,
+    )
+}
+
+fn server() -> Option<Server> {
+    let server = Server::start()?;
+    server.sql("CREATE TABLE numbers (number int)");
+    Some(server)
+}
+
+fn server_with_pooler() -> Option<(Server, Pooler)> {
+    let server = server()?;
+    let pooler = Pooler::start(&server, "app")?;
+    Some((server, pooler))
+}
+
+/// Runs statements in a transaction, after a pause within it.
+async fn transact(pool: &Pool, pause: Duration, statements: &str) -> Result<(), Failure> {
+    let mut connection = pool.get().await?;
+    let transacting = connection.transact(|transaction, _| {
+        Box::pin(async move {
+            sleep(pause).await;
+            Ok(transaction.batch_execute(statements).await?)
+        })
+    });
+    transacting.await
+}
+
+async fn insert(pool: &Pool) -> Result<(), Failure> {
+    transact(pool, Duration::ZERO, INSERT).await
+}
+
+#[tokio::test]
+async fn silent_connection_is_replaced() {
+    let Some((server, pooler)) = server_with_pooler() else {
+        return;
+    };
+    let check = async |port| {
+        let proxy = Proxy::to(port);
+        let pool = pool(&server.trusted_url_at(proxy.port), 1);
+        proxy.cut(Cut::Silent);
+        let error = soon(insert(&pool)).await.unwrap_err().to_string();
+        assert!(error.contains("does not respond"), "{error}");
+        soon(insert(&pool)).await.unwrap();
+    };
+    tokio::join!(check(server.port), check(pooler.port));
+    assert_eq!(server.sql("SELECT count(*) FROM numbers"), "2");
+}
+
+#[tokio::test]
+async fn long_pause_and_slow_statement_complete() {
+    let Some((server, pooler)) = server_with_pooler() else {
+        return;
+    };
+    let check = async |port| {
+        let pool = pool(&server.trusted_url_at(port), 1);
+        let slow = format!("SELECT pg_sleep({}); {INSERT}", LONG.as_secs());
+        transact(&pool, LONG, &slow).await.unwrap();
+        soon(insert(&pool)).await.unwrap();
+    };
+    tokio::join!(check(server.port), check(pooler.port));
+    assert_eq!(server.sql("SELECT count(*) FROM numbers"), "4");
+}
+
+#[tokio::test]
+async fn dropped_statement_ends_before_its_connection_is_replaced() {
+    let Some((server, pooler)) = server_with_pooler() else {
+        return;
+    };
+    let _lock = Session::holding(&server, &server.url(), "LOCK numbers");
+    let waiting = || server.sql("SELECT count(*) FROM pg_locks WHERE NOT granted");
+    let tcp = |port| server.trusted_url_at(port);
+    for url in [server.url(), tcp(server.port), tcp(pooler.port)] {
+        let pool = pool(&url, 1);
+        tokio::select! {
+            result = insert(&pool) => panic!("the table is locked: {result:?}"),
+            () = until("the statement waits", || waiting() == "1") => {}
+        }
+        pool.get().await.unwrap();
+        assert_eq!(waiting(), "0", "{url}");
+    }
+}
+
+#[tokio::test]
+async fn connections_leave_a_server_that_has_become_read_only() {
+    let Some((old, new)) = server().zip(server()) else {
+        return;
+    };
+    let hosts = format!("127.0.0.1:{},127.0.0.1:{}", old.port, new.port);
+    let pool = pool(
+        &format!("postgres://trusted@{hosts}/postgres?sslmode=disable"),
+        2,
+    );
+    tokio::try_join!(insert(&pool), insert(&pool)).unwrap();
+
+    old.sql("ALTER SYSTEM SET default_transaction_read_only = on");
+    old.sql("SELECT pg_reload_conf()");
+    soon(async { while insert(&pool).await.is_ok() {} }).await;
+    tokio::try_join!(insert(&pool), insert(&pool)).unwrap();
+    assert_eq!(new.sql("SELECT count(*) FROM numbers"), "2");
+}
+
+#[tokio::test]
+async fn only_a_sole_user_takes_all_connections() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let pool = pool(&server.url(), 2);
+    let sole = pool.share();
+    soon(async { tokio::try_join!(sole.get(), sole.get()) })
+        .await
+        .unwrap();
+
+    let blocked = pool.share();
+    let _held = blocked.get().await.unwrap();
+    assert!(blocked.get().now_or_never().is_none());
+    assert!(sole.get().now_or_never().is_some());
+}
