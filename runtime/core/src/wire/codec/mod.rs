@@ -124,6 +124,9 @@ struct Guard {
     skipped_field: Cell<Option<&'static str>>,
     /// Whether the format is [`named`].
     is_named: bool,
+    /// The level of the content of the `Some` that is being encoded. A flag in [`Depth`] would enlarge
+    /// each stack frame, and so lower the nesting that an unoptimized build accepts.
+    some_level: Cell<Option<usize>>,
 }
 
 impl Guard {
@@ -132,7 +135,6 @@ impl Guard {
         Depth {
             guard: self,
             level: 0,
-            is_in_some: false,
         }
     }
 
@@ -166,8 +168,6 @@ impl Guard {
 struct Depth<'g> {
     guard: &'g Guard,
     level: usize,
-    /// Whether the value is the content of a `Some`, apart from newtypes around it.
-    is_in_some: bool,
 }
 
 impl<'g> Depth<'g> {
@@ -178,11 +178,13 @@ impl<'g> Depth<'g> {
         if level > UNCHECKED_LEVELS && !self.guard.allows(level) {
             return Err(refuse(Error::TooDeep));
         }
-        Ok(Self {
-            guard: self.guard,
-            level,
-            is_in_some: false,
-        })
+        Ok(Self { level, ..self })
+    }
+
+    /// Returns whether the value is the content of a `Some`, apart from newtypes around it.
+    #[inline]
+    fn is_in_some(self) -> bool {
+        self.guard.some_level.get() == Some(self.level)
     }
 
     #[inline]

@@ -46,7 +46,7 @@ impl<S: Serializer> Limited<'_, S> {
     /// would silently get another value.
     #[inline]
     fn check_nil(&self) -> Result<(), S::Error> {
-        if self.depth.is_in_some && self.depth.guard.is_named {
+        if self.depth.is_in_some() && self.depth.guard.is_named {
             return Err(S::Error::custom(
                 "a `Some` that contains `None`, `()` or a JSON null would arrive as `None`; use an \
                  enum instead of the `Option`",
@@ -67,7 +67,6 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         serialize_u64(value: u64) serialize_u128(value: u128)
         serialize_f32(value: f32) serialize_f64(value: f64) serialize_bool(value: bool)
         serialize_char(value: char) serialize_str(value: &str) serialize_bytes(value: &[u8])
-        serialize_unit_struct(name: Name)
         serialize_unit_variant(name: Name, index: u32, variant: Name)
     }
 
@@ -83,11 +82,22 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         self.inner.serialize_unit()
     }
 
+    /// MessagePack would write an empty array, which an untagged enum takes for a sequence.
+    #[inline]
+    fn serialize_unit_struct(self, name: Name) -> Result<S::Ok, S::Error> {
+        if self.depth.guard.is_named && !self.depth.is_in_some() {
+            return self.inner.serialize_unit();
+        }
+        self.inner.serialize_unit_struct(name)
+    }
+
     #[inline]
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
-        let mut depth = self.depth.enter(S::Error::custom)?;
-        depth.is_in_some = true;
-        self.inner.serialize_some(&depth.limit(value))
+        let depth = self.depth.enter(S::Error::custom)?;
+        depth.guard.some_level.set(Some(depth.level));
+        let written = self.inner.serialize_some(&depth.limit(value));
+        depth.guard.some_level.set(None);
+        written
     }
 
     #[inline]
@@ -96,8 +106,10 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         name: Name,
         value: &T,
     ) -> Result<S::Ok, S::Error> {
-        let mut depth = self.depth.enter(S::Error::custom)?;
-        depth.is_in_some = self.depth.is_in_some;
+        let depth = self.depth.enter(S::Error::custom)?;
+        if self.depth.is_in_some() {
+            depth.guard.some_level.set(Some(depth.level));
+        }
         self.inner
             .serialize_newtype_struct(name, &depth.limit(value))
     }

@@ -99,3 +99,13 @@ fn flat_values_are_encoded_as_postcard_encodes_them() {
     let cut_off = postcard::Error::DeserializeUnexpectedEnd;
     assert_eq!(from_bytes::<u8>(&[]), Err(Error::Postcard(cut_off)));
 }
+
+#[test]
+fn named_encoding_refuses_only_an_empty_value_directly_in_a_some() {
+    #[derive(Serialize)]
+    struct Newtype(Option<u8>);
+
+    assert!(super::named::to_vec(&Some(Newtype(None))).is_err());
+    assert!(super::named::to_vec(&Some([None::<u8>])).is_ok());
+    assert!(super::named::to_vec(&(Some(1), [None::<u8>])).is_ok());
+}
