@@ -235,7 +235,7 @@ impl RowBackend for Handle {
     }
 
     fn peek(&self, query: Query) -> Option<Found> {
-        let read = |store: &mut Stored| Some(self.claimed(store).ok()?.rows.read(query));
+        let read = |store: &mut Stored| Some(self.claimed(store).ok()?.rows.peek(query));
         self.connection.peek(&self.name, self.claim(), read)
     }
 

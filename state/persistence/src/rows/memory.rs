@@ -148,11 +148,17 @@ impl MemoryRows {
 
     /// Runs a query.
     #[must_use]
-    pub fn read(&self, mut query: Query) -> Found {
-        let mut found = Found::default();
-        let mut size = 0;
+    pub fn read(&self, query: Query) -> Found {
         let is_sweep = matches!(query.0, Request::Heads(Select::Changed(_), _));
         self.reads.fetch_add((!is_sweep).into(), Relaxed);
+        self.peek(query)
+    }
+
+    /// Runs a query that only verifies a shortcut, and so does not count as a [read](Self::reads).
+    #[must_use]
+    pub fn peek(&self, mut query: Query) -> Found {
+        let mut found = Found::default();
+        let mut size = 0;
         if let Request::Changes { positions, .. } | Request::Heads(Select::Changed(positions), _) =
             &mut query.0
         {
