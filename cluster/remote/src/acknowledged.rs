@@ -132,7 +132,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         loop {
             let context = context.clone().with_attempt(attempts);
             let outcome = attempt(self.target, &payload, context, delivery, deadline).await;
-            let Err(reason) = outcome else {
+            let Err(reason) = outcome.map_err(RemoteAskError::without_not_connected) else {
                 return Ok(());
             };
 

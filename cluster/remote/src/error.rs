@@ -145,6 +145,10 @@ pub enum RemoteAskError {
     /// This node has been shut down. The request was not sent.
     #[error("this node is shut down; the request was not sent")]
     ShutDown,
+    /// No link to the actor's node could be opened. The request was not sent. Only an `ActorHandle`
+    /// or a generated client returns this; other references return [`AskError::Disconnected`].
+    #[error("failed to connect to the actor's node; the request was not sent")]
+    NotConnected,
     /// The name had no reachable holder in time, or the router has no eligible member. The request
     /// was not handled.
     #[error("no actor is available for {target}; the request was not handled")]
@@ -176,6 +180,7 @@ impl RemoteAskError {
             | Self::TooLarge { .. }
             | Self::Unencodable { .. }
             | Self::TooManyAsks { .. }
+            | Self::NotConnected
             | Self::NodeDown
             | Self::NoReceiver { .. }
             | Self::ShutDown => true,
@@ -189,13 +194,23 @@ impl RemoteAskError {
         match self {
             Self::Ask(error) => Outcome::of(error) == Outcome::Failed,
             // These fail immediately, so a caller that keeps asking fails at a high rate.
-            Self::NotOpened(_) | Self::Undecodable | Self::NodeDown => true,
+            Self::NotOpened(_) | Self::Undecodable | Self::NotConnected | Self::NodeDown => true,
             Self::TooLarge { .. }
             | Self::Unencodable { .. }
             | Self::AnswerTooLarge { .. }
             | Self::TooManyAsks { .. }
             | Self::NoReceiver { .. }
             | Self::ShutDown => false,
+        }
+    }
+
+    /// Returns the error for the references whose callers expect `Disconnected` after a failed dial.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_not_connected(self) -> Self {
+        match self {
+            Self::NotConnected => AskError::Disconnected.into(),
+            error => error,
         }
     }
 
@@ -232,6 +247,7 @@ impl From<RemoteAskError> for AskError {
             | RemoteAskError::TooManyAsks { .. } => Self::Refused,
             RemoteAskError::NotOpened(_)
             | RemoteAskError::Undecodable
+            | RemoteAskError::NotConnected
             | RemoteAskError::NodeDown
             | RemoteAskError::NoReceiver { .. }
             | RemoteAskError::ShutDown => Self::Dead,

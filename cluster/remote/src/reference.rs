@@ -583,7 +583,11 @@ where
     type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        Box::pin(self.run())
+        Box::pin(async {
+            self.run()
+                .await
+                .map_err(RemoteAskError::without_not_connected)
+        })
     }
 }
 
@@ -593,7 +597,9 @@ where
     T: Send + 'static,
     F: FnOnce(Reply<T>) -> M + Send,
 {
-    async fn run(mut self) -> Result<T, RemoteAskError> {
+    /// Runs the ask, which unlike an awaited one can fail with [`RemoteAskError::NotConnected`].
+    #[doc(hidden)]
+    pub async fn run(mut self) -> Result<T, RemoteAskError> {
         // Like a local ask, inherit the context of the current message unless one was given.
         if self.context.is_none()
             && let Some(inherited) = MessageContext::inherited()
@@ -640,7 +646,7 @@ where
                     Some(Err(RemoteTellError::ShutDown(_))) => {
                         return Err(RemoteAskError::ShutDown);
                     }
-                    Some(Err(_)) => return Err(AskError::Disconnected.into()),
+                    Some(Err(_)) => return Err(RemoteAskError::NotConnected),
                     // The request was never sent.
                     None => return Err(AskError::Expired.into()),
                 }

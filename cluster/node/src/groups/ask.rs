@@ -70,7 +70,7 @@ impl<M: RemoteMessage> ClusterRef<M> {
                 if let Some(deadline) = deadline {
                     ask = ask.deadline(deadline);
                 }
-                ask.await
+                ask.run().await
             }
         }
     }
@@ -107,7 +107,10 @@ where
     type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        Box::pin(self.target.ask_with(self.terms, self.question))
+        Box::pin(async move {
+            let answer = self.target.ask_with(self.terms, self.question).await;
+            answer.map_err(RemoteAskError::without_not_connected)
+        })
     }
 }
 

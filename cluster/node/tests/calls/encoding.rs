@@ -39,9 +39,12 @@ enum Tagged {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 enum Untagged {
-    Number(u64),
-    Text(String),
+    Unit(Unit),
+    List(Vec<u8>),
 }
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Unit;
 
 impl RemoteMessage for Sample {
     const NAME: &'static str = "test/postcard";
@@ -87,7 +90,7 @@ fn unsupported_by_postcard() -> [Sample; 5] {
     [
         Sample::Json(json!({ "text": "hello", "list": [1, -2, 0.1, null, u64::MAX] })),
         Sample::Tagged(Tagged::Joined { from: address }),
-        Sample::Untagged(Untagged::Text("seven".into())),
+        Sample::Untagged(Untagged::Unit(Unit)),
         Sample::Skipped {
             nickname: None,
             age: 30,

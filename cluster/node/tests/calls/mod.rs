@@ -220,3 +220,15 @@ async fn local_message_is_returned_to_a_remote_sender() {
         "{error}"
     );
 }
+
+#[tokio::test]
+async fn ask_that_was_never_sent_is_safe_to_retry() {
+    // The survivor of two nodes cannot declare the other down, so its dial fails.
+    let a = start("a", &[]).await;
+    let b = start("b", &[&a]).await;
+    until("b to join", || a.member("b").is_some()).await;
+    let desk = remote_desk(&a, &b);
+    drop(b);
+
+    assert_eq!(soon(desk.total()).await, Err(RemoteAskError::NotConnected));
+}

@@ -528,7 +528,8 @@ impl State {
                 Some(channel) if channel.key.is_endpoint => AskError::CrashedBeforeHandling,
                 _ => AskError::Disconnected,
             };
-            aftermath.failed.push((ask.sink, error, None));
+            let note = (error == AskError::Disconnected).then_some(RemoteAskError::NotConnected);
+            aftermath.failed.push((ask.sink, error, note));
         }
     }
 

@@ -15,7 +15,7 @@ use treewarden_runtime::{
 
 use super::{ActorHandle, Route};
 use crate::{
-    groups::GroupAskError,
+    groups::router::WithMemberErrors,
     remote::{RemoteAskError, RemoteMessage},
 };
 
@@ -63,11 +63,9 @@ impl<M: RemoteMessage> ActorHandle<M> {
                 })
             }),
             Route::Group(router) => Box::pin(async move {
-                let answer = routing::ask(router, None, terms, question).await;
-                answer.map_err(|error| match error {
-                    GroupAskError::NobodyEligible => no_receiver(),
-                    GroupAskError::Failed(error) => error,
-                })
+                let router = WithMemberErrors(router.clone());
+                let answer = routing::ask(&router, None, terms, question).await;
+                answer.map_err(|error| error.unwrap_or_else(no_receiver))
             }),
         }
     }

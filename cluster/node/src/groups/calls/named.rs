@@ -193,6 +193,7 @@ impl<M: RemoteMessage> Named<M> {
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
             let error = match holder.ask_with(terms.clone(), request.attempt()?).await {
                 Ok(answer) => return Ok(answer),
+                Err(RemoteAskError::NotConnected) if request.can_repeat() => continue,
                 Err(error) => error,
             };
 

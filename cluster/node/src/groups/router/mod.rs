@@ -343,6 +343,7 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
     }
 
     fn ask_error(error: Option<RemoteAskError>) -> GroupAskError {
+        let error = error.map(RemoteAskError::without_not_connected);
         error.map_or(GroupAskError::NobodyEligible, GroupAskError::Failed)
     }
 
@@ -352,6 +353,31 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
             member = %member.address,
             "failed too often in a row; ejected from its router for a time"
         );
+    }
+}
+
+/// A group router whose asks fail with the member's own error, or with `None` if no member is
+/// eligible.
+pub(super) struct WithMemberErrors<M>(pub(super) GroupRouter<M>);
+
+impl<M: RemoteMessage> Routes for WithMemberErrors<M> {
+    type Target = Member<M>;
+    type AskError = Option<RemoteAskError>;
+
+    fn balancer(&self) -> &Balancer {
+        self.0.balancer()
+    }
+
+    fn targets(&self) -> Targets<Member<M>> {
+        self.0.targets()
+    }
+
+    fn ask_error(error: Option<RemoteAskError>) -> Self::AskError {
+        error
+    }
+
+    fn ejected(&self, member: &Member<M>) {
+        self.0.ejected(member);
     }
 }
 
