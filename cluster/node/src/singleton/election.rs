@@ -356,6 +356,10 @@ impl SingletonElection {
         if self.is_running || *self.leaving.borrow() > 0 || self.runs_elsewhere() {
             return None;
         }
+        // A node that is down gets no gossip, and the health check of membership reports it.
+        if self.agent.state().is_down() {
+            return None;
+        }
         if !self.has_joined() {
             return Some("this node has found no other member through its seeds".to_owned());
         }
@@ -367,6 +371,9 @@ impl SingletonElection {
         };
 
         let member = self.agent.member(first.name.as_str());
+        if member.as_ref().map(|member| member.state) == Some(State::Unreachable) {
+            return Some(format!("the oldest candidate, {first}, is unreachable"));
+        }
         if member.is_some_and(|member| self.participation(&member) == Participation::Unknown) {
             // A node of an earlier release waits for every older member, candidate or not.
             let oldest = self.agent.look_by_age(|members| {

@@ -16,7 +16,7 @@ use treewarden_cluster::{
     singleton::{SingletonConfig, SingletonOptions, Term},
 };
 use treewarden_runtime::{Actor, AddressState, Failure};
-use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
+use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
 use super::{Deposed, tree_child};
 
@@ -38,7 +38,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// [`ClusterGroups::named`](treewarden_cluster::groups::ClusterGroups::named) with the same name.
 /// [`cluster::singleton`](treewarden_cluster::singleton) describes the election and its guarantees.
 ///
-/// The actor's state does not move: each holder builds a new actor.
+/// The actor's state does not move: each holder builds a new actor. An actor that fails, also at its
+/// start, is restarted with a backoff from 100 ms to 10 s, and never stops the enclosing tree.
 ///
 /// # Calls during a failover
 ///
@@ -108,7 +109,7 @@ impl<M: RemoteMessage> Singleton<M> {
         let factory = Arc::new(factory);
         let actor = move |term: Term| {
             let factory = factory.clone();
-            Child::actor("actor", move |_init| factory(term))
+            Child::actor("actor", move |_init| factory(term)).backoff(backoff())
         };
 
         Self {
@@ -155,8 +156,10 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
             ..
         } = singleton;
 
-        tree_child(name.clone(), node.clone(), options, move |term, deposed| {
-            let tree = Supervisor::one_for_one(name.clone()).child(actor(term));
+        let supervisor = never_giving_up(&name);
+
+        let candidate = tree_child(name.clone(), node.clone(), options, move |term, deposed| {
+            let tree = never_giving_up(&name).child(actor(term));
             let holder = NameHolder {
                 node: node.clone(),
                 name: name.clone(),
@@ -166,8 +169,21 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
 
             // The task limits its own wait.
             tree.child(holder.shutdown(Shutdown::Infinity))
-        })
+        });
+
+        // The candidate fails if the actor's first start in a term fails.
+        supervisor.child(candidate.backoff(backoff())).into()
     }
+}
+
+/// Returns a supervisor without a restart limit. A failure that escalated would end this node, move
+/// to the next one with the singleton, and so end the whole cluster.
+fn never_giving_up(name: &Arc<str>) -> Supervisor {
+    Supervisor::one_for_one(name.clone()).intensity(u32::MAX, Duration::from_secs(1))
+}
+
+fn backoff() -> Backoff {
+    Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10))
 }
 
 /// The task that holds the actor's name during one term.
@@ -189,6 +205,12 @@ impl NameHolder {
 
         // A deposed holder that worked off its mailbox would overlap with its successor.
         if self.deposed.0.load(Ordering::Relaxed) {
+            tracing::warn!(
+                singleton = &*self.name,
+                queued = actor.queue_depth(),
+                "the singleton stops at once, because this node was paused, or has lost its \
+                 majority or its lease; queued asks go to the next holder, and tells become dead letters"
+            );
             return Ok(());
         }
 

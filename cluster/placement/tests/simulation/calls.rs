@@ -230,3 +230,23 @@ fn isolated_holder_stops_within_the_margin_despite_its_backlog() {
         .unwrap();
     assert!(last.at < cut_at + 2 * SECOND, "{:?}", last.at - cut_at);
 }
+
+#[test]
+fn failing_factory_stops_no_node_and_is_retried_until_it_succeeds() {
+    let mut service = Service::new(0, Duration::ZERO);
+    let recorder = service.recorder.clone();
+    let repaired_at = service.cluster.now + 20 * SECOND;
+    let factory = move |_term| {
+        let recorder = (now() >= repaired_at).then(|| recorder.clone());
+        std::future::ready(recorder.ok_or(Failure::msg("no database")))
+    };
+
+    service.cluster.on(0, async move |program| {
+        let singleton = Singleton::new("loader", &program.node, factory);
+        let handle = singleton.handle();
+        program.tree.start_child(singleton).await.unwrap();
+        sleep(20 * SECOND).await;
+        ask(&handle, 0).await;
+    });
+    assert_eq!(service.ask(1), 0, "its sibling has not moved");
+}
