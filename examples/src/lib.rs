@@ -5,6 +5,7 @@
 //! | Name | Shows |
 //! |---|---|
 //! | `hello` | A supervised actor |
+//! | `chat` | A cluster of three processes, with a group, a singleton and keys that kill nodes |
 //! | `service` | An order service behind HTTP, on plain actors |
 //! | `embedded-server` | A TCP server whose listener, connections and writer are supervised |
 //! | `counter` | A durable counter that runs alone, on PostgreSQL or as a cluster |

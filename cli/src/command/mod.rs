@@ -158,11 +158,13 @@ pub fn run(args: impl IntoIterator<Item = impl Into<OsString>>) -> ExitCode {
             ))
         }
         Err(error) if error.use_stderr() => Err(Failure::new(INVALID, usage_message(&error))),
+        // clap also returns the text of `--help` and `--version` as an error.
         Err(help) => {
             let printed = help.print().and_then(|()| io::stdout().flush());
             printed.map_err(Failure::output)
         }
     };
+
     let Err(Failure { code, messages }) = result else {
         return ExitCode::SUCCESS;
     };
@@ -183,7 +185,7 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::New(args) => args.run(),
         #[cfg(unix)]
         Command::Dev(args) => {
-            crate::dev::execute(&args).map_err(|error| Failure::of(error.is_of_input(), error))
+            crate::dev::execute(&args).map_err(|error| Failure::of(error.is_invalid_input(), error))
         }
         Command::Certs(args) => args.run(),
         Command::Check(args) => args.run(),
@@ -193,6 +195,7 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Audit(args) => args.run(),
         Command::Entities(args) => args.run(),
         Command::Entity(args) => args.run(),
+
         Command::Nodes(args) => args
             .run(&mut io::stdin().lock(), out)
             .map_err(|error| Failure::of(error.is_usage(), error)),
@@ -207,6 +210,8 @@ fn execute(command: Command) -> Result<(), Failure> {
             .map_err(|error| Failure::of(error.is_of_input(), error)),
         Command::Completions(args) => args.run(),
         Command::Man(args) => args.run(),
+
+        // These commands can complete and still find problems, which also sets the exit code.
         Command::Voters(args) => match voters::execute(args, out) {
             Ok(ended) => Failure::unless(ended == voters::Ended::Fine),
             Err(error) => Err(Failure::new(error.exit_code(), error)),

@@ -111,6 +111,8 @@ fn demonstrations_build_only_what_they_use() {
     for (package, unused) in [
         ("hello", "treewarden-operate"),
         ("service", "treewarden-persistence"),
+        ("chat", "treewarden-app"),
+        ("chat", "treewarden-consensus"),
         ("auction", "treewarden-consensus"),
         ("counter", "object_store"),
     ] {

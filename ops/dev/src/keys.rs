@@ -6,13 +6,13 @@ use rustix::process::getpgrp;
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcgetpgrp, tcsetattr};
 use tokio::sync::mpsc::Sender;
 
-use super::machine::Event;
+use crate::machine::Event;
 
 /// Restores the terminal's mode when it is dropped.
-pub(super) struct Terminal(Termios);
+pub(crate) struct Terminal(Termios);
 
 /// Sends each key as an event. A terminal is set to deliver keys without Enter and without echo.
-pub(super) fn listen(events: Sender<Event>) -> Option<Terminal> {
+pub(crate) fn listen(events: Sender<Event>) -> Option<Terminal> {
     // A background job that reads its terminal or changes its mode is suspended.
     if io::stdin().is_terminal() && tcgetpgrp(io::stdin()).is_ok_and(|group| group != getpgrp()) {
         return None;
@@ -29,7 +29,7 @@ pub(super) fn listen(events: Sender<Event>) -> Option<Terminal> {
         while let Ok(length @ 1..) = input.read(&mut buffer) {
             // A special key, such as F5, arrives as an escape sequence that contains digits.
             for &byte in buffer[..length].iter().take_while(|&&byte| byte != 0x1b) {
-                if events.blocking_send(Event::Key(byte.into())).is_err() {
+                if events.blocking_send(Event::Key(byte)).is_err() {
                     return;
                 }
             }

@@ -2,15 +2,19 @@
 
 use std::collections::VecDeque;
 
-/// Each node has a digit key.
-pub(super) const NODES_MAX: usize = 9;
+use crate::NODES_MAX;
+use crate::editor::{Editor, Typed};
+
 const KEYS: &str =
     "keys: 1-9 kill or start a node, r rolling restart, a add a node, s show, q quit";
+const KEYS_WITH_INPUT: &str =
+    "type a line, or: Tab next node, 1-9 kill or start a node, /r rolling restart, /a add, /q quit";
 
 /// Nodes are numbered from 1.
 #[derive(Debug)]
-pub(super) enum Event {
-    Key(char),
+pub(crate) enum Event {
+    /// One byte of the input.
+    Key(u8),
     Quit,
     Line(usize, String),
     Ready(usize),
@@ -18,10 +22,11 @@ pub(super) enum Event {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Command {
+pub(crate) enum Command {
     Start(usize),
     Stop(usize),
     Kill(usize),
+    Input(usize, String),
     Print(String),
     Log(usize, String),
     ShowNodes(Vec<State>),
@@ -29,7 +34,7 @@ pub(super) enum Command {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum State {
+pub(crate) enum State {
     Starting,
     Ready,
     /// It was told to exit.
@@ -45,42 +50,100 @@ impl State {
     }
 }
 
-pub(super) struct Machine {
+pub(crate) struct Machine {
     nodes: Vec<State>,
     /// The nodes that a rolling restart has not finished. The first one is being restarted.
     rolling: VecDeque<usize>,
     is_quitting: bool,
+    /// Present if the user can type lines for the nodes.
+    editor: Option<Editor>,
+    /// The node that gets those lines.
+    selected: usize,
 }
 
 impl Machine {
-    pub(super) fn new(nodes: usize) -> (Self, Vec<Command>) {
+    pub(crate) fn new(nodes: usize, has_input: bool) -> (Self, Vec<Command>) {
         let machine = Self {
             nodes: vec![State::Starting; nodes],
             rolling: VecDeque::new(),
             is_quitting: false,
+            editor: has_input.then(Editor::default),
+            selected: 1,
         };
         let starts = (1..=nodes).map(Command::Start);
         let commands = starts.chain(machine.show()).collect();
         (machine, commands)
     }
 
-    pub(super) fn handle(&mut self, event: Event) -> Vec<Command> {
+    pub(crate) fn handle(&mut self, event: Event) -> Vec<Command> {
         match event {
             Event::Line(node, line) => vec![Command::Log(node, line)],
             Event::Exited(node, status) => self.exited(node, &status),
-            Event::Quit | Event::Key('q') => self.quit(),
-            _ if self.is_quitting => Vec::new(),
+            Event::Quit => self.quit(),
+            Event::Key(byte) => self.typed(byte),
+            Event::Ready(_) if self.is_quitting => Vec::new(),
             Event::Ready(node) => self.ready(node),
-            Event::Key(key @ '1'..='9') => self.toggle(key as usize - '0' as usize),
-            Event::Key('a') => self.add(),
-            Event::Key('r') => self.roll(),
-            Event::Key(key) if key.is_whitespace() => Vec::new(),
-            Event::Key(_) => self.show().into(),
+        }
+    }
+
+    /// Returns the selected node and as much of the typed line's end as fits into `columns`.
+    pub(crate) fn prompt(&self, columns: usize) -> String {
+        let text = self.editor.as_ref().map(Editor::text).unwrap_or_default();
+        let mut prompt = format!("n{}  > ", self.selected);
+        let hidden = (prompt.len() + text.chars().count() + 1).saturating_sub(columns);
+        prompt.extend(text.chars().skip(hidden));
+        prompt
+    }
+
+    fn typed(&mut self, byte: u8) -> Vec<Command> {
+        let Some(editor) = &mut self.editor else {
+            return self.key(byte.into());
+        };
+        match editor.push(byte) {
+            Some(Typed::Key(key)) => self.key(key),
+            Some(Typed::Line(line)) => vec![Command::Input(self.selected, line)],
+            Some(Typed::NextNode) => {
+                self.select_next();
+                Vec::new()
+            }
+            None => Vec::new(),
+        }
+    }
+
+    fn key(&mut self, key: char) -> Vec<Command> {
+        match key {
+            'q' => self.quit(),
+            _ if self.is_quitting || key.is_whitespace() => Vec::new(),
+            '1'..='9' => self.toggle(key as usize - '0' as usize),
+            'a' => self.add(),
+            'r' => self.roll(),
+            _ => self.show().into(),
+        }
+    }
+
+    /// Selects the next node that is running, if there is one.
+    fn select_next(&mut self) {
+        let is_running =
+            |node: &usize| matches!(self.nodes[node - 1], State::Starting | State::Ready);
+        let mut others = (self.selected + 1..=self.nodes.len()).chain(1..self.selected);
+        self.selected = others.find(is_running).unwrap_or(self.selected);
+    }
+
+    /// Records that a node no longer runs, so that typed lines go to another one.
+    fn retire(&mut self, node: usize, state: State) {
+        self.nodes[node - 1] = state;
+        if node == self.selected {
+            self.select_next();
         }
     }
 
     fn show(&self) -> [Command; 2] {
-        [Command::ShowNodes(self.nodes.clone()), print(KEYS)]
+        let keys = if self.editor.is_some() {
+            KEYS_WITH_INPUT
+        } else {
+            KEYS
+        };
+        [Command::ShowNodes(self.nodes.clone()), print(keys)]
     }
 
     fn with_process(&self) -> Vec<usize> {
@@ -95,14 +158,14 @@ impl Machine {
     }
 
     fn toggle(&mut self, node: usize) -> Vec<Command> {
-        let Some(state) = self.nodes.get_mut(node - 1) else {
+        let Some(state) = self.nodes.get(node - 1) else {
             return vec![print(format!("there is no n{node}; press a to add a node"))];
         };
         self.rolling.clear();
         if !state.has_process() {
             return self.start(node);
         }
-        *state = State::Stopping;
+        self.retire(node, State::Stopping);
         vec![Command::Kill(node)]
     }
 
@@ -126,7 +189,7 @@ impl Machine {
         let Some(&node) = self.rolling.front() else {
             return Vec::new();
         };
-        self.nodes[node - 1] = State::Stopping;
+        self.retire(node, State::Stopping);
         vec![print(format!("stopping n{node}")), Command::Stop(node)]
     }
 
@@ -148,11 +211,13 @@ impl Machine {
 
     fn exited(&mut self, node: usize, status: &str) -> Vec<Command> {
         let was_told = self.nodes[node - 1] == State::Stopping;
-        self.nodes[node - 1] = if was_told {
+        let state = if was_told {
             State::Stopped
         } else {
             State::Exited
         };
+        self.retire(node, state);
+
         if self.is_quitting {
             return self.exit_when_done();
         }
@@ -200,7 +265,7 @@ mod tests {
     use super::*;
 
     fn ready_cluster() -> Machine {
-        let (mut machine, _) = Machine::new(3);
+        let (mut machine, _) = Machine::new(3, false);
         for node in 1..=3 {
             machine.handle(Event::Ready(node));
         }
@@ -221,16 +286,16 @@ mod tests {
     #[test]
     fn digit_kills_a_node_and_starts_it_again() {
         let machine = &mut ready_cluster();
-        assert_eq!(actions(machine, Event::Key('2')), [Kill(2)]);
+        assert_eq!(actions(machine, Event::Key(b'2')), [Kill(2)]);
         assert_eq!(actions(machine, exited(2)), []);
-        assert_eq!(actions(machine, Event::Key('2')), [Start(2)]);
-        assert_eq!(actions(machine, Event::Key('4')), []);
+        assert_eq!(actions(machine, Event::Key(b'2')), [Start(2)]);
+        assert_eq!(actions(machine, Event::Key(b'4')), []);
     }
 
     #[test]
     fn rolling_restart_waits_for_each_node_to_be_ready() {
         let machine = &mut ready_cluster();
-        assert_eq!(actions(machine, Event::Key('r')), [Stop(1)]);
+        assert_eq!(actions(machine, Event::Key(b'r')), [Stop(1)]);
         assert_eq!(actions(machine, exited(1)), [Start(1)]);
         assert_eq!(actions(machine, Event::Ready(1)), [Stop(2)]);
     }
@@ -238,20 +303,33 @@ mod tests {
     #[test]
     fn rolling_restart_is_abandoned_when_the_new_version_exits() {
         let machine = &mut ready_cluster();
-        machine.handle(Event::Key('r'));
+        machine.handle(Event::Key(b'r'));
         machine.handle(exited(1));
         assert_eq!(actions(machine, exited(1)), []);
-        assert_eq!(actions(machine, Event::Key('1')), [Start(1)]);
+        assert_eq!(actions(machine, Event::Key(b'1')), [Start(1)]);
         assert_eq!(actions(machine, Event::Ready(1)), []);
+    }
+
+    #[test]
+    fn lines_go_to_the_selected_node_and_skip_a_killed_one() {
+        let (mut machine, _) = Machine::new(3, true);
+        let typed = b"a\n\tb\n2c\n".map(|byte| machine.handle(Event::Key(byte)));
+        let commands: Vec<_> = typed.into_iter().flatten().collect();
+
+        let line = |node, text: &str| Command::Input(node, text.into());
+        assert_eq!(
+            commands,
+            [line(1, "a"), line(2, "b"), Kill(2), line(3, "c")]
+        );
     }
 
     #[test]
     fn nodes_are_added_up_to_the_limit() {
         let machine = &mut ready_cluster();
         for node in 4..=NODES_MAX {
-            assert_eq!(actions(machine, Event::Key('a')), [Start(node)]);
+            assert_eq!(actions(machine, Event::Key(b'a')), [Start(node)]);
         }
-        assert_eq!(actions(machine, Event::Key('a')), []);
+        assert_eq!(actions(machine, Event::Key(b'a')), []);
     }
 
     #[test]
@@ -259,7 +337,7 @@ mod tests {
         let machine = &mut ready_cluster();
         assert_eq!(actions(machine, Event::Quit), [Stop(1), Stop(2), Stop(3)]);
         assert_eq!(actions(machine, exited(1)), []);
-        assert_eq!(actions(machine, Event::Key('1')), []);
+        assert_eq!(actions(machine, Event::Key(b'1')), []);
         assert_eq!(actions(machine, Event::Quit), [Kill(2), Kill(3)]);
         machine.handle(exited(2));
         assert_eq!(actions(machine, exited(3)), [Exit { is_failure: false }]);
@@ -268,11 +346,11 @@ mod tests {
     #[test]
     fn command_fails_only_if_all_nodes_exit_by_themselves() {
         let machine = &mut ready_cluster();
-        machine.handle(Event::Key('1'));
+        machine.handle(Event::Key(b'1'));
         for node in 1..=3 {
             assert_eq!(actions(machine, exited(node)), []);
         }
-        machine.handle(Event::Key('1'));
+        machine.handle(Event::Key(b'1'));
         assert_eq!(actions(machine, exited(1)), [Exit { is_failure: true }]);
     }
 }

@@ -4,11 +4,11 @@ use std::env::var_os;
 use std::ffi::OsStr;
 use std::fs;
 
-use super::DevError;
+use crate::DevError;
 
 /// Refuses a database that `url`, the value of `--database-url`, does not name. The other settings
 /// of that shell, such as the location of backups, would be those of that deployment too.
-pub(super) fn check(url: Option<&OsStr>) -> Result<(), DevError> {
+pub(crate) fn check(url: Option<&OsStr>) -> Result<(), DevError> {
     let sets_url = |line: &str| line.trim_start().starts_with("database_url");
     // The nodes report a file that is unreadable.
     if url.is_none()

@@ -12,20 +12,19 @@ use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use treewarden_cluster::node::Key;
+use treewarden_membership::datagram::Key;
 
-use super::DevError;
-use super::machine::{NODES_MAX, State};
+use crate::machine::State;
+use crate::{DevError, NODES_MAX, Storage};
 
 /// How far the other ports are from the first HTTP port. With 8080, they are 9464 and 7946.
 const OPERATE_OFFSET: i16 = 1384;
 const CLUSTER_OFFSET: i16 = -134;
 
-pub(super) struct Layout {
+pub(crate) struct Layout {
     dir: PathBuf,
     first_port: u16,
-    /// The database of identical replicas, which have no files.
-    replicas_url: Option<OsString>,
+    storage: Storage,
     nodes: Vec<Ports>,
     taken: BTreeSet<u16>,
     _lock: File,
@@ -45,11 +44,7 @@ fn in_dir(path: &Path) -> impl FnOnce(io::Error) -> DevError {
 }
 
 impl Layout {
-    pub(super) fn open(
-        dir: &Path,
-        first_port: u16,
-        replicas_url: Option<OsString>,
-    ) -> Result<Self, DevError> {
+    pub(crate) fn open(dir: &Path, first_port: u16, storage: Storage) -> Result<Self, DevError> {
         let created = DirBuilder::new().recursive(true).mode(0o700).create(dir);
         let dir = created
             .and_then(|()| fs::canonicalize(dir))
@@ -60,14 +55,15 @@ impl Layout {
             Err(TryLockError::WouldBlock) => return Err(DevError::InUse(dir)),
             Err(TryLockError::Error(error)) => return Err(in_dir(&dir)(error)),
         }
+
         let key_file = dir.join("gossip.key");
-        if replicas_url.is_none() && !key_file.exists() {
+        if !matches!(storage, Storage::Postgres(_)) && !key_file.exists() {
             write_key(&key_file).map_err(in_dir(&key_file))?;
         }
         Ok(Self {
             dir,
             first_port,
-            replicas_url,
+            storage,
             nodes: Vec::new(),
             taken: BTreeSet::new(),
             _lock: lock,
@@ -75,9 +71,10 @@ impl Layout {
     }
 
     /// Returns the number of nodes of earlier runs. They may hold replicas, so they are needed.
-    pub(super) fn earlier_nodes(&self) -> usize {
+    pub(crate) fn earlier_nodes(&self) -> usize {
         let last = (1..=NODES_MAX).rfind(|&node| self.data_dir(node).exists());
-        last.filter(|_| self.replicas_url.is_none()).unwrap_or(0)
+        last.filter(|_| self.storage == Storage::Voters)
+            .unwrap_or(0)
     }
 
     fn data_dir(&self, node: usize) -> PathBuf {
@@ -88,9 +85,8 @@ impl Layout {
         self.dir.join(format!("n{node}.toml"))
     }
 
-    /// Chooses the ports and writes the files of the nodes that do not have them yet.
-    pub(super) fn grow_to(&mut self, nodes: usize) -> Result<(), DevError> {
-        let first_new = self.nodes.len() + 1;
+    /// Chooses the ports of the nodes that do not have them yet.
+    pub(crate) fn grow_to(&mut self, nodes: usize) -> Result<(), DevError> {
         while self.nodes.len() < nodes {
             let from = |offset| self.first_port.checked_add_signed(offset).unwrap_or(0);
             let operate = from(OPERATE_OFFSET);
@@ -102,11 +98,30 @@ impl Layout {
             };
             self.nodes.push(ports);
         }
-        for node in (first_new..=nodes).filter(|_| self.replicas_url.is_none()) {
+        Ok(())
+    }
+
+    /// Prepares the ports and the files for a start of the node.
+    pub(crate) fn prepare(&mut self, node: usize) -> Result<(), DevError> {
+        self.grow_to(node)?;
+
+        let ready_file = self.ready_file(node);
+        if ready_file.exists() {
+            fs::remove_file(&ready_file).map_err(in_dir(&ready_file))?;
+        }
+
+        // The seeds must include the nodes that were added since the last start. A first node that
+        // restarted without seeds would be a second cluster, and run each singleton again.
+        if !matches!(self.storage, Storage::Postgres(_)) {
             let path = self.node_file(node);
             fs::write(&path, self.node_settings(node)).map_err(in_dir(&path))?;
         }
         Ok(())
+    }
+
+    /// Returns the file by which a node without HTTP probes reports that it is ready.
+    pub(crate) fn ready_file(&self, node: usize) -> PathBuf {
+        self.dir.join(format!("n{node}.ready"))
     }
 
     /// Returns the first of `count` consecutive free ports.
@@ -126,35 +141,38 @@ impl Layout {
     fn node_settings(&self, node: usize) -> String {
         let address = |ports: &Ports| format!("127.0.0.1:{}", ports.cluster);
         let own = address(&self.nodes[node - 1]);
-        let seeds = self.nodes.iter().take(3).map(address);
+        let seeds = self.nodes.iter().map(address);
         let seeds: Vec<String> = seeds.filter(|seed| *seed != own).collect();
-        format!(
+
+        let mut settings = format!(
             "# `treewarden dev` overwrites this file at each start.\n\
              cluster = \"dev\"\n\
              node = \"n{node}\"\n\
              listen = {own:?}\n\
              seeds = {seeds:?}\n\
              key_file = \"gossip.key\"\n\
-             plaintext_links_on_loopback = true\n\
-             \n\
-             [consensus]\n\
-             voters = [\"n1\", \"n2\", \"n3\"]\n"
-        )
+             plaintext_links_on_loopback = true\n"
+        );
+        if self.storage == Storage::Voters {
+            settings.push_str("\n[consensus]\nvoters = [\"n1\", \"n2\", \"n3\"]\n");
+        }
+        settings
     }
 
-    /// Returns the variables that make an app this node.
-    pub(super) fn variables(&self, node: usize) -> Vec<(&'static str, OsString)> {
+    /// Returns the variables that make a program this node.
+    pub(crate) fn variables(&self, node: usize) -> Vec<(&'static str, OsString)> {
         let ports = self.nodes[node - 1];
         let address = |port: u16| format!("127.0.0.1:{port}").into();
-        let mut variables = match &self.replicas_url {
-            Some(url) => vec![
+        let mut variables = match &self.storage {
+            Storage::Postgres(url) => vec![
                 ("TREEWARDEN__DATABASE_URL", url.clone()),
                 ("TREEWARDEN__CLUSTER", "postgres".into()),
                 ("TREEWARDEN__CLUSTER_LISTEN", address(ports.cluster)),
                 // It is never created. The default directory may belong to a single process.
                 ("TREEWARDEN__DATA_DIR", self.dir.join("replica").into()),
             ],
-            None => vec![
+            Storage::None | Storage::Voters => vec![
+                ("TREEWARDEN_DEV_READY_FILE", self.ready_file(node).into()),
                 ("TREEWARDEN__NODE_FILE", self.node_file(node).into()),
                 ("TREEWARDEN__DATA_DIR", self.data_dir(node).into()),
             ],
@@ -166,11 +184,34 @@ impl Layout {
         variables
     }
 
-    pub(super) fn operate_port(&self, node: usize) -> u16 {
+    pub(crate) fn operate_port(&self, node: usize) -> u16 {
         self.nodes[node - 1].operate
     }
 
-    pub(super) fn describe(&self, states: &[State]) -> String {
+    /// Returns a table of the nodes with their addresses.
+    pub(crate) fn describe(&self, states: &[State]) -> String {
+        // Only a node without an app creates its ready file, and it has no dashboard.
+        let has_ready_file = (1..=self.nodes.len()).any(|node| self.ready_file(node).exists());
+        if self.storage == Storage::None || has_ready_file {
+            self.describe_plain_nodes(states)
+        } else {
+            self.describe_app(states)
+        }
+    }
+
+    fn describe_plain_nodes(&self, states: &[State]) -> String {
+        let mut rows = vec![format!("dev | {:<5}{:<10}cluster address", "node", "state")];
+        for (node, (state, ports)) in (1..).zip(states.iter().zip(&self.nodes)) {
+            let state = format!("{state:?}").to_lowercase();
+            rows.push(format!(
+                "dev | n{node:<4}{state:<10}127.0.0.1:{}",
+                ports.cluster
+            ));
+        }
+        rows.join("\n")
+    }
+
+    fn describe_app(&self, states: &[State]) -> String {
         let mut table = format!(
             "dev | {:<5}{:<10}{:<25}dashboard",
             "node", "state", "service"

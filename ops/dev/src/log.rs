@@ -2,15 +2,14 @@
 
 use serde_json::{Map, Value};
 
-use crate::escape;
-
 /// Returns the time, level, message and fields of a JSON line. Any other line is kept. Control
 /// characters are escaped, because a line can contain text from a client.
-pub(super) fn format(line: &str) -> String {
+pub(crate) fn format(line: &str) -> String {
     let text = serde_json::from_str(line).ok().and_then(from_fields);
     let mut shown = String::new();
     for c in text.as_deref().unwrap_or(line).chars() {
-        if matches!(c, '\\' | '\t') || escape::is_plain(c) {
+        // `escape_debug` leaves a combining accent alone if it follows a letter.
+        if matches!(c, ' '..='~' | '\t') || format!("a{c}").escape_debug().count() == 2 {
             shown.push(c);
         } else {
             shown.extend(c.escape_debug());
