@@ -16,7 +16,8 @@ remote: messages between two processes on loopback
   --quick            3 shorter rounds
   --only WORKLOAD    tell, ask-1, ask-64, ask-beside-large or slow-actor
   --bytes N          only tells of this size: 16, 100, 1024 or 65536
-  --system SYSTEM    treewarden, treewarden-tls, least, least-window, tcp, erlang, tonic, tonic-tls, ractor or ractor-tls;
+  --system SYSTEM    treewarden, treewarden-tls, client, client-tls, least, least-window, tcp, erlang, tonic,
+                     tonic-tls, ractor or ractor-tls;
                      can be repeated (default: all)
   --json FILE        also writes the results to FILE
 

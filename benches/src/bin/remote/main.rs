@@ -23,6 +23,8 @@
 //! ractor_cluster are in a separate package, `benches/remote-peers`, which is built when the
 //! benchmark starts. If `erl` or cargo is missing, the affected systems are reported and skipped.
 //!
+//! `client` is Treewarden with a generated client, and `treewarden` has handwritten postcard messages.
+//!
 //! The systems are measured in turn in each workload, so that changes in machine speed affect all
 //! of them. `tcp` is the baseline: the same frames, socket type and batching, but no actor. `least`
 //! adds only an actor, and runs only the `tell` workload. `least-window` also respects the flow

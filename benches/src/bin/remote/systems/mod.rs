@@ -2,6 +2,7 @@
 //! The others are external programs that measure themselves.
 
 pub(crate) mod erlang;
+mod generated;
 mod least;
 mod program;
 mod raw_tcp;
@@ -19,6 +20,9 @@ use crate::server::{self, Server};
 pub(crate) enum System {
     Treewarden,
     TreewardenTls,
+    /// Treewarden with a generated client, instead of handwritten postcard messages.
+    Client,
+    ClientTls,
     /// The minimum cost of an actor behind a socket.
     Least,
     /// Like `Least`, but with no more messages in flight than links allow.
@@ -32,9 +36,11 @@ pub(crate) enum System {
 }
 
 impl System {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Treewarden,
         Self::TreewardenTls,
+        Self::Client,
+        Self::ClientTls,
         Self::Least,
         Self::LeastWindow,
         Self::RawTcp,
@@ -48,6 +54,7 @@ impl System {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Treewarden | Self::TreewardenTls => "treewarden",
+            Self::Client | Self::ClientTls => "treewarden client",
             Self::Least => "least",
             Self::LeastWindow => "least-window",
             Self::RawTcp => "tcp",
@@ -58,7 +65,10 @@ impl System {
     }
 
     pub(crate) fn tls(self) -> bool {
-        matches!(self, Self::TreewardenTls | Self::TonicTls | Self::RactorTls)
+        matches!(
+            self,
+            Self::TreewardenTls | Self::ClientTls | Self::TonicTls | Self::RactorTls
+        )
     }
 
     /// Returns whether this system runs `workload`.
@@ -75,6 +85,8 @@ impl System {
         match self {
             Self::Treewarden => "treewarden",
             Self::TreewardenTls => "treewarden-tls",
+            Self::Client => "client",
+            Self::ClientTls => "client-tls",
             Self::Least => "least",
             Self::LeastWindow => "least-window",
             Self::RawTcp => "tcp",
@@ -95,6 +107,8 @@ impl System {
         match self {
             Self::Treewarden
             | Self::TreewardenTls
+            | Self::Client
+            | Self::ClientTls
             | Self::Least
             | Self::LeastWindow
             | Self::RawTcp => Ok(()),
@@ -117,6 +131,8 @@ impl System {
             }
             Self::Treewarden
             | Self::TreewardenTls
+            | Self::Client
+            | Self::ClientTls
             | Self::Least
             | Self::LeastWindow
             | Self::RawTcp => {}
@@ -127,7 +143,7 @@ impl System {
                 Self::Least => least::connect(&server.hello, false).await?,
                 Self::LeastWindow => least::connect(&server.hello, true).await?,
                 Self::RawTcp => raw_tcp::connect(&server.hello).await?,
-                _ => treewarden::connect(&server.hello, self.tls()).await?,
+                _ => treewarden::connect(&server.hello, self).await?,
             };
             let figures = load::measure(&client, workload, bytes, time).await?;
             client.close().await;

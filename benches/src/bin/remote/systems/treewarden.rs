@@ -19,6 +19,7 @@ use treewarden_cluster::remote::{
 use treewarden_cluster::transport::{Credentials, Identity, Tcp, Tls};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 
+use super::generated;
 use crate::load::{Client, Fut};
 
 const CLUSTER: &str = "bench";
@@ -139,6 +140,9 @@ pub(crate) async fn serve(tls: bool) -> Result<(), Box<dyn Error>> {
     links.expose("sink", &sink)?;
     links.expose("bulk", &bulk)?;
     links.expose("slow", &system.spawn(Slow))?;
+    links.expose("generated/sink", &system.spawn(generated::Sink(0)))?;
+    links.expose("generated/bulk", &system.spawn(generated::Sink(0)))?;
+
     let Issued { certificate, key } = authority.issued().clone();
     let hello = Hello {
         addr: links.local_addr(),
@@ -149,7 +153,10 @@ pub(crate) async fn serve(tls: bool) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-pub(crate) async fn connect(hello: &str, tls: bool) -> Result<Arc<dyn Client>, Box<dyn Error>> {
+pub(crate) async fn connect(
+    hello: &str,
+    system: super::System,
+) -> Result<Arc<dyn Client>, Box<dyn Error>> {
     let Hello { addr, authority } = serde_json::from_str(hello)?;
     let authority = Authority::from_pem(Issued {
         certificate: authority.0,
@@ -159,9 +166,20 @@ pub(crate) async fn connect(hello: &str, tls: bool) -> Result<Arc<dyn Client>, B
     let links = links(
         "client",
         There(server.clone(), addr),
-        tls.then_some(&authority),
+        system.tls().then_some(&authority),
     )
     .await?;
+
+    if matches!(system, super::System::Client | super::System::ClientTls) {
+        return Ok(Arc::new(generated::Connected {
+            sink: links.remote(&server, "generated/sink").into(),
+            bulk: links
+                .remote(&server, "generated/bulk")
+                .on(Lane::Bulk)
+                .into(),
+            links,
+        }));
+    }
     Ok(Arc::new(Connected {
         sink: links.remote(&server, "sink"),
         bulk: links.remote::<Msg>(&server, "bulk").on(Lane::Bulk),
