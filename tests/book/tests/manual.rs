@@ -96,6 +96,7 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
         root().join("CHANGELOG.md"),
         root().join("benches/README.md"),
         root().join("tests/released/README.md"),
+        root().join("tests/released/FORMATS.md"),
     ];
     for folder in crates() {
         let folder = root().join(folder);

@@ -22,8 +22,12 @@ fn examples_of_app_stay_short() {
 fn programs_of_the_readme_match_their_examples() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let readme = fs::read_to_string(root.join("README.md")).unwrap();
-    for file in ["01_hello.rs", "10_counter.rs"] {
-        let example = fs::read_to_string(root.join("examples/examples").join(file)).unwrap();
+    for file in [
+        "examples/01_hello.rs",
+        "chat/src/main.rs",
+        "examples/10_counter.rs",
+    ] {
+        let example = fs::read_to_string(root.join("examples").join(file)).unwrap();
         let code = &example[example.find("\nuse ").unwrap()..];
         assert!(readme.contains(code), "README.md differs from {file}");
     }
