@@ -88,7 +88,8 @@ impl<S: Replicated> ReplicatedEntity<S> {
             drop(journal.delete_to(last - 1));
         }
         self.sequence = appending.await?.sequence;
-        (self.state, self.bytes) = (state, record.len());
+        self.state = state;
+        self.bytes = record.len();
         Ok(())
     }
 
@@ -121,7 +122,8 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         let journal = store.journal(format!("{}/{}", cx.entities().kind(), cx.key().text()));
         self.sequence = journal.last_sequence();
         if let Some(record) = Record::last(&journal).await? {
-            (self.state, self.bytes) = (record.state(Nesting::Unlimited)?, record.len());
+            self.state = record.state(Nesting::Unlimited)?;
+            self.bytes = record.len();
             if Record::new(cx.key(), &self.state, Nesting::Limited).is_err() {
                 self.nesting = Nesting::Unlimited;
             }
@@ -142,6 +144,8 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
             replica,
             replies: Vec::new(),
         };
+
+        // The message changes a copy, so that a rejected change leaves the state as it was.
         let mut next = self.state.clone();
         let is_local = matches!(input, Source::Application(_));
         match input {
@@ -155,8 +159,12 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
                 );
             }
         }
+
+        // An unchanged state is not written, which also ends its forwarding between regions.
         let record = Record::new(key, &next, self.nesting)?;
         if record != Record::new(key, &self.state, self.nesting)? {
+            // Only local changes are limited, or the regions could not converge. A state that is
+            // above the limit can still be changed, as long as it does not grow.
             if is_local && record.len() > STATE_BYTES_MAX.max(self.bytes) {
                 tracing::warn!(
                     path = %cx.path(), bytes = record.len(),
@@ -172,6 +180,8 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
             }
             self.write(next, record).await?;
         }
+
+        // Replies are sent last, so that no caller or region sees a change that is not durable.
         change.replies.into_iter().for_each(|reply| reply());
         Ok(())
     }

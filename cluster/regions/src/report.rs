@@ -89,7 +89,7 @@ impl Senders {
 
 impl Status {
     /// Records that states are being sent. `written` is the time of the oldest one.
-    pub(crate) fn is_behind(&self, written: Option<SystemTime>) {
+    pub(crate) fn start_sending(&self, written: Option<SystemTime>) {
         let age = written.and_then(|written| clock::now().duration_since(written).ok());
         let waiting = Waiting {
             since: Instant::now(),
@@ -185,6 +185,11 @@ impl fmt::Display for Report {
 
 /// Registers the metrics and the report action. They exist as long as `shared` does.
 pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
+    register_metrics(system, shared);
+    register_action(system, shared);
+}
+
+fn register_metrics(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.metrics().add(move || {
         let mut families = [
@@ -201,6 +206,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
                 "Stores whose states were all sent to another region again.",
             ),
         ];
+
         for (name, region) in report(&*weak.upgrade()?).regions {
             let values = [
                 region.lag.as_secs_f64(),
@@ -213,6 +219,9 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         }
         Some(families.into())
     });
+}
+
+fn register_action(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
         let path = format!("regions/{}", weak.upgrade()?.config.region);

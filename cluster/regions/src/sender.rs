@@ -26,9 +26,13 @@ use crate::report::Status;
 const STATES_MAX: usize = 1024;
 const BYTES_MAX: usize = 512 << 10;
 const ANSWER_MAX: Duration = Duration::from_secs(30);
-/// The first and the longest pause between attempts.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
-const PROGRESS: (&str, u32) = ("progress", 1);
+/// The first pause between attempts.
+const PAUSE_MIN: Duration = Duration::from_millis(50);
+/// The longest pause between attempts.
+const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// The name and the version under which the progress is stored.
+const PROGRESS_NAME: &str = "progress";
+const PROGRESS_VERSION: u32 = 1;
 
 pub(crate) struct Sender {
     shared: Arc<Shared>,
@@ -74,7 +78,8 @@ impl Sender {
     pub(crate) async fn run(self, store: Store) -> Result<(), Failure> {
         let journal = store.journal(format!("$regions/{}/{}", self.kind, self.region));
         let saved = journal.snapshot(u64::MAX).await?;
-        let saved = saved.filter(|saved| (&*saved.name, saved.version) == PROGRESS);
+        let saved = saved
+            .filter(|saved| *saved.name == *PROGRESS_NAME && saved.version == PROGRESS_VERSION);
         let mut progress = saved.and_then(|saved| postcard::from_bytes(&saved.payload).ok());
         loop {
             let Err(ended) = self
@@ -122,7 +127,7 @@ impl Sender {
         // A state includes all earlier states of its entity.
         let newest: BTreeMap<_, _> = batch.iter().collect();
         let records: Vec<_> = newest.values().map(Record::of).collect::<Result<_, _>>()?;
-        self.status.is_behind(batch.written());
+        self.status.start_sending(batch.written());
         let replicas = self.send(&records).await;
         for (journal, replica) in newest.keys().zip(replicas) {
             progress.taken(journal, replica);
@@ -140,7 +145,7 @@ impl Sender {
             records.extend(Record::last(&journal).await?);
         }
         // Nothing else is sent during the check.
-        self.status.is_behind(None);
+        self.status.start_sending(None);
         let replicas = self.send(&records).await;
         self.status.sent(0);
         if progress.is_confirmed(&replicas) {
@@ -173,7 +178,7 @@ impl Sender {
                 Err(why) => {
                     self.status.failed(format!("{}: {why}", self.kind));
                     failures += 1;
-                    sleep(grown(PAUSE.0, PAUSE.1, 2.0, failures)).await;
+                    sleep(grown(PAUSE_MIN, PAUSE_MAX, 2.0, failures)).await;
                 }
             }
         }
@@ -205,7 +210,7 @@ impl Sender {
 /// Returns `false` if the disk is full, which does not stop the sending.
 async fn save(journal: &Journal, progress: &Progress) -> Result<bool, Failure> {
     let bytes = postcard::to_allocvec(progress)?;
-    let state = NewEvent::new(PROGRESS.0, PROGRESS.1, &bytes);
+    let state = NewEvent::new(PROGRESS_NAME, PROGRESS_VERSION, &bytes);
     match journal.put(Expected::Any, state).await {
         Ok(_) => Ok(true),
         Err(AppendError::Full(_)) => Ok(false),

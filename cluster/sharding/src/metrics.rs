@@ -55,6 +55,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         let report = report::report(&shared);
         let sharding =
             || -> (&'static str, Cow<'static, str>) { ("sharding", report.name.clone().into()) };
+
         let mut ranges = MetricFamily::gauge(
             "sharding_ranges",
             "Ranges assigned to a node, as this node sees them.",
@@ -68,6 +69,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             ranges.push(labels(), has.ranges as f64);
             moving.push(labels(), has.arriving as f64);
         }
+
         let unowned = MetricFamily::gauge("sharding_ranges_unowned", "Ranges without an owner.")
             .sample([sharding()], report.unowned as f64);
         let session = MetricFamily::gauge(
@@ -81,6 +83,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         )
         .sample([sharding()], shared.findings.locked().stuck.len() as f64);
         let mut families = vec![ranges, moving, unowned, stuck, session];
+
         for (name, help, read) in COUNTERS {
             let mut family = MetricFamily::counter(name, help);
             for kind in shared.kinds() {
@@ -90,6 +93,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             }
             families.push(family);
         }
+
         for kind in shared.kinds() {
             if let Some(stores) = kind.reported_stores() {
                 let name = format!("{}/{}", report.name, kind.name());

@@ -88,6 +88,7 @@ impl Sharding {
 pub(crate) async fn probe(shared: &Shared) {
     let state = &shared.state;
     let mut last = state.name.clone();
+
     loop {
         let next_round = Instant::now() + INTERVAL;
         let owners = state.table().nodes();
@@ -97,6 +98,8 @@ pub(crate) async fn probe(shared: &Shared) {
             !matches!(member.state, State::Down(_))
                 && (owners.contains(&member.id) || before.contains_key(&member.id))
         });
+
+        // The order starts after the last node of the previous round, and wraps around.
         sort::by_key(&mut members, |member| {
             (member.id.name <= last, member.id.name.clone())
         });
@@ -104,6 +107,7 @@ pub(crate) async fn probe(shared: &Shared) {
             .into_iter()
             .partition(|member| before.contains_key(&member.id));
         members.truncate(PROBES_MAX);
+
         // Taking turns would keep every link open. A node that closes links also relays around a
         // broken one, so it only needs to learn whether it has lost all owners.
         last = match members.last() {
@@ -111,9 +115,11 @@ pub(crate) async fn probe(shared: &Shared) {
             _ => state.name.clone(),
         };
         members.extend(failed);
+
         let before = &before;
         let probes = members.into_iter().map(|member| async move {
             match shared.fetch_table(&member.id, INTERVAL).await {
+                // A refusal is also a response, so the link works.
                 Ok(()) | Err(RemoteAskError::NotOpened(_)) => None,
                 Err(_) => {
                     let count = before.get(&member.id).copied().unwrap_or(0);
@@ -121,6 +127,7 @@ pub(crate) async fn probe(shared: &Shared) {
                 }
             }
         });
+
         let failures = join_all(probes).await.into_iter().flatten().collect();
         state.peers.0.send_replace(failures);
         sleep_until(next_round).await;

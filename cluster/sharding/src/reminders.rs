@@ -27,8 +27,10 @@ use crate::state::NodeState;
 use crate::stores::Stores;
 use crate::table::Range;
 
-/// The first and the longest pause between two attempts.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
+/// The first pause between two attempts.
+const BACKOFF_MIN: Duration = Duration::from_millis(2);
+/// The longest pause between two attempts.
+const BACKOFF_MAX: Duration = Duration::from_millis(100);
 
 /// [`Reminders`] for sharded entities, which can be set from any node. Create them with
 /// [`Sharding::reminders`](crate::Sharding::reminders). Clones share the same reminders.
@@ -98,6 +100,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
             check: ReminderCheck::new(entities),
             here: Mutex::default(),
         });
+
         let all = schedulers.clone();
         let entities = entities.clone();
         stores.for_each_range(format!("the reminders of {kind}"), move |range, store| {
@@ -112,11 +115,13 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
             let is_first = here.is_empty();
             here.insert(Range(range), on_demand);
             drop(here);
+
             let entities = entities.clone();
             let state = all.state.clone();
             async move {
                 let kind = entities.kind();
                 let system = state.node.system();
+                // A range that has never had a reminder needs no scheduler until a command arrives.
                 if !is_first && store.journal(format!("$reminders/{kind}")).last_sequence() == 0 {
                     demand.notified().await;
                 }
@@ -126,6 +131,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
                 Err(Failure::msg("the scheduler has stopped"))
             }
         });
+
         let all = schedulers.clone();
         let child = Child::actor(format!("{kind}-reminders"), move |init| {
             let exposed = all.state.node.expose(&all.target, &init.myself());
@@ -220,7 +226,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
                     Err(Failed::ForNow(error)) => last_error = error,
                 }
                 failures += 1;
-                sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+                sleep(grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures)).await;
             }
         };
         let done = timeout(self.state.config.delivery_timeout, attempts).await;
@@ -292,7 +298,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
                 return called.map_err(|error| Failure::msg(failed(error)));
             }
             failures += 1;
-            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+            sleep(grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures)).await;
         }
     }
 
@@ -300,6 +306,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         let expiry = self.state.expiry.locked().clone();
         let scheduler = self.scheduler(Range::of(ShardId::of(key))).await;
         let scheduler = scheduler.ok_or("the store of the range is not open yet")?;
+
         let done = match command {
             Command::Set {
                 name,
@@ -322,6 +329,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
             Command::Forget => scheduler.forget(key).await.map(|()| true),
         };
         let done = done.map_err(|error| error.to_string())?;
+
         // A command that changes nothing is not fenced by the store, so its result may be stale.
         if expiry.is_valid() {
             Ok(done)

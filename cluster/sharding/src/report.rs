@@ -130,6 +130,7 @@ impl fmt::Display for Report {
                 counted_ranges(self.unowned)
             )?;
         }
+
         writeln!(f, "\non {}:", self.node)?;
         if !self.has_session {
             writeln!(
@@ -156,6 +157,7 @@ pub(crate) fn locate(state: &NodeState, shard: ShardId) -> EntityLocation {
 pub(crate) fn report(shared: &Shared) -> Report {
     let state = &shared.state;
     let table = state.table();
+
     let mut nodes: BTreeMap<String, NodeReport> = BTreeMap::new();
     let mut unowned = 0;
     for (_, place) in table.places() {
@@ -167,6 +169,7 @@ pub(crate) fn report(shared: &Shared) -> Report {
         node.ranges += 1;
         node.arriving += usize::from(!place.from.is_empty());
     }
+
     let kinds = shared.kinds().into_iter().map(|kind| {
         let loads = kind.loads();
         let report = KindReport {
@@ -175,6 +178,7 @@ pub(crate) fn report(shared: &Shared) -> Report {
         };
         (kind.name().to_owned(), report)
     });
+
     let ranges = table.places();
     Report {
         name: state.config.name.clone(),

@@ -238,12 +238,14 @@ async fn follow_assignment(shared: &Shared) {
             fetch_from_others(shared).await;
         }
     };
+
     let mut after = None;
     let mut is_unavailable = false;
     loop {
         match key.changed(after).await {
             Ok(stored) => {
-                (after, is_unavailable) = (Some(stored.revision), false);
+                after = Some(stored.revision);
+                is_unavailable = false;
                 match Table::decode(&stored.value) {
                     Ok(table) => shared.adopt(table),
                     Err(error) => {
@@ -295,14 +297,17 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
     let started = Instant::now();
     shared.is_leaving.store(true, Ordering::Relaxed);
     state.nudge();
+
     let Some(me) = state.session() else {
         return 0;
     };
+
     let mut moved_at = started;
     let emptied = async {
         let mut tables = state.tables();
         let mut fewest = usize::MAX;
         while tables.borrow_and_update().names(&me) {
+            // A range counts until its handoff is complete. Only a new minimum is progress.
             let is_here =
                 |place: &Ownership| place.owner.as_ref() == Some(&me) || place.from.contains(&me);
             let here = state
@@ -311,8 +316,10 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
                 .filter(|(_, place)| is_here(place))
                 .count();
             if here < fewest {
-                (fewest, moved_at) = (here, Instant::now());
+                fewest = here;
+                moved_at = Instant::now();
             }
+
             tokio::select! {
                 changed = tables.changed() => if changed.is_err() { return },
                 () = sleep(POLL_INTERVAL) => if !has_successor(shared).await { return },
@@ -320,11 +327,13 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
             }
         }
     };
+
     if has_successor(shared).await {
         let _ = timeout(limit, emptied).await;
     } else {
         drop(emptied);
     }
+
     let remaining = count(&state.table(), &me);
     let time_left = limit
         .saturating_sub(started.elapsed())
@@ -336,6 +345,8 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
             "the drain has stalled; calls to the remaining ranges may fail"
         );
     }
+
+    // Even after a timeout, the other nodes get time to flush their messages to this one.
     let _ = timeout(time_left.max(FAREWELL_MIN), say_farewell(shared)).await;
     remaining
 }

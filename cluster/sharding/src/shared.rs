@@ -135,6 +135,7 @@ impl Shared {
     pub(crate) fn status(&self) -> Status {
         let state = &self.state;
         let version = state.table().version();
+
         // A node without entity types cannot open a range.
         let owner = state.session().filter(|_| !self.kinds().is_empty());
         let Some(owner) = owner else {
@@ -146,6 +147,7 @@ impl Shared {
                 primary: None,
             };
         };
+
         let metadata = state.node.agent().metadata();
         let is_leaving = self.is_leaving.load(Ordering::Relaxed);
         let open = self.open();
@@ -167,6 +169,7 @@ impl Shared {
             near: self.ranges_where(Storage::is_near, |all| all.div_ceil(2)),
             ..Member::active(owner)
         };
+
         let stores = self.catalog.registry.all();
         let refusals = stores.iter().flat_map(Stores::refusals);
         Status {

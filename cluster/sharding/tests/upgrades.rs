@@ -351,7 +351,8 @@ async fn roll(releases: &[Release]) {
                 next.stop().await;
                 let (part, new) = start(name, *release, Some(&other)).await;
                 *client.write().await = Some(new);
-                (next, other) = (other, part);
+                next = other;
+                other = part;
             }
         }
         each_key_is_served().await;

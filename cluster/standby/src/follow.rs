@@ -31,7 +31,7 @@ pub(crate) async fn run(cx: TaskContext, replica: Replica) -> Result<(), Failure
 /// Returns only if the local files fail.
 async fn follow(replica: &Replica) -> Result<(), Failure> {
     loop {
-        let is_copy = is_open(replica, &mut *replica.state().await).await?;
+        let is_copy = open_if_standby(replica, &mut *replica.state().await).await?;
         if !is_copy {
             sleep(PAUSE).await;
             continue;
@@ -44,7 +44,7 @@ async fn follow(replica: &Replica) -> Result<(), Failure> {
 }
 
 /// Opens the standby's files. Returns `false` if this node is the primary or they are locked.
-pub(crate) async fn is_open(replica: &Replica, state: &mut State) -> Result<bool, Failure> {
+pub(crate) async fn open_if_standby(replica: &Replica, state: &mut State) -> Result<bool, Failure> {
     match &*state {
         State::Copies(_) => return Ok(true),
         State::Writes { source, .. } if source.position().is_some() => return Ok(false),
@@ -97,6 +97,8 @@ async fn copy_from(
             _ => return Ok(()),
         };
         drop(state);
+
+        // The lock is not held during the long poll, so `take` checks the role and epoch again.
         let next = |reply| Message::Next { epoch, ask, reply };
         let answer = match writer.request(next).timeout(LONG_POLL + ANSWER_MAX).await {
             Ok(Ok(answer)) => answer,
@@ -109,6 +111,7 @@ async fn copy_from(
                 return Ok(());
             }
         };
+
         match take(replica, epoch, answer).await? {
             Ok(()) => {}
             Err(StandbyError::Diverged { position }) => {

@@ -123,6 +123,7 @@ impl Replica {
         let is_exclusive = config.is_exclusive();
         let name: Arc<str> = self.inner.name.as_str().into();
         let root = name.clone();
+
         let writer = singleton::child(
             format!("{name}-writer"),
             self.inner.node.clone(),
@@ -138,6 +139,7 @@ impl Replica {
                 Supervisor::one_for_one(format!("{root}-store")).child(serve)
             },
         );
+
         Supervisor::one_for_one(name)
             .child(self.follower())
             .child(writer)
@@ -268,11 +270,13 @@ impl Actor for Responder {
         match message {
             Message::Greet { epoch, reply } => {
                 let mut state = self.0.state().await;
+                // This comes before the reply, so that the log grows no further in an old epoch.
                 self.0.observe_epoch(&state, epoch);
                 // Files that are not open right now may hold data that no other replica has.
-                if let Err(error) = follow::is_open(&self.0, &mut state).await {
+                if let Err(error) = follow::open_if_standby(&self.0, &mut state).await {
                     tracing::debug!(%error, "this replica failed to open its files");
                 }
+
                 reply.send(Greeting {
                     writes_in: match &*state {
                         State::Writes { epoch, .. } => Some(*epoch),

@@ -83,6 +83,7 @@ impl Replica {
     }
 
     async fn open_with(&self, epoch: u64, options: StoreOptions) -> Result<Store, TakeOverError> {
+        // The lock is held throughout, so that the follower cannot use the files in between.
         let mut state = self.state().await;
         if let State::Writes { epoch: other, .. } = *state
             && other >= epoch
@@ -95,14 +96,17 @@ impl Replica {
             return Err(TakeOverError::Late { epoch });
         }
         self.observe_epoch(&state, epoch);
+
         let copy = match std::mem::replace(&mut *state, State::Idle) {
             State::Copies(copy) => *copy,
             _ => self.open_copy().await?,
         };
         let copy = self.fetch(copy, epoch).await?;
         blocking(move || copy.hand_over(epoch)).await?;
+
         let opened = options.open(self.files()).await;
         let store = opened.map_err(TakeOverError::Open)?;
+
         tracing::info!(
             store = self.inner.name,
             epoch,
@@ -142,6 +146,7 @@ impl Replica {
         end: LogEnd,
         epoch: u64,
     ) -> Result<bool, TakeOverError> {
+        // An earlier attempt may have left a part of another log there.
         let beside = self.beside();
         let mut copy = blocking(move || {
             if beside.exists() {
@@ -152,6 +157,7 @@ impl Replica {
             StoreReplica::open(Files::at(&beside))
         })
         .await?;
+
         while LogEnd::of(&copy) < end {
             let piece;
             (copy, piece) = fetch_piece(copy, other, epoch).await;
@@ -190,19 +196,19 @@ impl Replica {
         .await
     }
 
-    /// Fences the previous primary, detaches its standbys, and fetches the entries that others
-    /// have.
-    async fn fetch(
+    /// Announces `epoch` to the other replicas. Returns those that respond with the ends of their
+    /// logs, the latest log first.
+    async fn greet_others(
         &self,
-        mut copy: StoreReplica,
         epoch: u64,
-    ) -> Result<StoreReplica, TakeOverError> {
+    ) -> Result<Vec<(ClusterRef<Message>, LogEnd)>, TakeOverError> {
         let mut greeted = Vec::new();
         for other in self.others() {
             let greet = |reply| Message::Greet { epoch, reply };
             let Ok(greeting) = other.request(greet).timeout(GREET_MAX).await else {
                 continue;
             };
+
             if let Some(other) = greeting.writes_in.filter(|other| *other >= epoch) {
                 return Err(TakeOverError::Late { epoch: other });
             }
@@ -211,9 +217,24 @@ impl Replica {
                 self.observe_epoch(&State::Idle, epoch);
                 return Err(TakeOverError::Late { epoch });
             }
+
+            // Files that a replica cannot open may hold data that no other replica has.
             greeted.push((other, greeting.end.ok_or(TakeOverError::Unopened)?));
         }
+
         greeted.sort_by_key(|(_, end)| Reverse(*end));
+        Ok(greeted)
+    }
+
+    /// Fences the previous primary, detaches its standbys, and fetches the entries that others
+    /// have.
+    async fn fetch(
+        &self,
+        mut copy: StoreReplica,
+        epoch: u64,
+    ) -> Result<StoreReplica, TakeOverError> {
+        let greeted = self.greet_others(epoch).await?;
+
         // The latest log that could not be fetched. Another replica may have the same entries.
         let mut ahead = LogEnd::default();
         for (other, end) in greeted {
@@ -223,13 +244,15 @@ impl Replica {
                 let piece;
                 (copy, piece) = fetch_piece(copy, &other, epoch).await;
                 let is_later = end.epoch > copy.epoch().0;
+
                 match piece {
                     Piece::Taken => {}
                     // It may be in the middle of files that only the lost primary had. After
                     // reopening, it continues from its last complete entry.
                     Piece::Nothing if !was_opened_again => {
                         drop(copy);
-                        (copy, was_opened_again) = (self.open_copy().await?, true);
+                        copy = self.open_copy().await?;
+                        was_opened_again = true;
                     }
                     Piece::Diverged(from) if is_later => {
                         // The local files stay until the fetch is complete, because they are the
@@ -261,6 +284,7 @@ impl Replica {
                 }
             }
         }
+
         match LogEnd::of(&copy) {
             own if own < ahead => Err(TakeOverError::Behind {
                 position: own.position,

@@ -20,8 +20,10 @@ const GREET_MAX: Duration = Duration::from_millis(200);
 const REPLACED_CHECK: Duration = Duration::from_millis(100);
 /// How long a call waits for a majority. After a failure, the writer must reopen its store.
 pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(60);
-/// The shortest and the longest pause between two rounds.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
+/// The shortest pause between two rounds.
+const PAUSE_MIN: Duration = Duration::from_millis(2);
+/// The longest pause between two rounds.
+const PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// Why a call has failed for its store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,8 +48,9 @@ impl Shared {
         call: Call,
         until: Instant,
     ) -> Result<Served, CallError> {
-        let mut pause = PAUSE.0;
-        let mut last = None;
+        let mut pause = PAUSE_MIN;
+        let mut last_error = None;
+
         loop {
             let elected = self.elected(volume);
             let mut next = self.first(volume, &call);
@@ -56,6 +59,7 @@ impl Shared {
                 untried.retain(|other| *other != node);
                 match self.ask(&node, volume, &call, elected.as_deref()).await {
                     Ok(served) => {
+                        // Any replica serves reads, so a read does not identify the leader.
                         if !matches!(call, Call::Read { .. }) {
                             self.set_leader(volume, Some(node));
                         }
@@ -67,24 +71,28 @@ impl Shared {
                         // Followers keep naming a dead leader for a while, so it is asked only once
                         // per round.
                         next = leader.filter(|leader| untried.contains(leader));
-                        last = Some(format!("{node} is not the leader"));
+                        last_error = Some(format!("{node} is not the leader"));
                     }
                     Err(NotServed::Unknown { why }) => {
                         self.set_leader(volume, None);
-                        last = Some(format!("{node}: {why}"));
+                        last_error = Some(format!("{node}: {why}"));
                     }
                 }
             }
+
             if Instant::now() + pause > until {
                 let cause = match call {
                     Call::Read { .. } => "no reachable replica has the data intact",
                     _ => "no majority of the replicas responds",
                 };
-                let last = last.as_deref().unwrap_or("the volume has no replicas yet");
+                let last = last_error
+                    .as_deref()
+                    .unwrap_or("the volume has no replicas yet");
                 return Err(CallError::Failed(format!("{cause}; {last}")));
             }
+
             sleep(pause).await;
-            pause = (2 * pause).min(PAUSE.1);
+            pause = (2 * pause).min(PAUSE_MAX);
         }
     }
 
@@ -154,6 +162,7 @@ impl Shared {
             let served = timeout(ATTEMPT_MAX, self.serve(volume, call.clone())).await;
             return served.unwrap_or_else(|_| Err(unknown("the request timed out".into())));
         }
+
         let remote = self.remote(node).map_err(|why| unknown(why.into()))?;
         if self.suspects.contains(node) {
             // Without this probe, a call to a dead node would wait for the connection attempt to
@@ -163,6 +172,7 @@ impl Shared {
             greeted.map_err(|error| unknown(error.to_string()))?;
             self.suspects.remove(node);
         }
+
         let sending = async {
             match call {
                 Call::Writes(commands) if !self.accepts_batches(node, &remote).await => {
@@ -180,6 +190,7 @@ impl Shared {
                 Err(SendError::Refused(refusal))
             }
         };
+
         served.map_err(|error| match error {
             SendError::Refused(refusal) => refusal,
             SendError::Silent(why) => {

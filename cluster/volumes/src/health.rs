@@ -52,6 +52,8 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
             damaged += hosted.replica.blocks().damaged();
         }
     }
+
+    // Replicas that are missing or have failed make the node unready.
     let mut problems = Vec::new();
     let not_ready = |reason: String| HealthProblem::not_ready(shared.path(), reason);
     if waiting > 0 {
@@ -69,6 +71,8 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
             format!("replicas that have failed: {count}; the node keeps trying to open them");
         problems.push(not_ready(reason).with_detail(first));
     }
+
+    // With the remaining problems, its replicas still run, so the node is only degraded.
     if stalled > 0 {
         let reason = format!("replicas that wait for a full, slow or hanging disk: {stalled}");
         let dir = shared.config.dir.display();

@@ -14,54 +14,34 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let shared = Arc::downgrade(shared);
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
-        let labels = || [("volumes", shared.config.name.clone().into())];
-        let mut replicas = 0;
-        let mut led = 0;
-        let mut degraded = 0;
-        let mut damaged = 0;
-        let mut unconfirmed = 0;
-        if let Some(local) = shared.local() {
-            let open = local.replicas.locked();
-            replicas = open.len();
-            for hosted in open.values() {
-                damaged += hosted.replica.blocks().damaged() as usize;
-                unconfirmed += hosted.replica.blocks().unconfirmed() as usize;
-            }
-            led = open
-                .values()
-                .filter(|hosted| hosted.replica.leads())
-                .count();
-            // A replica that failed to open is counted by the leader of its volume.
-            let silent_max = 2 * shared.config.timing.election.1;
-            degraded = open
-                .values()
-                .filter(|hosted| hosted.replica.is_degraded(silent_max))
-                .count();
-        }
+        let counts = ReplicaCounts::of(&shared);
         let changing = {
             let table = shared.table.borrow();
             let is_changing =
                 |known: &&(crate::table::Assignment, u64)| known.0.stage != Stage::Settled;
             table.values().filter(is_changing).count()
         };
+
+        let labels = || [("volumes", shared.config.name.clone().into())];
         let gauge = |name: &'static str, help, value: usize| {
             MetricFamily::gauge(name, help).sample(labels(), value as f64)
         };
         let counter = |name: &'static str, help, value: &AtomicU64| {
             MetricFamily::counter(name, help).sample(labels(), value.load(Ordering::Relaxed) as f64)
         };
+
         let totals = &shared.totals;
         Some(vec![
             gauge(
                 "volumes_copies",
                 "Volume replicas that this node has open.",
-                replicas,
+                counts.open,
             ),
-            gauge("volumes_led", "Volumes that this node leads.", led),
+            gauge("volumes_led", "Volumes that this node leads.", counts.led),
             gauge(
                 "volumes_degraded",
                 "Volumes that lack a replica or a leader, as the replicas of this node see it.",
-                degraded,
+                counts.degraded,
             ),
             gauge(
                 "volumes_changing",
@@ -71,12 +51,12 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             gauge(
                 "volumes_blocks_awaiting_repair",
                 "Damaged blocks in the replicas of this node that have not been repaired yet.",
-                damaged,
+                counts.damaged_blocks,
             ),
             gauge(
                 "volumes_blocks_unconfirmed",
                 "Blocks without a checksum that have not been compared with other replicas yet.",
-                unconfirmed,
+                counts.unconfirmed_blocks,
             ),
             counter(
                 "volumes_blocks_damaged_total",
@@ -105,4 +85,35 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             ),
         ])
     });
+}
+
+/// Totals over the replicas that this node has open.
+#[derive(Default)]
+struct ReplicaCounts {
+    open: usize,
+    led: usize,
+    degraded: usize,
+    damaged_blocks: usize,
+    unconfirmed_blocks: usize,
+}
+
+impl ReplicaCounts {
+    fn of(shared: &Shared) -> Self {
+        let mut counts = Self::default();
+        let Some(local) = shared.local() else {
+            return counts;
+        };
+
+        // A replica that failed to open is counted by the leader of its volume.
+        let silent_max = 2 * shared.config.timing.election.1;
+        for hosted in local.replicas.locked().values() {
+            let replica = &hosted.replica;
+            counts.open += 1;
+            counts.led += usize::from(replica.leads());
+            counts.degraded += usize::from(replica.is_degraded(silent_max));
+            counts.damaged_blocks += replica.blocks().damaged() as usize;
+            counts.unconfirmed_blocks += replica.blocks().unconfirmed() as usize;
+        }
+        counts
+    }
 }

@@ -39,12 +39,14 @@ impl Peers for NodePeers {
             let node = shared.node_of(self.volume, to.0);
             let node = node
                 .ok_or_else(|| unreachable("the assignment table no longer lists the replica"))?;
+
             let lane = if request.len() > SMALL_BYTES {
                 Lane::Bulk
             } else {
                 Lane::Control
             };
             let remote = shared.remote(&node).map_err(unreachable)?.on(lane);
+
             let question = |reply| Message::Peer {
                 volume: self.volume,
                 from: self.me,

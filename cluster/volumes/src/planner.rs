@@ -70,17 +70,21 @@ impl Planner {
         let led: SortedSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
         let mut nodes = Nodes::new(nodes, table);
         let gone = self.gone(now, &nodes, table);
+
+        // A change without a leader makes no progress, so it does not count against the limit.
         let is_changing = |(volume, assignment): &(&u16, &Assignment)| {
             assignment.stage == Stage::Changing && led.contains(volume)
         };
-        let mut room = CHANGES_MAX.saturating_sub(table.iter().filter(is_changing).count());
+        let mut changes_left = CHANGES_MAX.saturating_sub(table.iter().filter(is_changing).count());
+
         let mut changes = Vec::new();
         for volume in 0..self.volumes {
             let assignment = table.get(&volume);
             match assignment {
+                // A volume without a majority cannot change its replicas.
                 Some(known) if known.stage != Stage::New && !led.contains(&volume) => {}
                 Some(known) if known.stage != Stage::New => {
-                    if let Some(next) = self.repair(known, &gone, &mut nodes, &mut room) {
+                    if let Some(next) = self.repair(known, &gone, &mut nodes, &mut changes_left) {
                         changes.push((volume, next));
                     }
                 }
@@ -101,7 +105,9 @@ impl Planner {
                 }
             }
         }
-        if changes.is_empty() && room == CHANGES_MAX {
+
+        // Balancing is optional, so it waits until no other change is planned or running.
+        if changes.is_empty() && changes_left == CHANGES_MAX {
             changes.extend(nodes.improve(table));
         }
         changes
@@ -139,7 +145,7 @@ impl Planner {
         known: &Assignment,
         gone: &SortedSet<u64>,
         nodes: &mut Nodes<'_>,
-        room: &mut usize,
+        changes_left: &mut usize,
     ) -> Option<Assignment> {
         let lost = known.replicas.keys().find(|id| gone.contains(id)).copied();
         let is_changing = known.stage == Stage::Changing;
@@ -147,9 +153,10 @@ impl Planner {
             return None;
         }
         // A change whose new replica was lost continues with another node.
-        if !is_changing && *room == 0 {
+        if !is_changing && *changes_left == 0 {
             return None;
         }
+
         let mut next = known.clone();
         if let Some(lost) = lost
             && let Some(node) = next.replicas.remove(&lost)
@@ -161,11 +168,25 @@ impl Planner {
         if next.replicas.len() == others.len() {
             return None;
         }
+
+        // The chosen node may be one that an earlier plan had marked as leaving.
         next.leaving.retain(|id, _| !next.replicas.contains_key(id));
         next.stage = Stage::Changing;
-        *room = room.saturating_sub(usize::from(!is_changing));
+        *changes_left = changes_left.saturating_sub(usize::from(!is_changing));
         Some(next)
     }
+}
+
+/// A possible move of one replica. The fields are compared in order, and the greatest move is best.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Move {
+    /// How many fewer replicas of the volume it shares a zone with afterwards.
+    spreads: usize,
+    /// How many more replicas the source node has than the target.
+    evens: isize,
+    volume: Reverse<u16>,
+    from: u64,
+    to: u64,
 }
 
 struct Nodes<'n> {
@@ -212,6 +233,7 @@ impl<'n> Nodes<'n> {
                     && !chosen.contains_key(&node.id)
                     && !chosen.values().any(|name| *name == node.node)
             });
+
             // Ties are broken differently for each volume.
             let next = free.min_by_key(|node| {
                 let turn = node
@@ -223,6 +245,7 @@ impl<'n> Nodes<'n> {
             let Some(next) = next else {
                 break;
             };
+
             *self.load.entry(next.id).or_default() += 1;
             chosen.insert(next.id, next.node.clone());
         }
@@ -244,6 +267,7 @@ impl<'n> Nodes<'n> {
             {
                 continue;
             }
+
             let (with, without): (Vec<&Candidate>, Vec<_>) = active
                 .clone()
                 .copied()
@@ -260,12 +284,24 @@ impl<'n> Nodes<'n> {
                     };
                     let evens = self.load[&from.id] as isize - self.load[&to.id] as isize;
                     if spreads > 0 || evens >= 2 {
-                        best = best.max(Some((spreads, evens, Reverse(*volume), from.id, to.id)));
+                        best = best.max(Some(Move {
+                            spreads,
+                            evens,
+                            volume: Reverse(*volume),
+                            from: from.id,
+                            to: to.id,
+                        }));
                     }
                 }
             }
         }
-        let (_, _, Reverse(volume), from, to) = best?;
+
+        let Move {
+            volume: Reverse(volume),
+            from,
+            to,
+            ..
+        } = best?;
         let mut next = table[&volume].clone();
         if let Some(node) = next.replicas.remove(&from) {
             next.leaving.insert(from, node);

@@ -47,12 +47,15 @@ fn must_move(
     if !replicas.any(|(id, node)| node == old && !staying().any(|node| node.id == *id)) {
         return Ok(false);
     }
+
     if !nodes.iter().any(|node| node.leads.contains(&volume)) {
         return Err(format!(
             "volume {volume} has no leader with a majority; start its other nodes, or restore a \
              backup if they are lost"
         ));
     }
+
+    // No free node is needed if the replica is already leaving, or its node has a new disk.
     let is_planned = !assignment.replicas.values().any(|node| node == old) || removal.is_new_disk();
     let is_free = |candidate: &Candidate| {
         candidate.standing == Standing::Active

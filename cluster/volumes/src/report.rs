@@ -61,6 +61,7 @@ pub(crate) async fn report(shared: &Shared) -> Report {
     let mut heard: SortedMap<String, Vec<(u16, Status)>> =
         join_all(asked).await.into_iter().flatten().collect();
     heard.insert(me.name.to_string(), shared.statuses().await);
+
     let table = shared.table.borrow().clone();
     let volume = |(volume, (known, _)): (u16, (crate::table::Assignment, u64))| {
         let any_status = |node: &str| {
@@ -72,6 +73,7 @@ pub(crate) async fn report(shared: &Shared) -> Report {
             let problem = any_status(node)?.failed.clone()?;
             Some((node.clone(), problem))
         });
+
         let all = || known.replicas.values().filter_map(|node| status(node));
         let newest = all().map(|status| status.applied).max().unwrap_or_default();
         let leader = all().find_map(|status| status.leader);
@@ -88,6 +90,7 @@ pub(crate) async fn report(shared: &Shared) -> Report {
         };
         (volume, report)
     };
+
     Report {
         volumes: table.into_iter().map(volume).collect(),
         expected: shared.expected_volumes(),

@@ -47,9 +47,11 @@ const PLANNER_TTL: Duration = Duration::from_secs(5);
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 /// How long a node waits before it tries again to open a replica.
 const REOPEN_PAUSE: Duration = Duration::from_secs(5);
-/// The shortest and the longest time from a disk error until the replicas are closed. The
-/// unaffected replicas work in the meantime.
-const RESTART_DELAY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(30));
+/// The shortest time from a disk error until the replicas are closed. The unaffected replicas work
+/// in the meantime.
+const RESTART_DELAY_MIN: Duration = Duration::from_millis(500);
+/// The longest such time, which is reached if errors keep occurring.
+const RESTART_DELAY_MAX: Duration = Duration::from_secs(30);
 /// The pause before the log is opened again after a disk error.
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
@@ -75,21 +77,25 @@ impl Stopped {
 /// file, and each replica rewrites its data files from its last durable checkpoint.
 pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> {
     let mut is_log_new = false;
-    let mut delay = RESTART_DELAY.0;
+    let mut delay = RESTART_DELAY_MIN;
     // It outlasts a disk error, or the requests of other nodes would count as misdirected.
     let mut exposed = None;
+
     let ended = loop {
         let ended = match open_log(&shared.config).await {
             Ok(store) => run_replicas(&stop, &shared, store, &mut exposed, &mut delay).await,
             Err(stopped) => Err(stopped),
         };
+
         match ended {
             Ok(()) => break Ok(()),
+            // Replacing a log that has just been replaced could repeat forever.
             Err(Stopped::LogDamaged(why)) if is_log_new => break Err(Failure::msg(why)),
             Err(Stopped::LogDamaged(why)) => match replace_log(&shared, &why).await {
                 Ok(()) => is_log_new = true,
                 Err(failure) => break Err(failure),
             },
+            // The ingress is exposed once the log has opened, so this error is not at startup.
             Err(Stopped::Disk(error)) if exposed.is_some() => {
                 is_log_new = false;
                 let error = error.to_string();
@@ -105,6 +111,7 @@ pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> 
             Err(Stopped::Disk(failure) | Stopped::Failed(failure)) => break Err(failure),
         }
     };
+
     *shared.failure.locked() = ended.as_ref().err().map(ToString::to_string);
     ended
 }
@@ -125,11 +132,11 @@ async fn until_stopped(local: &LocalReplicas, delay: &mut Duration) -> Failure {
         }
     };
     // All replicas share the log, so none of them works without it.
-    if started.elapsed() > RESTART_DELAY.1 || local.store.has_failed() {
-        *delay = RESTART_DELAY.0;
+    if started.elapsed() > RESTART_DELAY_MAX || local.store.has_failed() {
+        *delay = RESTART_DELAY_MIN;
     }
     sleep(*delay).await;
-    *delay = RESTART_DELAY.1.min(2 * *delay);
+    *delay = RESTART_DELAY_MAX.min(2 * *delay);
     Failure::msg(error)
 }
 
@@ -148,10 +155,12 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
              from a backup"
         )));
     }
+
     let moved = spawn_blocking(move || set_aside::move_all(&dir)).await?;
     let moved = moved.map_err(|error| {
         Failure::msg(format!("{what}: {why}. Failed to move it aside: {error}"))
     })?;
+
     let text = format!(
         "{what}: {why}. The replicas of this node were moved to {}, and are being rebuilt from \
          the other nodes",
@@ -211,6 +220,7 @@ async fn run_replicas(
         pool: Pool::bounded(),
         origin: TokioInstant::now(),
     });
+
     if exposed.is_none() {
         let name = format!("{}/ingress", shared.path());
         let served = shared.clone();
@@ -223,6 +233,7 @@ async fn run_replicas(
             }
         }
     }
+
     shared.set_local(Some(local.clone()));
     let registration = Registration(shared.clone());
     stop.cx.ready();
@@ -233,6 +244,7 @@ async fn run_replicas(
         never = maintenance::run(shared.clone(), local.clone()) => match never {},
         never = leadership::run(shared, &local) => match never {},
     };
+
     let replicas: Vec<HostedReplica> = local.replicas.locked().values().cloned().collect();
     if !stop.is_killed() {
         // The replicas stay reachable, because their votes may be needed.
@@ -242,6 +254,8 @@ async fn run_replicas(
         }
         join_all(handing_over).await;
     }
+
+    // The replicas write their logs to the store, so the store closes last.
     drop(registration);
     let mut closing = Vec::new();
     for hosted in &replicas {
@@ -274,7 +288,8 @@ async fn follow(
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
     let mut is_current = false;
-    let mut has_news = false;
+    let mut changed_while_adjusting = false;
+
     loop {
         let has_unopened = !local.unopened.locked().is_empty();
         let change = tokio::select! {
@@ -285,18 +300,21 @@ async fn follow(
                 return Err(Stopped::Disk(error));
             }
             change = watch.next() => change,
+            // Both cases need another adjustment, although the watch has no event.
             () = sleep(REOPEN_PAUSE), if has_unopened => Change::Current,
-            () = async {}, if has_news => Change::Current,
+            () = async {}, if changed_while_adjusting => Change::Current,
         };
         is_current |= matches!(change, Change::Current);
         update_table(shared, change).map_err(Stopped::Failed)?;
+
+        // The table is incomplete until the watch has delivered all its initial entries.
         if is_current {
-            has_news = false;
+            changed_while_adjusting = false;
             // The planner and the stores need the table even while this node's disk hangs.
             let following = async {
                 loop {
                     match update_table(shared, watch.next().await) {
-                        Ok(()) => has_news = true,
+                        Ok(()) => changed_while_adjusting = true,
                         Err(failure) => break failure,
                     }
                 }
@@ -306,6 +324,7 @@ async fn follow(
                 adjusted = &mut adjusting => adjusted?,
                 failure = following => return adjusting.await.and(Err(Stopped::Failed(failure))),
             }
+
             local.is_current.store(true, Ordering::Release);
             *shared.failure.locked() = None;
         }
@@ -379,6 +398,8 @@ fn stored_replicas(local: &LocalReplicas) -> Vec<(u16, u64)> {
 /// if the assignment table was lost or the log is damaged.
 async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopped> {
     let table = shared.table.borrow().clone();
+
+    // All stored replicas are checked first, so that a lost table causes no deletion.
     let mut removed = Vec::new();
     for (volume, group) in stored_replicas(local) {
         let known = table.get(&volume).map(|(known, _)| known);
@@ -395,33 +416,39 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
             }
         }
     }
+
+    // A replica is closed before it is deleted, because a late write would corrupt its journal.
     let mine = table
         .into_iter()
         .filter(|(_, (known, _))| known.has(local.id));
     let mine: SortedSet<(u16, u64)> = mine
         .map(|(volume, (known, _))| (volume, known.group))
         .collect();
-    let mut open = Vec::new();
+    let mut unassigned = Vec::new();
     local.replicas.locked().retain(|volume, hosted| {
         let is_mine = mine.contains(&(*volume, hosted.group));
         if !is_mine {
-            open.push(hosted.clone());
+            unassigned.push(hosted.clone());
         }
         is_mine
     });
-    for hosted in open {
+    for hosted in unassigned {
         hosted.replica.close_and_drain().await;
     }
+
     for (volume, group) in removed {
         if let Err(error) = remove(shared, local, volume, group).await {
             tracing::warn!(volume, %error, "failed to delete a replica that has moved to another node");
         }
     }
+
+    // A replica that fails to open does not hold up the others. `follow` retries it.
     let mut unopened = SortedMap::new();
     for (volume, group) in mine {
         if local.replicas.locked().contains_key(&volume) {
             continue;
         }
+
         let environment = Environment {
             me: local.id,
             group,
@@ -437,12 +464,10 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
         let files = Files::at(folder(&shared.config.dir, volume, group)).uncached();
         let log = local.store.journal(journal(volume, group));
         match Replica::open(environment, log, Box::new(files)).await {
-            Ok(replica) => drop(
-                local
-                    .replicas
-                    .locked()
-                    .insert(volume, HostedReplica { group, replica }),
-            ),
+            Ok(replica) => {
+                let hosted = HostedReplica { group, replica };
+                drop(local.replicas.locked().insert(volume, hosted));
+            }
             Err(OpenFailure::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
             Err(error) => {
                 let error = error.to_string();
@@ -518,12 +543,14 @@ async fn reconcile_volume<F: Future<Output = ()>>(
             let changed = table.wait_for(|table| table.get(&volume) != known.as_ref());
             changed.await.is_ok()
         };
-        let goes_on = tokio::select! {
+
+        // A change is polled first, so that no attempt continues with a plan that was replaced.
+        let is_table_open = tokio::select! {
             biased;
-            goes_on = changes => goes_on,
-            goes_on = attempts => goes_on,
+            is_table_open = changes => is_table_open,
+            is_table_open = attempts => is_table_open,
         };
-        if !goes_on {
+        if !is_table_open {
             return;
         }
     }
@@ -541,15 +568,19 @@ async fn complete(
     else {
         return;
     };
+
     let done = match known.stage {
+        // Only one replica may bootstrap a group, so it is the one with the lowest ID.
         Stage::New if known.replicas.keys().next() == Some(&local.id) => {
             replica.bootstrap(&known.replicas).await.map(|()| true)
         }
         Stage::Changing if replica.leads() => replica.reconfigure(&known.replicas).await,
         _ => Ok(false),
     };
+
     match done {
         Ok(true) => {
+            // The revision keeps this write from overwriting a newer plan.
             let written = write(&shared, volume, &known.settled(), Some(revision)).await;
             if let Err(error) = written {
                 tracing::debug!(volume, %error, "failed to record a completed change; retrying");
@@ -586,6 +617,7 @@ async fn plan(shared: Arc<Shared>) {
             PLANNER_TTL,
         )
         .await;
+
         let begun = Instant::now();
         let mut planner = Planner::new(1, config.replicas, config.replace_after);
         let mut triage = Triage::default();
@@ -595,10 +627,12 @@ async fn plan(shared: Arc<Shared>) {
                 if shared.greeting().is_none() {
                     continue;
                 }
+
                 let (mut nodes, has_old_nodes) = candidates(shared.clone()).await;
                 // A node with a faulty disk counts as silent, so a spare node replaces it in time.
                 let disks = triage.poll(&config.consensus);
                 nodes.retain(|candidate| !disks.evacuates(&candidate.node));
+
                 let known = shared.table.borrow().clone();
                 // Until the number is known, only volume 0 is created, which records it.
                 planner.volumes = table::volumes(config.volumes, &known).unwrap_or(1);
@@ -608,10 +642,14 @@ async fn plan(shared: Arc<Shared>) {
                     .map(|(volume, (known, _))| (*volume, known.clone()));
                 let table = table.collect();
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
+
+                // An assignment that is otherwise unchanged is rewritten if its count is outdated.
                 let mut changes = SortedMap::from_iter(changes);
                 for (volume, (known, _)) in known.iter().filter(|(_, one)| one.0.count != count) {
                     changes.entry(*volume).or_insert_with(|| known.clone());
                 }
+
+                // Each write names the revision that the plan was based on, so a stale plan fails.
                 for (volume, next) in changes {
                     let next = Assignment { count, ..next };
                     let revision = known.get(&volume).map(|(_, revision)| *revision);
@@ -626,10 +664,12 @@ async fn plan(shared: Arc<Shared>) {
                         tracing::debug!(volume, %error, "failed to write an assignment; retrying");
                     }
                 }
+
                 // Give the watch time to deliver these writes.
                 sleep(POLL).await;
             }
         };
+
         tokio::select! {
             () = planning => {}
             _ = held.ended() => {}
@@ -685,12 +725,15 @@ fn receive(shared: Arc<Shared>, message: Message) {
             request,
             reply,
         } => {
+            // The request may be for a replica that this node had with an earlier log.
             let local = shared.local().filter(|local| local.id == to);
             let hosted = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
             let Some(HostedReplica { replica, .. }) = hosted else {
                 reply.send(None);
                 return;
             };
+
+            // The request may wait for the disk, which must not delay other messages.
             task::spawn(async move {
                 let answer = replica.receive(VoterId(from), &request).await;
                 reply.send(Some(answer.into()));

@@ -193,7 +193,9 @@ impl VolumeStorage {
             }
         }
         *self.shared.files.locked() = Some(files);
-        (self.epoch, self.number, self.ended) = (Some(epoch), 0, None);
+        self.epoch = Some(epoch);
+        self.number = 0;
+        self.ended = None;
         self.unsynced.clear();
         self.appended.clear();
         Ok(Epoch(epoch))
@@ -217,6 +219,7 @@ impl VolumeStorage {
         if let Some(ended) = &self.ended {
             return Err(ended.clone());
         }
+
         let mut changes = std::mem::take(&mut self.unsynced).into_iter().peekable();
         let mut seen = 0;
         while changes.peek().is_some() {
@@ -229,14 +232,18 @@ impl VolumeStorage {
             }) {
                 group.push(change);
             }
+
             // After an error, some of the changes may still be committed.
             let written = self.write(group).await;
             seen = written.inspect_err(|error| self.ended = Some(error.clone()))?;
         }
+
+        // The replicas have the appended bytes now, so reads no longer need the local copy.
         if let Some(files) = &mut *self.shared.files.locked() {
             for file in self.appended.drain(..) {
                 if let Some(view) = files.get_mut(&file).filter(|view| !view.tail.is_empty()) {
-                    (view.synced, view.seen) = (view.length(), seen);
+                    view.synced = view.length();
+                    view.seen = seen;
                     view.tail = Vec::new();
                 }
             }
@@ -484,7 +491,10 @@ impl Storage for VolumeStorage {
             view.prefetched = None;
             match length.checked_sub(view.synced) {
                 Some(tail) => view.tail.truncate(tail as usize),
-                None => (view.synced, view.tail) = (length, Vec::new()),
+                None => {
+                    view.synced = length;
+                    view.tail = Vec::new();
+                }
             }
             let file = file.to_string();
             Ok(Change::Cut { file, length })
@@ -586,12 +596,16 @@ impl Folder {
             Some(view) => view,
             None => self.unclaimed().await?,
         };
+
+        // The start of the range needs no call if it came with the claim.
         let prefetched = prefetched
             .as_ref()
             .and_then(|prefetched| prefetched.get(offset as usize..))
             .unwrap_or_default();
         let mut filled = prefetched.len().min(into.len());
         into[..filled].copy_from_slice(&prefetched[..filled]);
+
+        // The other synced bytes come from a replica.
         while filled < into.len() && offset + (filled as u64) < synced {
             let from = offset + filled as u64;
             let length = (into.len() - filled).min(READ_BYTES);
@@ -607,12 +621,16 @@ impl Folder {
                 Served::Bytes(bytes) if bytes.len() <= length as usize => bytes,
                 other => return Err(self.unexpected(what, &other)),
             };
+
             into[filled..filled + bytes.len()].copy_from_slice(&bytes);
             filled += bytes.len();
+            // A short response is the end of the file, whose length is unknown without a claim.
             if bytes.len() < length as usize {
                 return Ok(filled);
             }
         }
+
+        // Bytes that were appended since the last sync exist only in this process.
         let from = (offset + filled as u64).saturating_sub(synced) as usize;
         let rest = tail.get(from..).unwrap_or_default();
         let length = rest.len().min(into.len() - filled);

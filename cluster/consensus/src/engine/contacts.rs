@@ -53,23 +53,28 @@ impl Contacts {
             leader,
             timeout,
         } = *situation;
-        let is_there =
+        let is_reachable =
             |voter: &u64| *voter == me || now.saturating_sub(self.last(*voter)) < timeout;
         let is_majority = |set: &BTreeSet<u64>| {
-            set.iter().filter(|voter| is_there(voter)).count() > set.len() / 2
+            set.iter().filter(|voter| is_reachable(voter)).count() > set.len() / 2
         };
-        let follows = leader.is_some_and(|leader| leader != me && is_there(&leader));
+
+        // A follower need not hear from the other followers, so contact with its leader is enough.
+        // During a membership change, each set of voters needs its own majority.
+        let follows = leader.is_some_and(|leader| leader != me && is_reachable(&leader));
         if voters.is_empty() || follows || voters.iter().all(is_majority) {
             self.lost = None;
             self.silent.clear();
             return;
         }
+
         let all: BTreeSet<u64> = voters.iter().flatten().copied().collect();
         self.silent = all
             .iter()
-            .filter(|voter| !is_there(voter))
+            .filter(|voter| !is_reachable(voter))
             .map(|voter| VoterId(*voter))
             .collect();
+
         // The loss dates from when the last needed voter fell silent, not from this check.
         let lost_by = |set: &BTreeSet<u64>| {
             let last = |voter: &u64| if *voter == me { now } else { self.last(*voter) };

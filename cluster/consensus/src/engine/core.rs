@@ -97,6 +97,7 @@ impl<R: AsyncRuntime> Core<R> {
             build,
         } = environment;
         timing.check().map_err(OpenError::Setting)?;
+
         let mut kept = journal.kept().clone();
         let (image, snapshot) = match kept.snapshot.as_ref() {
             None => (Image::default(), None),
@@ -106,6 +107,7 @@ impl<R: AsyncRuntime> Core<R> {
                 (image, Some(snapshot))
             }
         };
+
         let disk = run(journal)?;
         if let Some(covered) = kept.covered().filter(|at| at.index >= kept.next_index()) {
             // The voter crashed after it stored a leader's snapshot and before it purged its log.
@@ -114,6 +116,7 @@ impl<R: AsyncRuntime> Core<R> {
             kept.apply(purge.clone()).map_err(OpenError::Failed)?;
             disk.write(purge, Box::new(|_| ()));
         }
+
         let applied = Applied::new(image, clock.clone(), timing);
         let applied = Arc::new(applied);
         let links = Arc::new(Links {
@@ -133,6 +136,7 @@ impl<R: AsyncRuntime> Core<R> {
             transport: links.clone(),
         };
         let group = build(setup).await.map_err(OpenError::Failed)?;
+
         let status = Status {
             me,
             role: Role::Empty,
@@ -162,6 +166,7 @@ impl<R: AsyncRuntime> Core<R> {
             changing: tokio::sync::Mutex::new(()),
             catch_up_to: OnceLock::new(),
         }));
+
         core.0.update_status();
         core.0.group.raft.run();
         drop(R::spawn(super::maintenance::run(Arc::downgrade(&core.0))));
@@ -187,10 +192,12 @@ impl<R: AsyncRuntime> Core<R> {
         if is_initialized.map_err(|error| InitializeError::Failed(error.to_string()))? {
             return Err(InitializeError::NotEmpty);
         }
+
         parts
             .join(store)
             .await
             .map_err(|error| InitializeError::Failed(error.to_string()))?;
+
         let members: BTreeMap<u64, Member> = voters
             .into_iter()
             .map(|(id, name)| (id.0, Member { name, token_base }))
@@ -200,6 +207,7 @@ impl<R: AsyncRuntime> Core<R> {
             Err(RaftError::APIError(_)) => return Err(InitializeError::NotEmpty),
             Err(RaftError::Fatal(error)) => return Err(InitializeError::Failed(error.to_string())),
         }
+
         // When this call returns, the first entry has been queued for the disk. The write after it
         // therefore returns only when that entry is durable.
         let failed = |why: String| InitializeError::Failed(why);

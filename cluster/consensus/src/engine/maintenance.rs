@@ -61,6 +61,9 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
         return IDLE;
     }
     let Leader { term, node_id } = server.vote.leader_id;
+
+    // The timers are only valid in the term that started them, and they may already be in a later
+    // term than these metrics.
     let now = (parts.applied.clock)();
     let (overdue, next) = {
         let mut inner = parts.applied.lock();
@@ -71,6 +74,7 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
         }
         (timers.overdue(now, state), timers.next())
     };
+
     for overdue in overdue {
         let command = Command::Expire {
             name: overdue.name,
@@ -87,6 +91,7 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
             return IDLE;
         }
     }
+
     match next {
         None => IDLE,
         Some(next) => next

@@ -96,6 +96,7 @@ impl Engine {
             writes_in_task,
             must_exist,
         } = options;
+
         let open = move || {
             if must_exist {
                 Journal::reopen(storage, me.0)
@@ -103,6 +104,7 @@ impl Engine {
                 Journal::open(storage, me.0)
             }
         };
+
         let begun = Instant::now();
         let environment = Environment {
             me,
@@ -112,6 +114,7 @@ impl Engine {
             bounds: LOG_BOUNDS,
             build: crate::raft::build_on_tokio,
         };
+
         if writes_in_task {
             let journal = open()?;
             let core = Core::open(environment, journal, |journal| {
@@ -122,6 +125,7 @@ impl Engine {
             });
             return Ok(Self { core: core.await? });
         }
+
         let opened = spawn_blocking(open).await;
         let journal = opened.map_err(|error| OpenError::Failed(error.to_string()))??;
         let core = Core::open(environment, journal, |journal| {

@@ -37,17 +37,13 @@ impl<R: AsyncRuntime> Parts<R> {
         let metrics = self.group.raft.server_metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership().clone();
         let voters: Vec<BTreeSet<u64>> = membership.get_joint_config().clone();
-        let named = |ids: BTreeSet<u64>| -> BTreeMap<VoterId, String> {
-            let name = |id: u64| membership.get_node(&id).map(|member| member.name.clone());
-            ids.into_iter()
-                .map(|id| (VoterId(id), name(id).unwrap_or_default()))
-                .collect()
-        };
+        let is_voter = voters.iter().any(|set| set.contains(&self.me.0));
+
         let disk = self.disk.state();
         let failed = disk.failed().map(ToString::to_string);
         let is_stopped = self.is_stopped();
-        let is_voter = voters.iter().any(|set| set.contains(&self.me.0));
         let serves = !is_stopped && !self.group.is_out_of_service();
+        // The metrics of a voter that is out of service may name a leader that was replaced.
         let leader = metrics.current_leader.filter(|_| serves);
         let stall = if disk.is_full() {
             Some("the disk is full")
@@ -56,6 +52,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 .has_stalled()
                 .then_some("the disk is slow or hangs")
         };
+
         if !is_stopped {
             let now = (self.links.clock)();
             let situation = Situation {
@@ -66,15 +63,25 @@ impl<R: AsyncRuntime> Parts<R> {
             };
             self.links.contacts.locked().update(now, &situation);
         }
+
+        // Pending proposals check the flag when they wake, so it is set first.
         let no_majority = self.lost_since().filter(|_| !is_stopped);
         let was_lost = self.is_lost.swap(no_majority.is_some(), Ordering::AcqRel);
         if no_majority.is_some() && !was_lost {
             self.lost.notify_waiters();
         }
+
         let applied = self.applied.lock().last;
         if metrics.state == ServerState::Leader {
             self.note_commit(metrics.vote.into(), applied);
         }
+
+        let named = |ids: BTreeSet<u64>| -> BTreeMap<VoterId, String> {
+            let name = |id: u64| membership.get_node(&id).map(|member| member.name.clone());
+            ids.into_iter()
+                .map(|id| (VoterId(id), name(id).unwrap_or_default()))
+                .collect()
+        };
         let status = Status {
             me: self.me,
             role: match metrics.state {
@@ -95,9 +102,20 @@ impl<R: AsyncRuntime> Parts<R> {
             no_majority,
             disk: failed.or_else(|| stall.map(String::from)),
         };
+        self.publish(status);
+
+        let leader_term = metrics.vote.leader_id;
+        self.applied
+            .lock()
+            .timers
+            .observe_term((leader_term.term, leader_term.node_id));
+    }
+
+    /// Stores the status, and notifies subscribers if it has changed.
+    fn publish(&self, status: Status) {
         self.status.send_if_modified(|last| {
             // The time without a majority and the applied index do not count as changes.
-            let is_same = Status {
+            let comparable = Status {
                 applied: last.applied,
                 no_majority: match (&last.no_majority, &status.no_majority) {
                     (Some(last), Some(now)) if last.waiting_for == now.waiting_for => {
@@ -106,14 +124,11 @@ impl<R: AsyncRuntime> Parts<R> {
                     (_, now) => now.clone(),
                 },
                 ..status.clone()
-            } == *last;
+            };
+            let has_changed = comparable != *last;
+
             *last = status;
-            !is_same
+            has_changed
         });
-        let leader_term = metrics.vote.leader_id;
-        self.applied
-            .lock()
-            .timers
-            .observe_term((leader_term.term, leader_term.node_id));
     }
 }

@@ -68,6 +68,7 @@ impl<R: AsyncRuntime> Parts<R> {
             Call::Append(append) => Some((append.vote, append.committed)),
             _ => None,
         };
+
         let request = match call {
             Call::Append(append) => Request::Append(append.map(Entry::erase)),
             Call::Vote(ballot) => Request::Vote(ballot),
@@ -80,10 +81,11 @@ impl<R: AsyncRuntime> Parts<R> {
                 length,
                 bytes,
             } => {
-                let whole = self.piece((from, vote, last), (offset, length), &bytes)?;
+                let whole = self.add_piece((from, vote, last), (offset, length), &bytes)?;
                 let Some(bytes) = whole else {
                     return Ok(Reply::Piece);
                 };
+
                 let snapshot =
                     Snapshot::new(Image::from_bytes(&bytes)?.progress(), Arc::new(bytes));
                 let installed = self.group.install_snapshot(vote, snapshot).await;
@@ -91,6 +93,8 @@ impl<R: AsyncRuntime> Parts<R> {
             }
         };
         let response = self.group.handle(request).await?;
+
+        // A higher vote means that the sender has been superseded, so its commit index may be old.
         if let Some((leader, committed)) = commit
             && !matches!(response, Response::HigherVote(_))
         {
@@ -100,7 +104,7 @@ impl<R: AsyncRuntime> Parts<R> {
     }
 
     /// Adds a piece of a snapshot, and returns the snapshot once it is complete.
-    fn piece(
+    fn add_piece(
         &self,
         of: (VoterId, Vote, Option<Position>),
         (offset, length): (u64, u64),

@@ -65,34 +65,15 @@ pub(crate) fn recover_from(
     me: VoterId,
     name: &str,
 ) -> Result<Recovered, OpenError> {
-    let mut image = match &kept.snapshot {
-        Some(snapshot) => Image::from_bytes(&snapshot.bytes).map_err(OpenError::Failed)?,
-        None => Image::default(),
-    };
-    // Some entries may be uncommitted. All are applied, so that no committed entry is lost.
-    for entry in kept.entries {
-        if image.last.is_some_and(|last| last.index >= entry.at.index) {
-            continue;
-        }
-        match entry.content {
-            Content::Blank => {}
-            Content::Command(command) => {
-                image.state.apply(entry.at.index, &command);
-            }
-            Content::Membership(membership) => {
-                for member in membership.members.values() {
-                    image.state.raise_token_base(member.token_base);
-                }
-                image.membership = (Some(entry.at), *membership);
-            }
-        }
-        image.last = Some(entry.at);
-    }
+    let mut image = replay(kept)?;
     let Some(last) = image.last else {
         return Err(OpenError::Failed("the log of the survivor is empty".into()));
     };
+
+    // The lost voters may have granted fencing tokens that the survivor has never seen.
     let token_base = image.state.token_base() + TOKENS_ABOVE;
     image.state.raise_token_base(token_base);
+
     let before = std::mem::take(&mut image.membership.1);
     let member = Member {
         name: name.to_owned(),
@@ -103,6 +84,8 @@ pub(crate) fn recover_from(
         members: BTreeMap::from([(me.0, member)]),
     };
     image.membership = (Some(last), only);
+
+    // The new log consists of one snapshot. Its new store ID keeps the old voters out.
     let bytes = image
         .to_bytes()
         .map_err(|error| OpenError::Failed(error.to_string()))?;
@@ -121,11 +104,12 @@ pub(crate) fn recover_from(
         entries: VecDeque::new(),
     };
     Journal::create(Box::new(new), me.0, kept)?;
+
     let voters = before.voters.into_iter().flatten().map(|id| {
         let member = before.members.get(&id);
         (
             VoterId(id),
-            member.map_or(String::new(), |m| m.name.clone()),
+            member.map_or(String::new(), |member| member.name.clone()),
         )
     });
     Ok(Recovered {
@@ -135,4 +119,34 @@ pub(crate) fn recover_from(
         keys: image.state.items("").count(),
         token_base,
     })
+}
+
+/// Returns the state after the snapshot and all entries of a log.
+fn replay(kept: DurableState) -> Result<Image, OpenError> {
+    let mut image = match &kept.snapshot {
+        Some(snapshot) => Image::from_bytes(&snapshot.bytes).map_err(OpenError::Failed)?,
+        None => Image::default(),
+    };
+
+    // Some entries may be uncommitted. All are applied, so that no committed entry is lost.
+    for entry in kept.entries {
+        if image.last.is_some_and(|last| last.index >= entry.at.index) {
+            continue;
+        }
+
+        match entry.content {
+            Content::Blank => {}
+            Content::Command(command) => {
+                image.state.apply(entry.at.index, &command);
+            }
+            Content::Membership(membership) => {
+                for member in membership.members.values() {
+                    image.state.raise_token_base(member.token_base);
+                }
+                image.membership = (Some(entry.at), *membership);
+            }
+        }
+        image.last = Some(entry.at);
+    }
+    Ok(image)
 }

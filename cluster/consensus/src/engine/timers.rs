@@ -75,7 +75,8 @@ impl LeaseTimers {
         if leader_term <= self.leader_term {
             return;
         }
-        (self.leader_term, self.is_current) = (leader_term, true);
+        self.leader_term = leader_term;
+        self.is_current = true;
         self.leases.clear();
         self.checks.clear();
         for (name, lease) in state.leases() {
@@ -107,7 +108,8 @@ impl LeaseTimers {
 
     fn start_timer(&mut self, name: &str, until: Duration) {
         if let Some(timer) = self.leases.get_mut(name) {
-            (timer.until, timer.is_ending) = (until, false);
+            timer.until = until;
+            timer.is_ending = false;
             if timer.check <= until {
                 return;
             }
@@ -159,6 +161,8 @@ impl LeaseTimers {
             let Some(Reverse((at, name))) = self.checks.pop() else {
                 break;
             };
+
+            // A check is obsolete if its lease has ended, or if another check has replaced it.
             let (Some(timer), Some(lease)) = (self.leases.get_mut(&name), state.lease(&name))
             else {
                 continue;
@@ -166,12 +170,17 @@ impl LeaseTimers {
             if timer.check != at {
                 continue;
             }
+
+            // A renewal extends the timer without moving its check.
             if timer.until > now {
                 timer.check = timer.until;
                 self.checks.push(Reverse((timer.until, name)));
                 continue;
             }
-            (timer.is_ending, timer.check) = (true, now + EXPIRY_RETRY);
+
+            // The proposal may fail, so the lease is checked again until its expiry is applied.
+            timer.is_ending = true;
+            timer.check = now + EXPIRY_RETRY;
             self.checks.push(Reverse((timer.check, name.clone())));
             overdue.push(Overdue {
                 name,

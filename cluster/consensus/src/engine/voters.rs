@@ -36,6 +36,7 @@ impl<R: AsyncRuntime> Core<R> {
                 "another change is in progress; wait until it completes",
             ));
         };
+
         parts.group.await_first_commit().await;
         let status = self.status();
         if !status.voters.contains_key(&parts.me) {
@@ -44,6 +45,7 @@ impl<R: AsyncRuntime> Core<R> {
             let leader = status.leader.filter(|leader| *leader != parts.me);
             return Err(Refusal::NotLeader { leader });
         }
+
         let mut voters: BTreeSet<VoterId> = status.voters.keys().copied().collect();
         if let Some(unknown) = change.remove.iter().find(|id| !voters.contains(id)) {
             return Err(refused(format!("{unknown} is not a voter")));
@@ -56,6 +58,8 @@ impl<R: AsyncRuntime> Core<R> {
         if voters.is_empty() {
             return Err(refused("no voter would remain"));
         }
+
+        // New voters catch up as learners first, so that no commit has to wait for their logs.
         for (id, name) in &change.add {
             let member = Member {
                 name: name.clone(),
@@ -71,6 +75,7 @@ impl<R: AsyncRuntime> Core<R> {
                 return Err(refusal);
             }
         }
+
         let voters: BTreeSet<u64> = voters.into_iter().map(|id| id.0).collect();
         let changed = parts.group.raft.change_membership(voters, false).await;
         changed.map_err(|error| parts.change_refused(error))?;

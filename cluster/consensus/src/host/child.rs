@@ -55,6 +55,7 @@ pub async fn run_with_cleanup<F>(
 where
     F: Future<Output = Result<(), Failure>> + Send + 'static,
 {
+    // A killed child holds the file locks of this directory until it has finished.
     let predecessors: Vec<_> = {
         let closing = CLOSING.get();
         let mut closing = closing.locked();
@@ -69,6 +70,8 @@ where
             () = cx.cancelled() => return Ok(()),
         }
     }
+
+    // `unfinished` keeps the channel open until the child returns, even if it drops its `Stop`.
     let (kill, killed) = watch::channel(false);
     let unfinished = killed.clone();
     let child = child(Stop { cx, killed });
@@ -81,6 +84,7 @@ where
             result
         })),
     };
+
     poll_fn(|context| {
         // The future is put back only if it can be polled again, and not after a panic.
         let mut child = running.child.take().expect("polled after completion");

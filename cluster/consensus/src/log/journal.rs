@@ -198,7 +198,8 @@ impl Journal {
         .map_err(|error| self.unwritable(&error))?;
         self.append()?;
         self.storage.sync()?;
-        (self.synced, self.frame) = (self.frame, self.frame + 1);
+        self.synced = self.frame;
+        self.frame += 1;
         self.record_end()
     }
 
@@ -245,6 +246,7 @@ impl Journal {
             postcard::to_extend(&head, buffer)
         })
         .map_err(|error| self.unwritable(&error))?;
+
         self.number += 1;
         let file = file_of(self.number);
         let length = self.storage.create(&file)?;
@@ -256,10 +258,14 @@ impl Journal {
             return Err(error);
         }
         self.storage.sync()?;
-        (self.synced, self.frame) = (self.frame, self.frame + 1);
+
+        // The journal switches only now, so that a full disk above leaves it on the old file.
+        self.synced = self.frame;
+        self.frame += 1;
         self.file = file;
         self.offset = buffer.len() as u64;
         self.full_at = length.max(GROWTH * self.offset);
+
         // This precedes the removal of older files, so that a damaged first frame cannot be
         // mistaken for an unfinished one.
         self.prove()?;

@@ -72,47 +72,9 @@ impl DurableState {
         match change {
             Change::Store(store) => self.store = Some(store),
             Change::Vote(vote) => self.vote = Some(vote),
-            Change::Append(entries) => {
-                for entry in entries {
-                    entry.check()?;
-                    let next = self.next_index();
-                    if entry.at.index != next {
-                        let found = entry.at.index;
-                        return Err(format!("found entry {found} instead of entry {next}"));
-                    }
-                    self.entries.push_back(entry);
-                }
-            }
-            Change::Truncate(last) => {
-                let keep = last.map_or(0, |last| last + 1);
-                if self.purged.is_some_and(|purged| keep <= purged.index) {
-                    return Err(format!(
-                        "the log is truncated at entry {keep}, which was already purged"
-                    ));
-                }
-                while self.entries.back().is_some_and(|e| e.at.index >= keep) {
-                    self.entries.pop_back();
-                }
-            }
-            Change::Purge(upto) => {
-                if self
-                    .covered()
-                    .is_none_or(|covered| covered.index < upto.index)
-                {
-                    let upto = upto.index;
-                    return Err(format!(
-                        "entries up to {upto} are purged without a snapshot"
-                    ));
-                }
-                while self
-                    .entries
-                    .front()
-                    .is_some_and(|e| e.at.index <= upto.index)
-                {
-                    self.entries.pop_front();
-                }
-                self.purged = self.purged.max(Some(upto));
-            }
+            Change::Append(entries) => self.append(entries)?,
+            Change::Truncate(last) => self.truncate_after(last)?,
+            Change::Purge(upto) => self.purge(upto)?,
             Change::Snapshot(snapshot) => {
                 // Earlier releases could write a slowly built snapshot after a newer one.
                 let index = |last: Option<Position>| last.map(|last| last.index);
@@ -121,6 +83,51 @@ impl DurableState {
                 }
             }
         }
+        Ok(())
+    }
+
+    fn append(&mut self, entries: Vec<Entry>) -> Result<(), String> {
+        for entry in entries {
+            entry.check()?;
+            let next = self.next_index();
+            if entry.at.index != next {
+                let found = entry.at.index;
+                return Err(format!("found entry {found} instead of entry {next}"));
+            }
+            self.entries.push_back(entry);
+        }
+        Ok(())
+    }
+
+    fn truncate_after(&mut self, last: Option<u64>) -> Result<(), String> {
+        let keep = last.map_or(0, |last| last + 1);
+        if self.purged.is_some_and(|purged| keep <= purged.index) {
+            return Err(format!(
+                "the log is truncated at entry {keep}, which was already purged"
+            ));
+        }
+
+        let is_truncated = |entry: &Entry| entry.at.index >= keep;
+        while self.entries.back().is_some_and(is_truncated) {
+            self.entries.pop_back();
+        }
+        Ok(())
+    }
+
+    fn purge(&mut self, upto: Position) -> Result<(), String> {
+        let covered = self.covered();
+        if covered.is_none_or(|covered| covered.index < upto.index) {
+            let upto = upto.index;
+            return Err(format!(
+                "entries up to {upto} are purged without a snapshot"
+            ));
+        }
+
+        let is_purged = |entry: &Entry| entry.at.index <= upto.index;
+        while self.entries.front().is_some_and(is_purged) {
+            self.entries.pop_front();
+        }
+        self.purged = self.purged.max(Some(upto));
         Ok(())
     }
 

@@ -77,52 +77,61 @@ impl Scan {
         (number, file): &(u64, FileName),
     ) -> Result<Option<Read>, OpenError> {
         let bytes = read_all(reader, file)?;
-        let mut note = |offset: usize, why: &dyn fmt::Display| {
+        let mut note_damage = |offset: usize, why: &dyn fmt::Display| {
             self.damage.get_or_insert(damaged(file, offset as u64, why));
         };
+
         let Some(first) = format::frame_at(&bytes, 0) else {
             if format::is_proven(&bytes, 0, 1) {
-                note(0, &"its first frame is corrupt");
+                note_damage(0, &"its first frame is corrupt");
             }
             return Ok(None);
         };
+
+        // The version is read first, so that a head in a newer format is not taken for damage.
         if let Ok((found, _)) = postcard::take_from_bytes::<u32>(first.content)
             && found > VERSION
         {
             let known = VERSION;
             return Err(OpenError::Newer { found, known });
         }
+
         let Head {
             voter, mut kept, ..
         } = match postcard::from_bytes(first.content) {
             Ok(head) => head,
             Err(error) => {
-                note(0, &error);
+                note_damage(0, &error);
                 return Ok(None);
             }
         };
         let index = |at: Option<super::Position>| at.map(|at| at.index);
         if index(kept.purged) > index(kept.covered()) {
             // Earlier releases could replace a snapshot with an older one.
-            note(0, &"entries were purged that its snapshot does not cover");
+            note_damage(0, &"entries were purged that its snapshot does not cover");
             return Ok(None);
         }
+
         let mut next = first.number + 1;
         let mut offset = first.end;
         while let Some(frame) = format::frame_at(&bytes, offset).filter(|f| f.number == next) {
             let changes = format::changes(frame.content).map_err(|error| error.to_string());
             let apply = |changes: Vec<_>| changes.into_iter().try_for_each(|one| kept.apply(one));
             if let Err(why) = changes.and_then(apply) {
-                note(offset, &why);
+                note_damage(offset, &why);
                 break;
             }
-            (next, offset) = (next + 1, frame.end);
+            next += 1;
+            offset = frame.end;
         }
+
+        // An invalid frame counts as a torn write, unless a later frame records its sync.
         if format::is_proven(&bytes, offset, next) {
             let why =
                 format!("frame {next} is corrupt, although later frames show that it was synced");
-            note(offset, &why);
+            note_damage(offset, &why);
         }
+
         Ok(Some(Read {
             voter,
             kept,

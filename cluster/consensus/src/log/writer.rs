@@ -160,6 +160,8 @@ impl Writer {
         if self.changes.is_empty() {
             return true;
         }
+
+        // The journal must not be written again after an error other than a full disk.
         if let Some(error) = self.state.failed.get() {
             self.changes.clear();
             for done in self.waiting.drain(..) {
@@ -167,6 +169,7 @@ impl Writer {
             }
             return true;
         }
+
         let written = self.journal.write(std::mem::take(&mut self.changes));
         let result = match written {
             Ok(()) => Ok(()),
@@ -182,6 +185,7 @@ impl Writer {
                 Err(self.state.failed.get_or_init(|| error).clone())
             }
         };
+
         self.state.is_full.store(false, Ordering::Relaxed);
         for done in self.waiting.drain(..) {
             done(result.clone());
@@ -256,12 +260,15 @@ where
         send: Arc::new(move |job| drop(send.send(job))),
         state: writer.state.clone(),
     };
+
     let task = async move {
         while writer.closed.is_none() {
             let Some(job) = jobs.recv().await else {
                 break;
             };
             writer.take(job);
+
+            // Jobs that arrive during the pause share this write, as they would behind a slow sync.
             let latency = latency();
             if latency > Duration::ZERO {
                 pause(latency).await;
@@ -269,6 +276,7 @@ where
             while let Ok(job) = jobs.try_recv() {
                 writer.take(job);
             }
+
             while !writer.write() && writer.closed.is_none() {
                 pause(FULL_PAUSE).await;
                 while let Ok(job) = jobs.try_recv() {

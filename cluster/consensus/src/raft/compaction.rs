@@ -66,17 +66,25 @@ impl Compaction {
             purged,
         } = log;
         let is_early = std::mem::take(&mut self.is_early);
+
+        // openraft stops if a purge takes the entries that it keeps behind a new snapshot, so
+        // nothing else is requested while a purge is pending.
         if purged < self.purging {
             return None;
         }
+
+        // A purge shrinks a large log without the cost of another snapshot.
         if is_large && covered > purged {
             self.purging = covered;
             return Some(Work::Purge(covered - 1));
         }
+
         let grown = applied.saturating_sub(covered);
-        if grown == 0 || grown < snapshot_every && !is_large && !is_early {
+        let is_due = grown >= snapshot_every || is_large || is_early;
+        if grown == 0 || !is_due {
             return None;
         }
+
         let is_requested =
             |(behind, at)| behind == covered && now.saturating_sub(at) < SNAPSHOT_TIMEOUT;
         if self.requested.is_some_and(is_requested) {

@@ -413,9 +413,11 @@ fn config(timing: &Timing, kept_behind: u64) -> Config {
     let heartbeat = millis(timing.heartbeat);
     let election_min = millis(timing.election.0);
     let election_max = millis(timing.election.1);
+
     let lease = election_max.div_ceil(2);
     // A vote must be requested, synced and returned in this time.
     let vote = election_min.saturating_sub(lease).max(lease / 3);
+
     Config {
         cluster_name: "treewarden".into(),
         election_timeout_min: vote.max(heartbeat + 1),

@@ -12,8 +12,10 @@ use std::time::Duration;
 const LATE: u32 = 40;
 /// A follower that has been silent for this many heartbeats is gone, and not late.
 const GONE_AFTER: u32 = 20;
-/// The shortest and the longest pause between two resignations, in heartbeats.
-const PAUSE: (u32, u32) = (50, 3200);
+/// The shortest pause between two resignations, in heartbeats.
+const PAUSE_MIN: u32 = 50;
+/// The longest pause between two resignations, in heartbeats.
+const PAUSE_MAX: u32 = 3200;
 
 #[derive(Debug, Default)]
 pub(super) struct Lateness {
@@ -62,10 +64,10 @@ impl Lateness {
         if self.since_resigned < self.pause {
             return false;
         }
-        self.pause = if std::mem::take(&mut self.since_resigned) >= 2 * PAUSE.1 {
-            PAUSE.0
+        self.pause = if std::mem::take(&mut self.since_resigned) >= 2 * PAUSE_MAX {
+            PAUSE_MIN
         } else {
-            (2 * self.pause).clamp(PAUSE.0, PAUSE.1)
+            (2 * self.pause).clamp(PAUSE_MIN, PAUSE_MAX)
         };
         true
     }

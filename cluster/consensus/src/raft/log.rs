@@ -141,6 +141,7 @@ impl LogStore {
         let Some(first) = log.entries.front().map(|entry| entry.at.index) else {
             return Vec::new();
         };
+
         let start = match range.start_bound() {
             Bound::Included(start) => *start,
             Bound::Excluded(start) => *start + 1,
@@ -153,6 +154,8 @@ impl LogStore {
         };
         let skip = start.saturating_sub(first) as usize;
         let count = end.saturating_sub(start.max(first)) as usize;
+
+        // The first entry is returned even if it exceeds the limit, or it could never be sent.
         let mut bytes = 0;
         log.entries
             .iter()

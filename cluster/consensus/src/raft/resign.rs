@@ -73,12 +73,14 @@ impl<R: AsyncRuntime> Group<R> {
             let metrics = metrics.borrow_watched();
             let heard = metrics.heartbeat.iter().flatten();
             let silences = heard.filter_map(|(id, at)| Some((*id, at.as_ref()?.elapsed())));
+
             let mut detector = self.disk.detector.locked();
             let had_stalled = detector.is_on_probation();
             detector.beat(self.log.pending_write(), machine, silences);
             let is_stalled = detector.is_stalled();
             let has_stalled = detector.is_on_probation();
             drop(detector);
+
             match (had_stalled, has_stalled) {
                 (false, true) => tracing::warn!(
                     "a Raft member waits for a full or hanging disk; another member leads if possible"
@@ -86,6 +88,9 @@ impl<R: AsyncRuntime> Group<R> {
                 (true, false) => tracing::info!("the disk of a Raft member works again"),
                 _ => {}
             }
+
+            // A stalled leader stays in service while a majority acknowledges it, because it can
+            // still confirm reads.
             let has_resigned = metrics.state.is_leader()
                 && metrics.current_term == self.disk.resigned_in.load(Ordering::Relaxed);
             let acked = metrics.last_quorum_acked.as_ref();
@@ -94,6 +99,7 @@ impl<R: AsyncRuntime> Group<R> {
             self.disk.is_out_of_service.store(is_out, Ordering::Relaxed);
             is_stalled && !is_out
         };
+
         if should_resign {
             self.resign(|_| true).await;
         }

@@ -182,11 +182,14 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
     if let Some(newest) = stores.max_by_key(|store| store.version) {
         return standing_in_store(me, own, newest);
     }
+
+    // A node with damaged files cannot name the voters, but proves that a store has existed.
     let all = heard.iter().map(|(node, one)| (node.as_str(), one));
     if let Some((witness, _)) = all.chain([(me, own)]).find(|(_, one)| one.store.is_some()) {
         let witness = witness.to_owned();
         return Standing::Waits(Waits::Survivor { witness });
     }
+
     let others = || own.list.iter().filter(|voter| *voter != me);
     let differing = others().find(|voter| {
         let theirs = heard.get(*voter);
@@ -199,6 +202,8 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
             ours: own.list.clone(),
         });
     }
+
+    // A majority of empty voters is not enough, because a silent one may have the store.
     let silent: Vec<String> = others()
         .filter(|voter| !heard.contains_key(*voter))
         .cloned()
@@ -206,6 +211,8 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
     if !silent.is_empty() {
         return Standing::Waits(Waits::For(silent));
     }
+
+    // All voters have the same list, so they agree on the one that bootstraps.
     let first = own.list.first().map_or(me, String::as_str);
     if first != me {
         return Standing::Waits(Waits::Bootstrap {

@@ -85,18 +85,21 @@ impl Client {
         within: Duration,
     ) -> Result<Served, ConsensusError> {
         call.check()?;
+
         let deadline = Instant::now() + within.min(TIMEOUT_MAX);
         let voters = consensus.inner.voters.iter().cloned();
         let mut search = Search::new(voters, self.known(|known| known.leader.clone()));
         let can_repeat = call.can_repeat();
+
         // Set if an earlier attempt may have taken effect.
         let mut doubt: Option<String> = None;
-        let end = |doubt: Option<String>, why: Unserved| match doubt {
+        let give_up = |doubt: Option<String>, why: Unserved| match doubt {
             Some(doubt) => ConsensusError::Unknown {
                 why: format!("{doubt}; then: {why}"),
             },
             None => why.into(),
         };
+
         let mut silent = HashSet::default();
         loop {
             let voter = match search.next() {
@@ -105,12 +108,14 @@ impl Client {
                     sleep(pause).await;
                     continue;
                 }
-                Step::Pause(_) => return Err(end(doubt, search.best_error())),
-                Step::GiveUp(why) => return Err(end(doubt, why)),
+                Step::Pause(_) => return Err(give_up(doubt, search.best_error())),
+                Step::GiveUp(why) => return Err(give_up(doubt, why)),
             };
+
+            // Only a call that is safe to repeat can abandon a slow voter and try another.
             let left = deadline.saturating_duration_since(Instant::now());
             if left.is_zero() {
-                return Err(end(doubt, search.best_error()));
+                return Err(give_up(doubt, search.best_error()));
             }
             let limit = if can_repeat {
                 left.min(ATTEMPT_MAX + call.wait())
@@ -119,6 +124,8 @@ impl Client {
             };
             let mut asked = self.ask(consensus, &voter, &call, limit).await;
             self.note_silence(&voter, &asked, &mut silent);
+
+            // A follower that keeps naming a leader that this node cannot reach can relay the call.
             let mut is_relayed = false;
             if let Asked::Not(Rejection::Follows {
                 leader: Some(leader),
@@ -129,11 +136,15 @@ impl Client {
                 let limit = limit.min(deadline.saturating_duration_since(Instant::now()));
                 let node = &consensus.inner.node;
                 if let Some(relayed) = self.ask_through(node, &voter, leader, &call, limit).await {
-                    (asked, is_relayed) = (relayed, true);
+                    asked = relayed;
+                    is_relayed = true;
                 }
             }
+
             match asked {
                 Asked::Served(answer) => {
+                    // A follower can relay a call or serve a watch, so neither identifies the
+                    // leader.
                     if !is_relayed && !matches!(call, Call::Changes { .. }) {
                         self.known(|known| {
                             if known.leader.as_deref() != Some(&voter) {
@@ -146,11 +157,14 @@ impl Client {
                 Asked::Not(rejection) => search.record(&voter, rejection),
                 Asked::Refused(error) => return Err(error),
                 Asked::Unknown(why) if can_repeat => {
-                    if call.changes() {
+                    if call.is_write() {
                         doubt = Some(format!("{voter}: {why}"));
                     }
-                    let is_lost = false;
-                    search.record(&voter, Rejection::Unreachable { why, is_lost });
+                    let rejection = Rejection::Unreachable {
+                        why,
+                        is_lost: false,
+                    };
+                    search.record(&voter, rejection);
                 }
                 Asked::Unknown(why) => {
                     let why = format!("{voter}: {why}");
@@ -247,10 +261,12 @@ impl Client {
                 }),
             };
         }
+
         let remote = match self.reference(node, voter) {
             Ok(remote) => remote,
             Err(rejection) => return Asked::Not(rejection),
         };
+
         if self.known(|known| known.suspects.contains(voter)) {
             // Followers keep naming a dead leader for a while. Without this probe, the call would
             // wait for the connection attempt to time out.
@@ -263,6 +279,8 @@ impl Client {
             }
             self.known(|known| known.suspects.remove(voter));
         }
+
+        // If the caller drops this future while it waits, the guard can make the voter a suspect.
         let mut unanswered = Unanswered {
             client: self,
             voter,
@@ -272,6 +290,7 @@ impl Client {
         let asked = remote.ask(|reply| Message::Call { call, reply });
         let answer = asked.timeout(limit).await;
         unanswered.since = None;
+
         match answer {
             Ok(Ok(answer)) => Asked::Served(answer),
             Ok(Err(refusal)) => refusal.into(),
@@ -367,7 +386,7 @@ impl Call {
         }
     }
 
-    fn changes(&self) -> bool {
+    fn is_write(&self) -> bool {
         matches!(self, Self::Change(_) | Self::Voters { .. })
     }
 

@@ -97,6 +97,7 @@ impl Voter {
         let start = format!(
             "start {node} with its name in the list of voters and an empty directory, then retry"
         );
+
         if node == self.name() {
             return if self.engine.status().voters.contains_key(&self.id) {
                 Err(format!("{node} is a voter and still has its disk"))
@@ -106,6 +107,7 @@ impl Voter {
                 ))
             };
         }
+
         if let Err(Rejection::Unreachable { why, .. }) = locate(&self.node, node) {
             return Err(format!("{node} can't be reached: {why}; {start}"));
         }
@@ -114,6 +116,7 @@ impl Voter {
                 "{node} is running, but is not configured as a voter; {start}"
             ));
         };
+
         let status = self.engine.status();
         let id = VoterId(greeting.id);
         match greeting.known_store() {
@@ -142,6 +145,7 @@ impl Voter {
             let leader = status.leader;
             return Err(self.not_served(crate::engine::Refusal::NotLeader { leader }));
         }
+
         let find = |name: &String| {
             let mut all = status.voters.iter();
             all.find(|(_, voter)| *voter == name).map(|(id, _)| *id)
@@ -158,6 +162,7 @@ impl Voter {
                 }
             },
         };
+
         if let Some((id, name)) = &add {
             if find(name).is_some() && remove.as_ref() != Some(name) {
                 return invalid(format!(
@@ -167,6 +172,7 @@ impl Voter {
             }
             self.peers.introduce(VoterId(*id), name);
         }
+
         let change = VoterChange {
             add: add
                 .into_iter()
@@ -185,6 +191,7 @@ impl Voter {
         let status = self.engine.status();
         let heard = self.greet(status.voters.values().cloned().collect()).await;
         let name = |id: VoterId| status.voters.get(&id).cloned();
+
         let applied = |greeting: &Greeting| greeting.store.as_ref().map(|store| store.version.1);
         let newest = heard.values().filter_map(applied).max();
         let newest = newest.max(Some(status.applied)).unwrap_or_default();
@@ -193,6 +200,7 @@ impl Voter {
             id: id.0,
             state: self.state_of(&status, (*id, node), &heard, newest),
         };
+
         let mut problems: Vec<String> = self.why_not_ready().into_iter().collect();
         if !status.is_changing {
             let lists = heard.iter().map(|(node, greeting)| (node, &greeting.list));
@@ -212,6 +220,7 @@ impl Voter {
                 status.voters.len() - 1
             ));
         }
+
         let mut voters: Vec<VoterReport> = status.voters.iter().map(voter).collect();
         sort::by(&mut voters, |a, b| a.node.cmp(&b.node));
         let (leases, entries) = self
@@ -240,16 +249,16 @@ impl Voter {
             behind: newest.saturating_sub(applied),
         };
         let missing = |why: String| VoterState::Missing { why };
+
         if id != self.id {
-            let greeting = match heard.get(node) {
-                Some(greeting) => greeting,
-                None => {
-                    return missing(match locate(&self.node, node) {
-                        Err(Rejection::Unreachable { why, .. }) => why,
-                        _ => "its node is running, but its voter does not respond".into(),
-                    });
-                }
+            let Some(greeting) = heard.get(node) else {
+                return missing(match locate(&self.node, node) {
+                    Err(Rejection::Unreachable { why, .. }) => why,
+                    _ => "its node is running, but its voter does not respond".into(),
+                });
             };
+
+            // The ID belongs to a data directory, so another ID is another voter on the same node.
             if greeting.id != id.0 {
                 let is_damaged = greeting.store.is_some() && greeting.known_store().is_none();
                 if is_damaged || members(status).contains_key(&greeting.id) {
@@ -260,11 +269,13 @@ impl Voter {
                      run `treewarden voters replace {node}`"
                 ));
             }
+
             if status.leader != Some(id) {
                 let applied = greeting.store.as_ref().map(|store| store.version.1);
                 return follows(applied.unwrap_or_default());
             }
         }
+
         if status.leader == Some(id) {
             VoterState::Leads
         } else {

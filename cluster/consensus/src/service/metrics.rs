@@ -23,11 +23,13 @@ pub(super) fn register(consensus: &Consensus) {
         let voter = Consensus { inner, timeout }.voter();
         let is_recovering = voter.as_ref().is_some_and(|voter| voter.is_recovering());
         let was_damaged = recovered_at.is_some_and(|at| at.elapsed() < DAMAGE_REPORTED_FOR);
+
         let status = voter.map(|voter| voter.engine.status());
         let working = status.filter(|status| {
             status.leader.is_some() && status.no_majority.is_none() && status.disk.is_none()
         });
         let role = working.map(|status| status.role);
+
         let gauge = |name: &'static str, help, is_so: bool| {
             MetricFamily::gauge(name, help).sample([], is_so.into())
         };

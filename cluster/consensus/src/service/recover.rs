@@ -126,6 +126,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
         Found::Nothing => return Err(nothing()),
         Found::Damaged(damage) => return Err(RecoverError::Folder(identity::unusable(&damage))),
     };
+
     // The claims last until the recovery is complete, so that the voter cannot start meanwhile.
     let ids = [Some(identity.id), identity.replaces].into_iter().flatten();
     let logs = ids.map(|id| log_dir(dir, id)).filter(|log| log.is_dir());
@@ -134,6 +135,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
     for files in &mut logs {
         salvaged.push((salvage(dir, files)?, files.directory().to_owned()));
     }
+
     // A successor that has not caught up may have less than is readable of the damaged log.
     let last = |log: &Salvaged| log.kept.as_ref().and_then(DurableState::last);
     let best = salvaged.into_iter().max_by_key(|(log, _)| last(log));
@@ -141,12 +143,15 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
     let Some(kept) = kept.filter(|kept| kept.last().is_some()) else {
         return Err(damage.map_or_else(nothing, RecoverError::Log));
     };
+
     let damage = match damage {
         Some(OpenError::Damaged { file, offset, why }) => {
             Some(format!("{file} at byte {offset}: {why}"))
         }
         _ => (identity.is_recovering).then(|| "its voter was still being replaced".to_owned()),
     };
+
+    // The identity file is written last, so that an earlier failure leaves the old log in use.
     let new = Identity::existing(&identity.node, fresh_seed());
     let log = log_dir(dir, new.id);
     let recovered = engine::recover_from(kept, Files::at(&log), VoterId(new.id), &new.node);
@@ -156,6 +161,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
         RecoverError::Log(error)
     })?;
     new.write(dir).map_err(RecoverError::Folder)?;
+
     Ok(Recovered {
         node: new.node,
         voters_before: recovered.voters.into_values().collect(),

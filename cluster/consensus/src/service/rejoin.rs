@@ -69,6 +69,7 @@ pub(super) async fn open(
     let name = inner.node.id().name.to_string();
     // A sole voter has no other voter to recover from, so its directory is left as it is.
     let is_alone = inner.voters.len() == 1;
+
     let dir = inner.dir.clone();
     let node = name.clone();
     let mut identity = match spawn_blocking(move || identity::read_own(&dir, &node)).await?? {
@@ -77,6 +78,7 @@ pub(super) async fn open(
         Found::Damaged(damage) if is_alone => return Err(identity::unusable(&damage).into()),
         Found::Damaged(damage) => retire(consensus, None, &damage).await?,
     };
+
     let (engine, peers) = match open_engine(consensus, &identity).await {
         Err(damage @ OpenError::Damaged { .. }) => {
             let damage = format!("{}: {damage}", log_dir(&inner.dir, identity.id).display());
@@ -91,6 +93,8 @@ pub(super) async fn open(
         }
         opened => opened?,
     };
+
+    // The log exists now. Once the identity file records that, a missing log counts as damage.
     if identity.is_new {
         identity.is_new = false;
         if let Err(failure) = store(consensus, identity.clone()).await {
@@ -143,6 +147,7 @@ impl Voter {
         let Some(replaces) = self.recovery.locked().as_ref().map(|one| one.replaces) else {
             return Ok(());
         };
+
         let replaced = async {
             while !(self.engine.is_confirmed_voter() && self.engine.has_caught_up()) {
                 if self.engine.status().role == Role::Stopped {
@@ -159,9 +164,12 @@ impl Voter {
         if !is_replaced {
             return Ok(());
         }
+
+        // Until this write, a restart resumes the recovery.
         store(consensus, Identity::existing(&self.name(), self.id.0)).await?;
         *consensus.inner.recovered_at.locked() = Some(Instant::now());
         *self.recovery.locked() = None;
+
         let dir = &consensus.inner.dir;
         let unused = match replaces {
             Some(id) => log_dir(dir, id).display().to_string(),

@@ -91,6 +91,7 @@ impl fmt::Display for Report {
             (Some(leader), None) => writeln!(f, "{leader} leads, in term {}", self.term)?,
             (None, None) => writeln!(f, "no leader: an election is in progress")?,
         }
+
         let width = self.voters.iter().map(|voter| voter.node.len()).max();
         for voter in &self.voters {
             let width = width.unwrap_or_default();
@@ -108,6 +109,7 @@ impl fmt::Display for Report {
                 VoterState::Missing { why } => writeln!(f, "MISSING: {why}"),
             }?;
         }
+
         let leases = counted(self.leases, "lease", "leases");
         let entries = counted(self.entries, "entry", "entries");
         writeln!(f, "{leases}, {entries}")?;

@@ -169,24 +169,25 @@ impl Search {
             }),
             _ => None,
         });
-        let is_there =
-            all().any(|(_, rejection)| matches!(rejection, Some(Rejection::Follows { .. })));
         if let Some(known) = minority.or(not_ready) {
             return known;
         }
-        if is_there {
-            Unserved::NoLeader
-        } else {
-            let tried = all().map(|(voter, rejection)| {
-                let why = match rejection {
-                    Some(Rejection::Unreachable { why, .. }) => why.clone(),
-                    _ => "no response yet".to_owned(),
-                };
-                (voter.clone(), why)
-            });
-            Unserved::Unreachable {
-                tried: tried.collect(),
-            }
+
+        let has_follower =
+            all().any(|(_, rejection)| matches!(rejection, Some(Rejection::Follows { .. })));
+        if has_follower {
+            return Unserved::NoLeader;
+        }
+
+        let tried = all().map(|(voter, rejection)| {
+            let why = match rejection {
+                Some(Rejection::Unreachable { why, .. }) => why.clone(),
+                _ => "no response yet".to_owned(),
+            };
+            (voter.clone(), why)
+        });
+        Unserved::Unreachable {
+            tried: tried.collect(),
         }
     }
 }

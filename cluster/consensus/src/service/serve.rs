@@ -68,12 +68,16 @@ impl Voter {
         let until = Instant::now() + wait.min(Duration::from_secs(60));
         let mut changes = self.engine.changes();
         let mut status = self.engine.status_changes();
+
         loop {
+            // Both channels are marked as seen before the read, so that a later change ends the
+            // wait.
             changes.borrow_and_update();
             let leader = status.borrow_and_update().leader;
             if leader.is_none() {
                 return Err(self.not_served(Refusal::NotLeader { leader }));
             }
+
             let found = self.engine.read_stale(|state| news(state, prefix, after));
             match found {
                 News::Nothing { revision } => after = after.max(revision),
@@ -82,6 +86,7 @@ impl Voter {
                     return Ok(Served::Changes { entries, revision });
                 }
             }
+
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() {
                     return Err(NotServed::NotReady { why: "it has stopped".into() });
@@ -105,6 +110,7 @@ impl Voter {
             sort::ascending(&mut names);
             names
         };
+
         match refusal {
             Refusal::NotLeader {
                 leader: Some(leader),

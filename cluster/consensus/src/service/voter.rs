@@ -60,6 +60,7 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
     if !consensus.is_voter() {
         return Ok(());
     }
+
     let mut opened = Ok(open(&consensus).await?);
     let mut pause = BACKOFF_MIN;
     loop {
@@ -77,6 +78,8 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
             Err(failure) => failure,
         };
         tracing::error!(%failure, "the voter has failed; retrying in {pause:?}");
+
+        // During the pause, a stand-in receives the messages of other nodes.
         let actor =
             treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/absent", Absent);
         let _absent = Registration {
@@ -88,6 +91,7 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
             () = sleep(pause) => {}
             () = stop.requested() => return Ok(()),
         }
+
         pause = (pause * 2).min(BACKOFF_MAX);
         opened = open(&consensus).await;
     }
@@ -95,7 +99,10 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
 
 /// Runs the voter until the child is to stop (`None`), or until the voter fails.
 async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<Failure> {
-    let ingress = Ingress(voter.clone(), Arc::default());
+    let ingress = Ingress {
+        voter: voter.clone(),
+        client: Arc::default(),
+    };
     let actor = treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/ingress", ingress);
     let exposed = voter.node.expose(TARGET, &actor);
     let registration = Registration {
@@ -108,6 +115,7 @@ async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<F
     *consensus.voter_slot() = Some(voter.clone());
     // This comes last, because the caller may use the admin socket as soon as the tree has started.
     stop.cx.ready();
+
     let ended = match exposed {
         Ok(()) => tokio::select! {
             failure = voter.track_standing(consensus) => Some(failure),
@@ -120,6 +128,8 @@ async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<F
         },
         Err(error) => Some(Failure::from(error)),
     };
+
+    // New calls must stop arriving before the engine closes.
     drop(registration);
     voter.engine.clone().close().await;
     ended
@@ -224,6 +234,7 @@ impl Voter {
         if let Err(failure) = self.rejoin(consensus).await {
             return failure;
         }
+
         let mut changes = self.engine.status_changes();
         let mut warned = None;
         let mut log = StatusLog::default();
@@ -235,6 +246,7 @@ impl Voter {
                 return Failure::msg(format!("the voter has stopped: {why}"));
             }
             log.record(&status);
+
             let is_member = members(&status).contains_key(&self.id.0);
             // A voter that was removed while it was away still remembers its last leader.
             if is_member && status.leader.is_some() && status.no_majority.is_none() {
@@ -253,6 +265,7 @@ impl Voter {
                 }
                 continue;
             }
+
             let standing = self.poll_standing().await;
             let pause = match &standing {
                 Standing::Refused(_) => ROUND_REFUSED,
@@ -263,6 +276,7 @@ impl Voter {
             }
             wait_log.note(&standing);
             self.set_standing(standing);
+
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() {
                     return Failure::msg("the voter has stopped");
@@ -361,7 +375,8 @@ impl WaitLog {
         let reason = waits.to_string();
         let now = Instant::now();
         if reason != self.reason {
-            (self.reason, self.due) = (reason, Some(now + Self::DELAY));
+            self.reason = reason;
+            self.due = Some(now + Self::DELAY);
         } else if self.due.take_if(|due| *due <= now).is_some() {
             tracing::info!("the voter is waiting: {reason}");
         }
@@ -397,7 +412,10 @@ pub(crate) fn list_mismatch(node: &str, list: &[String], status: &Status) -> Opt
 }
 
 /// The actor that receives messages from other nodes. Its client relays calls to the leader.
-struct Ingress(Arc<Voter>, Arc<Client>);
+struct Ingress {
+    voter: Arc<Voter>,
+    client: Arc<Client>,
+}
 
 impl Ingress {
     /// Replies with the result of `call` from a task of its own, within the limit on calls.
@@ -406,7 +424,7 @@ impl Ingress {
         reply: Reply<Result<Served, NotServed>>,
         call: impl Future<Output = Result<Served, NotServed>> + Send + 'static,
     ) {
-        match self.0.calls.clone().try_acquire_owned() {
+        match self.voter.calls.clone().try_acquire_owned() {
             Ok(permit) => {
                 tokio::spawn(erased(async move {
                     reply.send(call.await);
@@ -425,7 +443,7 @@ impl Actor for Ingress {
     type Error = Failure;
 
     async fn handle(&mut self, message: Message, _: &mut Context<Self>) -> Result<(), Failure> {
-        let voter = self.0.clone();
+        let voter = self.voter.clone();
         match message {
             Message::Greet { reply } => reply.send(voter.greeting()),
             Message::Peer {
@@ -434,10 +452,13 @@ impl Actor for Ingress {
                 request,
                 reply,
             } => {
+                // The request may be for a voter that ran on this node with another data directory.
                 if to != voter.id.0 {
                     reply.send(None);
                     return Ok(());
                 }
+
+                // The request may wait for the disk, which must not delay other messages.
                 tokio::spawn(erased(async move {
                     let answer = voter.engine.receive(VoterId(from), &request).await;
                     reply.send(Some(answer.into()));
@@ -451,7 +472,7 @@ impl Actor for Ingress {
                 call,
                 reply,
             } => {
-                let client = self.1.clone();
+                let client = self.client.clone();
                 self.serve(reply, async move {
                     client.relay(&voter.node, &leader, call).await
                 });

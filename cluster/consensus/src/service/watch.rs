@@ -130,19 +130,21 @@ impl Seen {
     fn receive(&mut self, answer: Served) -> Result<(), ConsensusError> {
         match answer {
             Served::Entries { entries, revision } => {
-                let is_there: std::collections::BTreeSet<&str> =
+                // A listing has no deletions, so they follow from the known keys that it lacks.
+                let listed: std::collections::BTreeSet<&str> =
                     entries.iter().map(|entry| entry.key.as_str()).collect();
                 let gone: Vec<String> = self
                     .known
                     .keys()
-                    .filter(|key| !is_there.contains(key.as_str()))
+                    .filter(|key| !listed.contains(key.as_str()))
                     .cloned()
                     .collect();
-                drop(is_there);
+                drop(listed);
                 for key in gone {
                     self.known.remove(&key);
                     self.pending.push_back(Change::Deleted { key, revision });
                 }
+
                 self.take(entries);
                 self.revision = Some(revision);
                 self.pending.push_back(Change::Current);

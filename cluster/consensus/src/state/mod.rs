@@ -160,7 +160,8 @@ impl State {
             }
             // This is a retry, or a request for another TTL. The TTL never shrinks, because a
             // request for a shorter one may arrive after a longer one that the owner relies on.
-            (lease.ttl, lease.touched) = (lease.ttl.max(ttl), index);
+            lease.ttl = lease.ttl.max(ttl);
+            lease.touched = index;
             return Outcome::Granted { token: lease.token };
         }
         if self.leases.len() >= LEASES_MAX {
@@ -184,6 +185,7 @@ impl State {
         if !expected.allows(revision) {
             return Outcome::Changed { revision };
         }
+
         let before = found
             .as_ref()
             .map_or(0, |item| key.len() + item.value.len());
@@ -191,6 +193,7 @@ impl State {
         if bytes > ITEMS_BYTES_MAX {
             return Outcome::Full(Limit::Bytes);
         }
+
         match found {
             Some(item) => {
                 item.value.clear();
@@ -206,8 +209,10 @@ impl State {
                 self.items.insert(key.to_owned(), item);
             }
         }
+
         self.recent.note(self.revision, index, key);
-        (self.items_bytes, self.revision) = (bytes, index);
+        self.items_bytes = bytes;
+        self.revision = index;
         Outcome::Written { revision: index }
     }
 

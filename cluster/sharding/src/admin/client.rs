@@ -11,8 +11,10 @@ use super::{AdminError, STEP_TIMEOUT};
 use crate::shared::Shared;
 use crate::table::Range;
 
-/// The first and the longest pause between two attempts.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
+/// The first pause between two attempts.
+const BACKOFF_MIN: Duration = Duration::from_millis(5);
+/// The longest pause between two attempts.
+const BACKOFF_MAX: Duration = Duration::from_millis(200);
 
 pub(super) async fn call(
     shared: &Arc<Shared>,
@@ -29,6 +31,7 @@ pub(super) async fn call(
         Operation::Delete(_) => ("delete an entity", delivery_timeout),
         Operation::Purge => ("purge the store", STEP_TIMEOUT),
     };
+
     let mut unavailable_since = None;
     let cause = loop {
         let attempt = attempt(shared, kind, range, &operation, started + limit);
@@ -42,14 +45,17 @@ pub(super) async fn call(
             Ok(Err(Failed::Interrupted(cause) | Failed::Error(cause))) => break cause,
             Err(_) => break format!("its owner did not finish within {limit:?}"),
         };
+
+        // A purge may run for longer, but its retries also end after the delivery timeout.
         failures += 1;
-        let retry_at = Instant::now() + grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
+        let retry_at = Instant::now() + grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
         let since = *unavailable_since.get_or_insert(Instant::now());
         if retry_at >= (since + delivery_timeout).min(started + limit) {
             break cause;
         }
         sleep(retry_at - Instant::now()).await;
     };
+
     let error = format!("failed to {action} of {kind} in range {range}: {cause}");
     Err(AdminError::Unavailable(error))
 }
@@ -67,6 +73,7 @@ async fn attempt(
     if owner.node.name == state.name {
         return owner::execute(shared, kind, range, operation.clone()).await;
     }
+
     let limit = deadline.saturating_duration_since(Instant::now());
     let remote = owner::on(state, &owner.node);
     let ask = remote.ask(|reply| Request {
@@ -82,6 +89,7 @@ async fn attempt(
             return Err(Failed::Interrupted(format!("node {owner} has lost its session")));
         }
     };
+
     reply.map_err(|error| {
         if error.is_safe_to_retry() {
             Failed::NotStarted(format!("node {owner}: {error}"))

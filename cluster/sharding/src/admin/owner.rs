@@ -104,9 +104,12 @@ pub(super) async fn execute(
         let error = "the version of its owner has no store for it";
         return Err(Failed::Error(error.into()));
     };
+
+    // The session is read first, so that the check below covers the whole operation.
     let session = shared.state.expiry.locked().clone();
     let store = stores.open_if_owned(range).await;
     let store = store.map_err(Failed::NotStarted)?;
+
     let mut response = Response::default();
     let done = match operation {
         Operation::Keys(after, limit) => {
@@ -128,6 +131,7 @@ pub(super) async fn execute(
         },
         Operation::Purge => purge(shared, stores, range, &store).await,
     };
+
     // Reads are not fenced by the store, so a former owner would return stale data.
     let has_moved = !session.is_valid() || store.is_closed();
     match done {

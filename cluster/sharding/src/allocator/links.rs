@@ -65,6 +65,7 @@ impl BrokenLinks {
     }
 
     fn update(&mut self, now: Duration, reports: &Reports) {
+        // The ends are sorted, so that the reports of both name the same link.
         let mut links = SortedSet::new();
         for (node, unreachable) in reports {
             links.extend(unreachable.iter().map(|peer| {
@@ -73,6 +74,7 @@ impl BrokenLinks {
                 link
             }));
         }
+
         // A node that most nodes cannot reach has failed. Its peers are not affected.
         let is_isolated = |node: &NodeName| {
             let others = reports.iter().filter(|(other, _)| *other != node);
@@ -89,6 +91,8 @@ impl BrokenLinks {
             .cloned()
             .collect();
         links.retain(|link| !link.iter().any(|end| isolated.contains(end)));
+
+        // A link must be reported without interruption until it is confirmed.
         self.links.retain(|link, _| links.contains(link));
         for link in links {
             if now - *self.links.entry(link.clone()).or_insert(now) >= CONFIRM_AFTER {

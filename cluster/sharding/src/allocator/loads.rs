@@ -169,10 +169,13 @@ impl<'v> Loads<'v> {
         for node in self.nodes.values() {
             *zones.entry(&node.member.zone).or_default() += node.weight;
         }
+
         let others = self
             .nodes
             .iter()
             .filter(|(owner, node)| Some(**owner) != not && is_wanted(node.member));
+
+        // A node that has the range's data counts as less loaded than it is.
         let average = self.weights.iter().sum::<f32>() / self.nodes.len() as f32;
         let primary = self.view.primary(range).filter(|owner| Some(*owner) != not);
         let key = |node: &NodeLoad<'_>| {
@@ -185,6 +188,7 @@ impl<'v> Loads<'v> {
             let more = weight - share * average;
             (node.fullness(more), zones[&*node.member.zone])
         };
+
         let best = others.min_by(|(_, one), (_, other)| {
             let (full, zone) = key(one);
             let (other_full, other_zone) = key(other);
@@ -192,6 +196,8 @@ impl<'v> Loads<'v> {
                 .then(zone.total_cmp(&other_zone))
         });
         let next = (*best?.0).clone();
+
+        // Later choices in this round must see the range on its next owner.
         if let Some(node) = not.and_then(|not| self.nodes.get_mut(not)) {
             node.remove(weight);
         }

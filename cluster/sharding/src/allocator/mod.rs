@@ -70,8 +70,8 @@ pub(crate) struct Allocator {
     steps: HashMap<Range, Step>,
     /// The node that handed each range over last.
     previous: HashMap<Range, Owner>,
-    /// The members, and the time at which they last changed.
-    members: (Vec<Owner>, Duration),
+    members: Vec<Owner>,
+    members_changed_at: Duration,
     is_balancing: bool,
     weights: Weights,
     primaries: Primaries,
@@ -85,7 +85,8 @@ impl Allocator {
             limits,
             steps: HashMap::default(),
             previous: HashMap::default(),
-            members: (Vec::new(), Duration::ZERO),
+            members: Vec::new(),
+            members_changed_at: Duration::ZERO,
             is_balancing: false,
             weights: Weights::default(),
             primaries: Primaries::default(),
@@ -99,6 +100,7 @@ impl Allocator {
         self.weights.update(now, table, view);
         self.primaries.update(now, view);
         let mut loads = Loads::new(table, view, &self.weights);
+
         let mut changes = Vec::new();
         let mut moving = 0;
         let mut free = Vec::new();
@@ -107,6 +109,8 @@ impl Allocator {
             if let Some(previous) = place.from.first() {
                 self.previous.insert(range, previous.clone());
             }
+
+            // A node whose session has ended has nothing to hand over, so no move waits for it.
             let may_have_it = |owner: &&Owner| !view.is_over(owner);
             let from: Vec<Owner> = place.from.iter().filter(may_have_it).cloned().collect();
             let Some(owner) = place.owner.as_ref().filter(may_have_it) else {
@@ -117,18 +121,23 @@ impl Allocator {
                 free.push((range, from, why));
                 continue;
             };
+
+            // A move has finished once the owner has opened the range.
             if view.has_opened(owner, range, place.token) {
                 if !place.from.is_empty() {
                     changes.push(same(range, Vec::new()));
                 }
                 continue;
             }
+
             moving += 1;
             let mut step = self.step(now, range, place);
             if awaits_handoff(view, range, place) {
                 step.due = step.due.max(self.extended(now, &step));
             }
             steps.insert(range, step);
+
+            // The late owner may have opened the range by now, so the next one must ask it too.
             if now >= step.due
                 && let Some(next) = next_to_try(&mut loads, range, owner, &from)
             {
@@ -143,6 +152,8 @@ impl Allocator {
             }
         }
         self.steps = steps;
+
+        // These ranges are unavailable, so the limit on planned moves does not apply to them.
         for (range, from, why) in free {
             if let Some(next) = loads
                 .give(range, None)
@@ -151,18 +162,25 @@ impl Allocator {
                 changes.push(give(range, next, from, why));
             }
         }
+
         let since = self.moving_since.unwrap_or(now);
-        let at_once = if view.members().any(|member| member.has_broken_link) {
-            // Keys are unavailable until these moves are done.
-            self.limits.moves_max
-        } else {
-            MOVES_FIRST << now.saturating_sub(since).as_secs().min(8)
-        };
-        let room = at_once.min(self.limits.moves_max).saturating_sub(moving);
-        let moves = self.moves(now, table, view, &mut loads, room);
+        let allowed = self.moves_allowed(view, now.saturating_sub(since));
+        let room = allowed.saturating_sub(moving);
+        let moves = self.planned_moves(now, table, view, &mut loads, room);
         self.moving_since = (moving > 0 || !moves.is_empty()).then_some(since);
         changes.extend(moves);
         changes
+    }
+
+    /// Returns how many moves may run at once in a series that has lasted for `elapsed`.
+    fn moves_allowed(&self, view: &View, elapsed: Duration) -> usize {
+        if view.members().any(|member| member.has_broken_link) {
+            // Keys are unavailable until these moves are done.
+            return self.limits.moves_max;
+        }
+
+        let doubled = MOVES_FIRST << elapsed.as_secs().min(8);
+        doubled.min(self.limits.moves_max)
     }
 
     /// Returns the time until an attempt can become overdue.
@@ -196,14 +214,15 @@ impl Allocator {
 
     fn note_members(&mut self, now: Duration, view: &View) {
         let members: Vec<Owner> = view.members().map(|member| member.owner.clone()).collect();
-        if members != self.members.0 {
-            self.members = (members, now);
+        if members != self.members {
+            self.members = members;
+            self.members_changed_at = now;
             self.is_balancing = false;
         }
     }
 
     /// Returns up to `room` planned moves.
-    fn moves(
+    fn planned_moves(
         &mut self,
         now: Duration,
         table: &Table,
@@ -218,6 +237,8 @@ impl Allocator {
             let is_settled = place.from.is_empty() && view.has_opened(owner, range, place.token);
             view.member(owner).filter(|_| is_settled)
         };
+
+        // Rule 3: a range whose owner refuses its store cannot be served, so it moves first.
         for range in Range::all() {
             if changes.len() < room
                 && let Some(holder) = holder(range).filter(|holder| holder.refuses(range))
@@ -226,6 +247,8 @@ impl Allocator {
                 changes.push(give(range, next, vec![holder.owner.clone()], Why::Overdue));
             }
         }
+
+        // Rule 4: draining nodes give up their ranges.
         let settled = |range: Range| {
             let holder = holder(range).filter(|holder| !holder.refuses(range));
             holder.map(|holder| &holder.owner)
@@ -243,10 +266,14 @@ impl Allocator {
                 }
             }
         }
-        let is_calm = now.saturating_sub(self.members.1) >= self.limits.calm;
+
+        // The other moves are optional. While members or versions change, they might be undone.
+        let is_calm = now.saturating_sub(self.members_changed_at) >= self.limits.calm;
         if !changes.is_empty() || !is_calm || view.has_several_versions() {
             return changes;
         }
+
+        // Rule 5: once balancing has started, it continues until the gap is below a lower limit.
         while changes.len() < room {
             let next = loads.rebalance(&settled, self.is_balancing);
             self.is_balancing = next.is_some();
@@ -255,6 +282,8 @@ impl Allocator {
             };
             changes.push(give(range, to, vec![from], Why::Balance));
         }
+
+        // Rule 6: a range moves to its primary only if rule 5 would not move it back.
         for range in Range::all() {
             if changes.len() < room
                 && let Some(to) = self.primaries.due(now, range, self.limits.calm)

@@ -464,7 +464,8 @@ fn zones_and_health_affect_the_choice_of_an_owner() {
     for (name, zone, health_percent) in [("a", "x", 100), ("b", "x", 100), ("c", "y", 50)] {
         cluster.join(name, "1");
         let member = cluster.member(name);
-        (member.zone, member.health_percent) = (zone.into(), health_percent);
+        member.zone = zone.into();
+        member.health_percent = health_percent;
     }
     cluster.rest();
     let counts = cluster.counts();

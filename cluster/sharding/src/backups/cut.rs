@@ -30,8 +30,10 @@ use crate::table::Range;
 
 /// The limit of the first pause. It doubles with each attempt.
 const PAUSE_FIRST: Duration = Duration::from_secs(1);
-/// How long a backup waits for all ranges to be open, and how often it checks.
-const SETTLE: (Duration, Duration) = (Duration::from_secs(90), Duration::from_millis(200));
+/// How long a backup waits for all ranges to be open.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(90);
+/// The time between two checks during that wait.
+const SETTLE_INTERVAL: Duration = Duration::from_millis(200);
 const PARTS_TIMEOUT: Duration = Duration::from_secs(2);
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -41,11 +43,12 @@ impl internal::Source for Source {
     fn cut(&self) -> BoxFuture<'_, Result<Box<dyn internal::Cut>, String>> {
         Box::pin(async move {
             let shared = self.0.upgrade().ok_or("the sharding no longer exists")?;
-            let deadline = Instant::now() + SETTLE.0;
+            let deadline = Instant::now() + SETTLE_TIMEOUT;
             let mut limit = PAUSE_FIRST;
+
             loop {
                 let (cause, wait) = match owners(&shared).await {
-                    Err(cause) => (cause, SETTLE.1),
+                    Err(cause) => (cause, SETTLE_INTERVAL),
                     Ok(owners) => match Cut::make(&shared, owners, limit).await {
                         Ok(cut) => return Ok(Box::new(cut) as _),
                         Err(cause) => {
@@ -56,11 +59,12 @@ impl internal::Source for Source {
                         }
                     },
                 };
+
                 if Instant::now() >= deadline {
                     return Err(format!(
                         "failed to make a consistent cut within {} s: {cause}; check the health of \
                          the nodes, and that all of them are set up for backups",
-                        SETTLE.0.as_secs()
+                        SETTLE_TIMEOUT.as_secs()
                     ));
                 }
                 tracing::debug!(cause, "a backup waits for the cluster");
@@ -142,6 +146,7 @@ impl Cut {
             parts: SortedMap::new(),
             keep_alive: JoinSet::new(),
         };
+
         let pauses = cut.owners.iter().map(|(node, owner)| async move {
             let ask = owner.ask(|reply| Request::Pause(number, limit, reply));
             let reply = ask.context(MessageContext::new()).timeout(limit).await;
@@ -149,6 +154,8 @@ impl Cut {
             marks.map_err(|error| on(node, error))
         });
         let marks: Vec<Marks> = try_join_all(pauses).await?;
+
+        // No owner resumes before all have paused, so there is a moment that all views share.
         let resumes = cut.owners.iter().map(|(node, owner)| async move {
             let ask = owner.ask(|reply| Request::Resume(number, reply));
             match ask.context(MessageContext::new()).timeout(PAUSE_MAX).await {
@@ -161,11 +168,15 @@ impl Cut {
             .await
             .into_iter()
             .collect::<Result<(), _>>()?;
+
+        // A range may have moved between the caller's check and the pause.
         check_complete(shared, marks.iter().flat_map(Marks::keys))?;
         for (owner, marks) in marks.into_iter().enumerate() {
             let parts = marks.into_iter().map(|(part, mark)| (part, (owner, mark)));
             cut.parts.extend(parts);
         }
+
+        // An owner ends a cut that is not kept alive, in case this node has died.
         let owners = cut.owners.clone();
         cut.keep_alive.spawn(task::erased(async move {
             loop {

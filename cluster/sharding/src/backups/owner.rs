@@ -116,12 +116,17 @@ impl State {
             resume: Some(resume),
             alive,
         };
+
+        // The cut is registered before the future runs, so that the next request finds it.
         let mut cuts = self.cuts.0.locked();
         let is_admitted = cuts.len() < CUTS_MAX && cuts.insert(cut, entry).is_none();
+
         async move {
             if !is_admitted {
                 return paused(Err("other backups are running".into()));
             }
+
+            // One deadline covers the freezing and the wait to resume, because both hold up writes.
             let deadline = Instant::now() + limit.min(PAUSE_MAX);
             let stores = state.stores.locked().clone();
             let freezing = async {
@@ -141,17 +146,21 @@ impl State {
                 paused(Err("its stores did not pause in time".into()));
                 return state.cuts.end(cut);
             };
+
             let local = parts.get_or_init(|| local);
             paused(Ok(local.marks()));
             let Ok(Ok(confirm)) = timeout_at(deadline, resumed).await else {
                 return state.cuts.end(cut);
             };
+
+            // This check precedes the end of the pause, after which the stores commit again.
             let is_listed = |(part, store): (&PartId, &Arc<Store>)| {
                 let listed = state.stores.locked().get(part).cloned();
                 listed.is_some_and(|listed| Arc::ptr_eq(&listed, store))
             };
             let is_intact = local.is_current() && stores.iter().all(is_listed) && has_session();
             drop(pauses);
+
             // After a database failover, this node may be the only one that still has the old data.
             let is_intact = match stores.values().next().filter(|_| is_intact) {
                 Some(store) => matches!(
@@ -161,6 +170,8 @@ impl State {
                 None => is_intact,
             };
             let _ = confirm.send(is_intact);
+
+            // The frozen views serve reads for as long as the backup keeps the cut alive.
             while is_intact && matches!(timeout(IDLE_MAX, kept.changed()).await, Ok(Ok(()))) {}
             state.cuts.end(cut);
         }

@@ -120,6 +120,7 @@ impl Catalog {
                 )),
             };
         };
+
         let key = StoredKey {
             authority: assignment.authority.clone(),
             key: format!("sharding-origin/{}", config.name),
@@ -134,11 +135,13 @@ impl Catalog {
                 proposal = Some(self.propose(wish.as_ref()).await);
                 continue;
             };
+            // The first write wins. Either way, the next round reads the recorded origin.
             match key.write(postcard::to_allocvec(&proposed?)?, None).await {
                 Ok(_) | Err(AuthorityError::Conflict) => {}
                 Err(error) => return Err(error.into()),
             }
         };
+
         match (wish, recorded) {
             (None, recorded) => Ok(recorded),
             (Some(wish), Some(recorded)) => Ok(Some(wish.continuing(&recorded).await?)),
@@ -150,6 +153,7 @@ impl Catalog {
         &self,
         wish: Option<&RestoreSource>,
     ) -> Result<Option<RestoreSource>, Failure> {
+        // The origin never changes, so an empty start would rule out another node's restore.
         let Some(wish) = wish else {
             let asks = others(&self.state.node)
                 .into_iter()
@@ -169,6 +173,8 @@ impl Catalog {
                 ))),
             };
         };
+
+        // Stores in the backup that no entity type uses would silently be left out.
         let backup = wish.open(&self.state.config.name).await?;
         let all = self.registry.all();
         let names: Vec<_> = all.iter().map(|stores| name_in(&backup, stores)).collect();
@@ -183,6 +189,7 @@ impl Catalog {
                  this program does not have"
             )));
         }
+
         for stores in &all {
             if stores.has_any_store(self).await? {
                 return Err(wish.refusal("already has stores").into());
@@ -213,9 +220,12 @@ impl Catalog {
             }
             (None, _) => return Ok(()),
         };
+
+        // The range is counted before it waits for a slot, so that the health check includes it.
         state.pending.fetch_add(1, Relaxed);
         let _pending = Pending(state);
         let _slot = state.slots.acquire().await;
+
         let open = async || {
             let opened = source.open(&self.state.config.name).await;
             opened.inspect(|_| tracing::info!("restoring the ranges of this node from {source}"))

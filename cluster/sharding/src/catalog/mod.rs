@@ -86,6 +86,8 @@ impl Catalog {
             let revision = old.map_or(0, |old| old.revision + 1);
             change(old).map(|new| Entry { revision, ..new })
         };
+
+        // Without a Raft store, the entries are in memory, and changes are sent to the peers.
         let Some(key) = self.key_of(slot) else {
             let mut entries = self.entries.locked();
             let old = entries.get(slot).copied();
@@ -97,6 +99,7 @@ impl Catalog {
             self.announce(slot, new);
             return Ok(Some(new));
         };
+
         // The semaphore is never closed.
         let _permit = self.raft_calls.acquire().await;
         loop {
@@ -107,11 +110,13 @@ impl Catalog {
             let old = old.transpose().map_err(|_| {
                 AuthorityError::Failed(format!("the key {:?} holds no catalog entry", key.key))
             })?;
+
             let Some(new) = change(old) else {
                 return Ok(old);
             };
             let bytes = postcard::to_allocvec(&new).expect("encoding into memory cannot fail");
             match key.write(bytes, stored.map(|stored| stored.revision)).await {
+                // The entry has changed since the read, so `change` must see the new one.
                 Err(AuthorityError::Conflict) => {}
                 written => return written.map(|_| Some(new)),
             }

@@ -62,6 +62,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
     let config = &state.config;
     // The lease is shorter than a session, so a lost coordinator is replaced before its ranges are.
     let ttl = config.session - config.session / 4;
+
     loop {
         let name = format!("sharding/{}/planner", config.name);
         let holder = unique_holder(&state.node.id());
@@ -76,6 +77,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
         let mut lease = ReleaseOnDrop(None);
         let held = lease.0.insert(held);
         tracing::info!(sharding = config.name, "this node is now the coordinator");
+
         let mut term = Term {
             shared: &shared,
             allocator: Allocator::new(config.limits()),
@@ -85,13 +87,14 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             disks: Triage::default(),
             started,
             since: Instant::now(),
-            lease: (name, holder, ttl),
+            lease: TermLease { name, holder, ttl },
             token: held.token(),
             changes: 0,
             over: SortedSet::new(),
             taken: Vec::new(),
             cut_off: SortedSet::new(),
         };
+
         let is_stopped = tokio::select! {
             () = term.coordinate() => false,
             end = held.ended() => {
@@ -100,6 +103,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             }
             () = &mut stop => true,
         };
+
         if let Some(held) = lease.0.take() {
             // If this fails, the lease expires.
             let _ = held.release().await;
@@ -122,6 +126,13 @@ impl Drop for ReleaseOnDrop {
     }
 }
 
+/// The arguments with which the coordinator's lease was acquired.
+struct TermLease {
+    name: String,
+    holder: String,
+    ttl: Duration,
+}
+
 /// One term of a coordinator.
 struct Term<'s> {
     shared: &'s Arc<Shared>,
@@ -133,8 +144,7 @@ struct Term<'s> {
     /// When the sharding started on this node.
     started: Instant,
     since: Instant,
-    /// The name, the holder and the TTL of the coordinator's lease.
-    lease: (String, String, Duration),
+    lease: TermLease,
     /// The token of that lease, which numbers the term.
     token: Token,
     /// The number of changes to the assignment in this term.
@@ -153,7 +163,9 @@ impl Term<'_> {
         let state = &self.shared.state;
         let mut current: Option<(Arc<Table>, Option<u64>)> = None;
         let mut logged = String::new();
+
         loop {
+            // A failed write leaves `current` empty, so the next round reads what was stored.
             let (table, revision) = match current.take() {
                 Some(current) => current,
                 None => match self.read().await {
@@ -171,12 +183,14 @@ impl Term<'_> {
                     }
                 },
             };
+
             self.roster.poll(self.shared).await;
             let mut pause = if self.detect_lost(&table).await {
                 IDLE_INTERVAL
             } else {
                 BUSY_INTERVAL
             };
+
             let raft = state.config.raft();
             let disks = raft.map_or(Verdict::Balance, |raft| self.disks.poll(raft));
             let view = self.view(&table, &disks);
@@ -184,8 +198,10 @@ impl Term<'_> {
             let mut changes = self.allocator.decide(now, &table, &view);
             changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
             self.return_to_owners(&table, &view, &mut changes);
+
             if self.is_premature(&table, &view, &changes) {
-                (current, pause) = (Some((table, revision)), BUSY_INTERVAL);
+                current = Some((table, revision));
+                pause = BUSY_INTERVAL;
             } else if changes.is_empty() {
                 if let Some(next) = self.allocator.poll_timeout(now) {
                     pause = pause.min(next.max(BUSY_INTERVAL));
@@ -195,6 +211,7 @@ impl Term<'_> {
                 let Some(token) = self.next_token(&table).await else {
                     return;
                 };
+
                 let next = table.changed(&changes, token);
                 let written = match &state.config.assignment {
                     Some(key) => key.write(next.encode(), revision).await.map(Some),
@@ -215,6 +232,8 @@ impl Term<'_> {
                     }
                 }
             }
+
+            // A failed write skips this, so a lost node cannot start a session in the meantime.
             self.release_sessions().await;
             let _ = timeout(pause, state.nudged.notified()).await;
         }
@@ -290,7 +309,11 @@ impl Term<'_> {
     /// those of all later terms.
     async fn draw_token(&mut self) -> Result<Token, LeaseError> {
         let config = &self.shared.state.config;
-        let (lease, holder, ttl) = &self.lease;
+        let TermLease {
+            name: lease,
+            holder,
+            ttl,
+        } = &self.lease;
         let name = format!("sharding/{}/tokens", config.name);
         let owner = format!("{}/{}", self.holder(), self.changes);
         let drawn = config.leases.acquire(&name, &owner, *ttl).await?;
@@ -455,6 +478,7 @@ impl Term<'_> {
 async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
     let state = &shared.state;
     let config = &state.config;
+
     // Members that are down are asked too, because they may not know that yet.
     let requests = state.node.members().into_iter().map(|member| async move {
         let control = state.control(&member.id);
@@ -463,6 +487,7 @@ async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
         if let Ok(table) = ask.timeout(GATHER_TIMEOUT).await {
             return Ok(table);
         }
+
         // A node without a session owns nothing, whichever assignment it has.
         let name = member.id.name.as_str();
         let lease = lease_name(&config.name, name);
@@ -477,6 +502,7 @@ async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
             )),
         }
     });
+
     let mut newest = state.table();
     for bytes in join_all(requests).await {
         let Some(bytes) = bytes? else {

@@ -54,12 +54,16 @@ impl Roster {
     /// Runs one round.
     pub(super) async fn poll(&mut self, shared: &Shared) {
         let state = &shared.state;
+        // Each member counts as silent until it confirms its session in this round.
         let was_silent =
             std::mem::replace(&mut self.silent, self.members.keys().cloned().collect());
         self.failed.clear();
+
+        // Replies that were too late for an earlier round count in this one.
         while let Some(Some(response)) = self.requests.next().now_or_never() {
             self.record(response);
         }
+
         let now = Instant::now();
         let mut deadlines = SortedMap::new();
         for node in self.due(state, now) {
@@ -71,15 +75,19 @@ impl Roster {
             deadlines.insert(node.clone(), now + wait);
             self.request(state, node);
         }
+
+        // The wait ends at the latest deadline among the nodes that have not replied yet.
         while let Some(deadline) = deadlines.values().max()
             && let Ok(Some(response)) = timeout_at(*deadline, self.requests.next()).await
         {
             deadlines.remove(&response.0);
             self.record(response);
         }
+
         let me = state.node.id();
         state.set_coordinator(me.clone());
         self.record((me, Ok(shared.status())));
+
         for name in &self.silent {
             if let Some(member) = self.members.get_mut(name) {
                 // It keeps its ranges as long as its session lasts, and gets no new ones.

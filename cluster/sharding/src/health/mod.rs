@@ -83,6 +83,7 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
     if state.session().is_some() {
         return None;
     }
+
     let owners = state.table().nodes();
     let is_running = shared.is_running.load(Ordering::Relaxed);
     let has_ranges = owners.iter().any(|node| node.name == state.name);
@@ -91,10 +92,12 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
         .map(|owner| state.node.member(owner.name.as_str()));
     let can_forward =
         members.all(|member| member.is_some_and(|member| member.state.is_reachable()));
+
     if !is_running {
         let reason = "the sharding child is not running, but this node is assigned ranges";
         return has_ranges.then(|| HealthProblem::not_ready(name, reason));
     }
+
     let reason = "this node has no session and cannot serve its keys";
     let problem = if owners.is_empty() {
         HealthProblem::not_ready(name, reason)
@@ -106,6 +109,7 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
     } else {
         HealthProblem::not_ready(name, reason)
     };
+
     Some(problem.with_detail(if state.config.is_on_database() {
         "check the database, and the way to it"
     } else {

@@ -58,9 +58,12 @@ pub(crate) async fn accept_store_loss(
             "there is no entity type {name:?} with stores"
         )));
     };
+
+    // A refused layout affects all ranges, so `only` does not apply to it.
     if shared.catalog.give_up_stores_of(name).await? {
         return Ok(range_count());
     }
+
     let refusals = stores.refusals();
     let mut lost = kind.open();
     lost.retain(|(range, _)| {
@@ -73,6 +76,7 @@ pub(crate) async fn accept_store_loss(
              range, or does not refuse its store; use the node that reports it as not ready"
         )));
     }
+
     for &(range, token) in &lost {
         stores.accept_loss(range, Token(token)).await?;
         tracing::warn!(kind = name, %range, "the loss of a store was accepted; the range continues with the data that this node has");

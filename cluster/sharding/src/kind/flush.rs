@@ -54,6 +54,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             () = self.state.peers.until_disconnected(&old.node) => Ok(()),
             result = ask.timeout(ATTEMPT_TIMEOUT).into_future() => result,
         };
+
         match result {
             Ok(())
             | Err(
@@ -66,6 +67,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             ) => {}
             Err(error) => {
                 let why = self.state.table().place(range).why;
+                // After an unplanned move, nodes can wait for each other, so there is no retry.
                 let is_planned = !matches!(why, Why::Overdue | Why::Lost);
                 if route.history.flush_failed() < ATTEMPTS_MAX && is_planned {
                     return false;
@@ -73,6 +75,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 tracing::warn!(kind = self.name(), %range, %old, %error, "the previous owner of a range did not confirm its messages; later messages may overtake them");
             }
         }
+
         route.flushed();
         true
     }

@@ -31,8 +31,10 @@ use super::{Envelope, Obstacle, RemoteKey, ShardedKind};
 use crate::holdings::{self, Asked, Stage};
 use crate::table::{Owner, Range};
 
-/// The first and the longest pause after a failed handoff request or a failure to open a shard.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
+/// The first pause after a failed handoff request or a failure to open a shard.
+const BACKOFF_MIN: Duration = Duration::from_millis(20);
+/// The longest pause after a failed handoff request or a failure to open a shard.
+const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// The pause before a request is repeated to an owner that is already closing the range.
 const BUSY_PAUSE: Duration = Duration::from_millis(5);
 /// The shortest time without progress after which announced messages count as lost.
@@ -71,6 +73,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let Some(me) = self.state.session() else {
             return;
         };
+
         self.obstacles.locked().insert(range, Obstacle::Handoff);
         let place = self.state.table().place(range).clone();
         // After a loss there is no order to keep, and a flush could deadlock: an earlier owner may
@@ -79,8 +82,11 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             // The previous owners need no flush, because the handoff request follows all messages.
             while !self.flush_range(range, &place.from, &self.state.name).await {}
         }
+
         let handoffs = self.request_handoffs(range, token, &me).await;
         let had_store = handoffs.iter().any(|(_, summary)| summary.had_store);
+
+        // Opening the store fences its previous owner, so all types in it must have stopped there.
         if let Some(stores) = &self.stores {
             if had_store {
                 stores.expect_store(range);
@@ -96,11 +102,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 let _ = timeout(WARM_TIMEOUT, stores.warm(range, Token(token))).await;
             }
         }
+
         self.await_handoff(range, token, &handoffs).await;
         self.obstacles.locked().remove(&range);
         let received = self.received.locked().remove(&(range, token));
         // They are older than any message of the same sender that is still pending here.
         self.prepend_pending(range, received.into_iter().flatten().flatten().collect());
+
         self.open_shards(range, token).await;
         if let Some(stores) = &self.stores {
             stores.opened(range, Token(token));
@@ -121,11 +129,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let mut done: Vec<(Owner, HandoffSummary)> = Vec::new();
         let mut failures = 0;
         loop {
+            // The assignment is read in each round, because it drops the owners that are lost.
             let table = self.state.table();
-            let is_due = |owner: &&Owner| *owner != me && done.iter().all(|one| one.0 != **owner);
+            let is_due =
+                |owner: &&Owner| *owner != me && done.iter().all(|(other, _)| *other != **owner);
             let Some(owner) = table.place(range).from.iter().find(is_due) else {
                 return done;
             };
+
             let hand_over = |reply| {
                 let asker = me.clone();
                 IngressMsg::Command(Command::HandOver {
@@ -146,18 +157,20 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 reply = request => reply,
                 () = self.state.until_elsewhere(range, owner) => continue,
             };
+
             let obstacle = match &reply {
                 Ok(_) => Obstacle::Handoff,
                 Err(error) => Obstacle::Failed(format!("the handoff from {owner} fails: {error}")),
             };
             self.obstacles.locked().insert(range, obstacle);
+
             match reply {
                 Ok(HandedOver::Free(summary)) => done.push((owner.clone(), summary)),
                 Ok(HandedOver::Busy) => sleep(BUSY_PAUSE).await,
                 // After `TooLate`, a newer assignment will end this task.
                 Ok(HandedOver::TooLate) | Err(_) => {
                     failures += 1;
-                    let pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
+                    let pause = grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
                     let _ = timeout(pause, self.state.until_elsewhere(range, owner)).await;
                 }
             }
@@ -172,6 +185,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let messages = received.get(&(range, token));
             messages.map_or(0, |all| all.len() as u64)
         };
+
         let idle_max = HANDOFF_IDLE_MIN.max(self.state.config.hand_over);
         let all_arrive = async {
             let mut news = self.news.subscribe();
@@ -184,12 +198,15 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 }
             }
         };
+
+        // The rest cannot arrive once all senders are lost, so that also ends the wait.
         let senders = handoffs.iter().filter(|(_, summary)| summary.messages > 0);
         let all_lost = join_all(senders.map(|(owner, _)| self.state.until_elsewhere(range, owner)));
         tokio::select! {
             () = all_arrive => {}
             _ = all_lost => {}
         }
+
         let missing = expected.saturating_sub(arrived());
         if missing > 0 {
             tracing::warn!(kind = self.name(), %range, missing, "opening a range without some messages that its previous owner had accepted");
@@ -220,7 +237,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let mut failures = 0;
             while !self.open_shard(shard, token).await {
                 failures += 1;
-                sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+                sleep(grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures)).await;
             }
         }
     }
@@ -264,12 +281,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Stops the task that takes a range, and all its entities. Returns whether its store was open.
     async fn close(&self, range: Range) -> bool {
+        // The task must have ended first, or it could open a shard after this has closed it.
         let taking = self.taking.locked().remove(&range);
         if let Some(taking) = taking {
             taking.abort();
             let _ = taking.await;
         }
         self.obstacles.locked().remove(&range);
+
         let limit = Instant::now() + self.state.config.hand_over;
         let deadline = self.state.closes_by().map_or(limit, |by| by.min(limit));
         if let Some(stores) = &self.stores {
@@ -283,11 +302,15 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             )
         };
         close_all().await;
+
+        // With this lock, no parked message is being delivered, and no shard is being reopened.
         let passing = self.parked(range).passing.lock().await;
         // The second round collects the messages that were in the hosts' mailboxes.
         close_all().await;
         self.unpark(range);
         drop(passing);
+
+        // The store is left only now, because the entities can write until they have stopped.
         let had_store = match &self.stores {
             Some(stores) => {
                 let limit = self.state.config.hand_over;
@@ -295,6 +318,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             }
             None => false,
         };
+
         // Messages from previous owners are forwarded to the next owner.
         let mut received = self.received.locked();
         let received = received.extract_if(|key, _| key.0 == range);
@@ -352,6 +376,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let Ok(relation) = self.relation(next).await else {
             return 0;
         };
+
         let target: RemoteRef<HandoffMsg<K, M>> = self.endpoint(next, &self.handoff_name());
         let mut sent = 0;
         while !self.state.is_lost(next) {
@@ -367,6 +392,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     continue;
                 }
             };
+
             let handoff = HandoffMsg {
                 range,
                 token,
@@ -383,6 +409,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 },
                 () = self.state.until_lost(next) => format!("{next} has lost its session"),
             };
+
             self.counts.lost.fetch_add(1, Ordering::Relaxed);
             tracing::warn!(kind = self.name(), %range, error, "failed to hand an accepted message to the next owner");
         }

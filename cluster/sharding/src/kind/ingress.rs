@@ -56,6 +56,7 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
         is_withdrawn: watch::Sender::new(false),
     });
     let ingresses: Arc<[_]> = (Range::all().map(|range| Ingress::new(&exposure, range))).collect();
+
     let receiver = exposure.clone();
     let ranges = ingresses.clone();
     // Every version is accepted, because commands do not depend on it.
@@ -72,6 +73,7 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
             (None, false) => Entrance::new::<Foreign<HandoffMsg<K, M>>, _>(receiver.clone()),
         })
     };
+
     let node = kind.state.node.clone();
     let prefix = kind.endpoint_prefix();
     node.links().expose_endpoints(&prefix, Arc::new(resolve))?;
@@ -114,6 +116,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
         if inbox.queue.len() >= QUEUE_MAX {
             return Offered::Full(message);
         }
+
+        // A direct delivery must not overtake messages that are queued or parked.
         let mut offered = Offered::Taken;
         if !inbox.has_task && !inbox.has_parked {
             message = match message.into_envelope() {
@@ -131,6 +135,7 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
                 }
             };
         }
+
         let context = context.map(MessageContext::once_more);
         inbox.queue.push_back((message, context));
         let had_task = std::mem::replace(&mut inbox.has_task, true);
@@ -191,7 +196,8 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
             let (message, context) = {
                 let mut inbox = self.inbox.locked();
                 let Some(next) = inbox.queue.pop_front() else {
-                    (inbox.has_task, inbox.has_parked) = (false, has_parked);
+                    inbox.has_task = false;
+                    inbox.has_parked = has_parked;
                     inbox.queue = VecDeque::new();
                     return;
                 };
@@ -219,6 +225,7 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
     ) {
         let kind = &self.exposure.kind;
         let range = self.range;
+
         match message.into_envelope() {
             Ok((mut envelope, seen)) => {
                 envelope.travelling = context.into();
@@ -287,18 +294,21 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         if *self.is_withdrawn.borrow() {
             return Offered::Gone(handoff);
         }
+
         let kind = &self.kind;
         let range = handoff.range;
         let token = handoff.token;
         let Ok((mut envelope, _)) = handoff.envelope.into_envelope() else {
             return Offered::Taken;
         };
+
         // The sender has another key type. Such a message would block the range's queue.
         if Range::of(ShardId::of(&envelope.key)) != range {
             kind.counts.refused.fetch_add(1, Ordering::Relaxed);
             kind.skip_handed_over(range, token);
             return Offered::Taken;
         }
+
         envelope.travelling = context.map(MessageContext::once_more).into();
         if kind.stage(range) == Stage::Taken(token) {
             let mut received = kind.received.locked();

@@ -75,6 +75,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         has_parked: &mut bool,
     ) {
         loop {
+            // A message must not overtake the parked messages of its key.
             let is_behind = *has_parked && {
                 let hash = KeyHash::of(&envelope.key);
                 let parking = self.parked(range).parking.locked();
@@ -86,6 +87,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             } else {
                 self.shards().offer(envelope).await
             };
+
             let again = match offered {
                 Ok(()) => return,
                 Err(NotTaken::Refused(error)) => return self.note_refused(range, &error),
@@ -138,10 +140,12 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     async fn park(&self, range: Range, envelope: Envelope<K, M>) -> Option<Envelope<K, M>> {
         let parked = self.parked(range);
         let hash = KeyHash::of(&envelope.key);
+
         // Subscribe before reading the assignment, so that no change is missed.
         let mut news = self.news.subscribe();
         let is_moving = self.state.table().place(range).owner != self.state.session()
             || self.must_not_wait(range);
+
         let admission = {
             let mut parking = parked.parking.locked();
             let admission = parking.judge(&hash, is_moving);
@@ -159,6 +163,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             self.refuse(envelope);
             return None;
         }
+
         tokio::select! {
             () = parked.changed.notified() => {}
             _ = news.changed() => {}
@@ -170,12 +175,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     async fn serve_queue(self: Arc<Self>, range: Range, hash: KeyHash) {
         let parked = self.parked(range);
         while self.await_room(range, hash).await {
+            // While a message is out of the parking, the task that closes the range must wait.
             let passing = parked.passing.lock().await;
             let next = parked.parking.locked().next(&hash);
             let delivered = match next {
                 Some(envelope) => self.shards().deliver_accepted(envelope).await,
                 None => Ok(()),
             };
+
             match delivered {
                 Ok(()) => {}
                 Err(Undelivered::Refused(error)) => self.note_refused(range, &error),
@@ -190,6 +197,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     continue;
                 }
             }
+
             let is_gone = parked.parking.locked().delivered(&hash);
             parked.changed.notify_one();
             if is_gone {

@@ -151,11 +151,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let latest = Instant::now() + self.state.config.delivery_timeout;
         let own = envelope.travelling.get().and_then(MessageContext::deadline);
         let deadline = own.map_or(latest, |own| own.min(latest));
+
         let mut news: Option<watch::Receiver<()>> = None;
         loop {
             let Ok(mut route) = timeout_at(deadline, self.queue(range).lock()).await else {
                 return Err(TellError::Full(envelope.message));
             };
+            // Pending messages were accepted earlier, so this one may only follow them.
             if self.send_pending(range, &mut route).await {
                 match self.attempt(range, &mut route, envelope, seen).await {
                     Attempt::Done(result) => return result.map(|()| Forwarded::Sent),
@@ -164,14 +166,17 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 }
             }
             drop(route);
+
             if is_ingress && self.must_not_wait(range) {
                 return Ok(Forwarded::Early(envelope));
             }
+
             // Try once more after subscribing, so that no change is missed.
             let Some(news) = &mut news else {
                 news = Some(self.news.subscribe());
                 continue;
             };
+
             let now = Instant::now();
             if now >= deadline {
                 self.counts.unowned.fetch_add(1, Ordering::Relaxed);
@@ -244,12 +249,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         seen: u64,
     ) -> Attempt<K, M> {
         loop {
+            // The counter is read before the route, so a concurrent change invalidates the target.
             let changes = self.outbound.changes.load(Ordering::Acquire);
             let is_valid =
                 |target: &Arc<Target<K, M>>| target.changes == changes && target.version >= seen;
             if route.target.as_ref().is_some_and(is_valid) {
                 return self.tell(range, route, envelope).await;
             }
+
             let (next, version) = self.next(range, &mut route.history, seen);
             match next {
                 Next::Wait => return Attempt::Later(envelope),
@@ -270,6 +277,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                         self.set_target(range, route, (owner, relation), version, changes);
                         return self.tell(range, route, envelope).await;
                     }
+
                     let is_learned = tokio::select! {
                         relation = self.relation(&owner) => relation.is_ok(),
                         () = self.state.until_elsewhere(range, &owner) => false,
@@ -318,6 +326,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             Ok(wrapped) => wrapped,
             Err(result) => return Attempt::Done(result),
         };
+
         // Record it first, because the message may be in flight when this future is dropped.
         history.sent(&target.owner);
         let mut telling = match &context {
@@ -333,6 +342,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 None => Ok(()),
             },
         };
+
         let Err(error) = result else {
             self.counts.sent.fetch_add(1, Ordering::Relaxed);
             return Attempt::Done(Ok(()));
@@ -351,6 +361,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let Some(mut route) = self.queue(range).try_lock_idle() else {
             return Err(TellError::Full(envelope.message));
         };
+
+        // This caller cannot wait, so each case that needs a wait is reported as `Full`.
         let changes = self.outbound.changes.load(Ordering::Acquire);
         let is_stale = |target: &Arc<Target<K, M>>| target.changes != changes;
         if route.target.as_ref().is_none_or(is_stale) {
@@ -377,6 +389,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 (Next::Wait, _) => return Err(TellError::Full(envelope.message)),
             }
         }
+
         let RouteState { history, target } = &mut *route;
         let target = target.as_ref().expect("the target was set above");
         let to = (&target.owner, target.relation);
@@ -388,6 +401,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             Some(context) => target.ingress.try_tell_with(message, context),
             None => target.ingress.try_tell(message),
         };
+
         let Err(error) = result else {
             history.sent(&target.owner);
             self.counts.sent.fetch_add(1, Ordering::Relaxed);

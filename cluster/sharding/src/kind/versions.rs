@@ -119,7 +119,7 @@ struct Known {
 }
 
 /// Sets `last` and returns `true`, unless a warning was logged recently.
-fn is_warning_due(last: &mut Option<Instant>) -> bool {
+fn claim_warning(last: &mut Option<Instant>) -> bool {
     let is_due = last.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL);
     if is_due {
         *last = Some(Instant::now());
@@ -185,6 +185,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 reply,
             }),
         };
+
         let ask = receiver.ask(probe).context(MessageContext::new());
         match ask.timeout(TIMEOUT).await {
             Ok(()) | Err(RemoteAskError::Ask(AskError::NoReply)) => Ok(Relation::Same),
@@ -249,7 +250,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     ) -> Result<(), TellError<M>> {
         self.counts.incompatible.fetch_add(1, Ordering::Relaxed);
         let is_due = (self.relations.known.locked().get_mut(&owner.node.name))
-            .is_some_and(|known| is_warning_due(&mut known.warned_at));
+            .is_some_and(|known| claim_warning(&mut known.warned_at));
         if is_due {
             let why = relation.describe::<M>();
             tracing::warn!(
@@ -268,7 +269,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// Counts and logs a message of another node that this node could not decode.
     pub(super) fn note_undecodable(&self, sender: &NodeName) {
         self.counts.incompatible.fetch_add(1, Ordering::Relaxed);
-        if is_warning_due(&mut self.relations.warned_at.locked()) {
+        if claim_warning(&mut self.relations.warned_at.locked()) {
             tracing::warn!(
                 kind = self.name(), %sender, message_type = M::NAME, version = M::VERSION,
                 "failed to decode a message for an entity; its sender probably runs another \

@@ -41,8 +41,8 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Session {
     pub(crate) owner: Owner,
-    /// The name and the holder of its lease.
-    lease: (String, String),
+    lease_name: String,
+    lease_holder: String,
 }
 
 /// Returns the name of a node's session lease.
@@ -61,8 +61,8 @@ impl Session {
     /// Releases the lease, so that other nodes need not wait for it. All ranges must be closed.
     /// Returns `false` if the request has failed.
     pub(crate) async fn release(&self, leases: &dyn Lease) -> bool {
-        let (name, owner) = &self.lease;
-        let releasing = leases.release(name, owner, Token(self.owner.session));
+        let token = Token(self.owner.session);
+        let releasing = leases.release(&self.lease_name, &self.lease_holder, token);
         match timeout(RELEASE_TIMEOUT, releasing).await {
             Ok(Ok(())) => return true,
             Ok(Err(error)) => {
@@ -88,6 +88,8 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
     // The previous session, if its release has failed. A delayed renewal may have extended it.
     let mut unreleased: Option<Session> = None;
     let clock = Clock::start();
+
+    // Each round of this loop is one session, which the inner loop acquires and renews.
     loop {
         // The sender outlives this call.
         let _ = stands_aside.wait_for(|is_aside| !is_aside).await;
@@ -98,6 +100,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
         if state.config.is_on_database() {
             machine.wait_for_slow_renewals();
         }
+
         let mut expiry: Option<Arc<Expiry>> = None;
         loop {
             let mut change = match machine.next(clock.now()) {
@@ -107,6 +110,8 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     if let Some(Err(error)) = &answer {
                         tracing::debug!(lease = name, %error, "failed to acquire or renew the session");
                     }
+
+                    // The holder may be this node's previous session.
                     if matches!(answer, Some(Err(LeaseError::Held)))
                         && let Some(previous) = &unreleased
                         && previous.release(leases).await
@@ -120,10 +125,13 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     machine.check(clock.now())
                 }
             };
+
+            // An expired session never becomes valid again, even if a late renewal succeeds.
             let left = || machine.lapses_at().saturating_sub(clock.now());
             if expiry.as_ref().is_some_and(|expiry| !expiry.renew(left)) {
                 change = Change::Ended;
             }
+
             match change {
                 Change::None => {}
                 Change::Began(token) => {
@@ -132,13 +140,16 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                             node: id.clone(),
                             session: token.0,
                         },
-                        lease: (name.clone(), owner.clone()),
+                        lease_name: name.clone(),
+                        lease_holder: owner.clone(),
                     };
                     tracing::info!(
                         space,
                         session = token.0,
                         "this node has a session and can own ranges"
                     );
+
+                    // The expiry is set first, because publishing the session lets ranges open.
                     unreleased = None;
                     *state.expiry.locked() = expiry.insert(Arc::new(Expiry::new(left))).clone();
                     state.session.send_replace(Some(session));
@@ -151,6 +162,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     break;
                 }
             }
+
             if *stands_aside.borrow() {
                 break;
             }
@@ -164,6 +176,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                 break;
             }
         }
+
         // The handlers of a node that stands aside cannot commit, so it does not wait for them.
         let left = if *stands_aside.borrow() {
             Duration::ZERO
@@ -172,6 +185,9 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
         };
         let ended = state.session.send_replace(None);
         emptied(Instant::now() + left).await;
+
+        // A coordinator that acquires the lease assumes that the entities have stopped, so it is
+        // released only after the ranges have closed.
         if let Some(ended) = ended
             && !ended.release(leases).await
         {

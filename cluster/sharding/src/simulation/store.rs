@@ -58,7 +58,8 @@ impl Store {
     pub(super) fn write(&mut self, table: Table, after: u64) -> bool {
         let is_next = self.revision == after;
         if is_next {
-            (self.table, self.revision) = (table, after + 1);
+            self.table = table;
+            self.revision = after + 1;
         }
         is_next
     }

@@ -111,7 +111,7 @@ impl<'e> World<'e> {
         self.at(70, Event::Write(to));
     }
 
-    fn is_lost(&mut self) -> bool {
+    fn loses_message(&mut self) -> bool {
         self.now < TROUBLE && self.random.unit() < self.trouble.lost
     }
 
@@ -120,7 +120,7 @@ impl<'e> World<'e> {
     }
 
     /// Returns whether an event can be handled now. For a paused node, it is scheduled again.
-    fn awake(&mut self, to: To, event: impl FnOnce() -> Event) -> bool {
+    fn admit(&mut self, to: To, event: impl FnOnce() -> Event) -> bool {
         let node = &self.nodes[to.0];
         if !node.is_up || node.boot != to.1 {
             return false;
@@ -136,21 +136,21 @@ impl<'e> World<'e> {
     fn handle(&mut self, event: Event) {
         match event {
             Event::Session(to) => {
-                if self.awake(to, || Event::Session(to)) {
+                if self.admit(to, || Event::Session(to)) {
                     self.look_after_session(to);
                 }
             }
             Event::Plan(to) => {
-                if self.awake(to, || Event::Plan(to)) {
+                if self.admit(to, || Event::Plan(to)) {
                     self.plan(to);
                     let after = 50 + self.random.up_to(400);
                     self.at(after, Event::Plan(to));
                 }
             }
             Event::Read(to) => {
-                if self.awake(to, || Event::Read(to)) {
+                if self.admit(to, || Event::Read(to)) {
                     let is_newer = self.store.table.version() > self.nodes[to.0].table.version();
-                    if is_newer && !self.is_lost() {
+                    if is_newer && !self.loses_message() {
                         self.adopt(to, self.store.table.clone());
                     }
                     let after = self.delay(100);
@@ -158,7 +158,7 @@ impl<'e> World<'e> {
                 }
             }
             Event::Write(to) => {
-                if self.awake(to, || Event::Write(to)) {
+                if self.admit(to, || Event::Write(to)) {
                     let writes: Vec<(Range, u64)> = self.nodes[to.0].writes().collect();
                     for (range, token) in writes {
                         self.journals.append(range, token);
@@ -168,12 +168,12 @@ impl<'e> World<'e> {
                 }
             }
             Event::Take(to, range, token) => {
-                if self.awake(to, || Event::Take(to, range, token)) {
+                if self.admit(to, || Event::Take(to, range, token)) {
                     self.take(to, range, token);
                 }
             }
             Event::Opened(to, range, token) => {
-                if self.awake(to, || Event::Opened(to, range, token))
+                if self.admit(to, || Event::Opened(to, range, token))
                     && self.nodes[to.0].holdings.opened(range, token)
                 {
                     if let Some(owner) = &self.nodes[to.0].owner {
@@ -185,7 +185,7 @@ impl<'e> World<'e> {
                 }
             }
             Event::Closed(to, range) => {
-                if self.awake(to, || Event::Closed(to, range)) {
+                if self.admit(to, || Event::Closed(to, range)) {
                     self.nodes[to.0].holdings.closed(range);
                     self.entities.close(to.0, range.0);
                     self.follow(to);
@@ -193,12 +193,12 @@ impl<'e> World<'e> {
             }
             Event::HandOver(to, range, token, asker, owner) => {
                 let again = || Event::HandOver(to, range, token, asker, owner.clone());
-                if self.awake(to, again) {
+                if self.admit(to, again) {
                     self.hand_over(to, range, token, asker, owner);
                 }
             }
             Event::HandedOver(to, range, token, owner) => {
-                if self.awake(to, || Event::HandedOver(to, range, token, owner.clone()))
+                if self.admit(to, || Event::HandedOver(to, range, token, owner.clone()))
                     && let Some(done) = self.nodes[to.0].taking.get_mut(&(range, token))
                 {
                     done.insert(owner);
@@ -223,6 +223,8 @@ impl<'e> World<'e> {
 
     fn look_after_session(&mut self, to: To) {
         self.at(20, Event::Session(to));
+
+        // The next session starts only after all ranges of the previous one have closed.
         let node = &mut self.nodes[to.0];
         if node.is_session_over {
             if node.holdings.is_empty() {
@@ -232,17 +234,19 @@ impl<'e> World<'e> {
             }
             return;
         }
+
         let now = Duration::from_millis(self.now);
         let (name, lease_owner) = self.nodes[to.0].lease();
         let change = match self.nodes[to.0].session.next(now) {
             Next::Ask(_) => {
-                let is_lost = self.is_lost();
+                let is_lost = self.loses_message();
                 let answer =
                     (!is_lost).then(|| self.store.acquire(self.now, &name, &lease_owner, TTL));
                 self.nodes[to.0].session.answered(now, answer)
             }
             Next::Sleep(_) => self.nodes[to.0].session.check(now),
         };
+
         let node = &mut self.nodes[to.0];
         match change {
             Change::None => {}
@@ -254,7 +258,8 @@ impl<'e> World<'e> {
                 self.follow(to);
             }
             Change::Ended => {
-                (node.owner, node.is_session_over) = (None, true);
+                node.owner = None;
+                node.is_session_over = true;
                 self.follow(to);
             }
         }
@@ -309,7 +314,7 @@ impl<'e> World<'e> {
             .iter()
             .position(|name| *name == owner.node.name.as_str())
             .unwrap();
-        if !self.is_lost() {
+        if !self.loses_message() {
             let after = self.delay(5);
             let asked = (asked, owner.node.boot.0);
             self.at(after, Event::HandOver(asked, range, token, to, owner));
@@ -324,7 +329,7 @@ impl<'e> World<'e> {
                 self.at(after, Event::Closed(to, range));
             }
             Asked::Free => {
-                if !self.is_lost() {
+                if !self.loses_message() {
                     let after = self.delay(5);
                     self.at(after, Event::HandedOver(asker, range, token, owner));
                 }
@@ -336,16 +341,17 @@ impl<'e> World<'e> {
     /// Runs one round of a coordinator. Any node may do so at any time, and only the
     /// compare-and-swap of the store keeps them apart.
     fn plan(&mut self, to: To) {
-        if self.is_lost() {
+        if self.loses_message() {
             return;
         }
         let table = self.store.table.clone();
         let revision = self.store.revision;
+
         let mut members = Vec::new();
         let mut silent: SortedSet<&str> = SortedSet::new();
         for (at, name) in NAMES.iter().enumerate().take(self.nodes.len()) {
             let is_away = self.nodes[at].paused_until > self.now || !self.nodes[at].is_up;
-            let is_lost = at != to.0 && self.is_lost();
+            let is_lost = at != to.0 && self.loses_message();
             let member = self.nodes[at].member();
             if is_away || member.is_none() {
                 silent.insert(name);
@@ -358,6 +364,8 @@ impl<'e> World<'e> {
                 member
             }));
         }
+
+        // A silent owner counts as lost only if its session lease can be acquired.
         let named = table
             .places()
             .flat_map(|(_, place)| place.owner.iter().chain(&place.from));
@@ -375,6 +383,7 @@ impl<'e> World<'e> {
                 over.insert(owner);
             }
         }
+
         let view = View::new(members, over);
         let now = Duration::from_millis(self.now);
         let changes = self.nodes[to.0].allocator.decide(now, &table, &view);
@@ -388,6 +397,8 @@ impl<'e> World<'e> {
         if token <= table.version() {
             return;
         }
+
+        // The write takes time, in which another coordinator may change the assignment.
         let next = table.changed(&changes, token);
         let after = self.delay(10);
         self.at(after, Event::Written(to, next, revision, taken));

@@ -144,6 +144,7 @@ impl Stores {
         let Some((guard, catalog)) = self.guard() else {
             return self.open(range, token).await;
         };
+
         let mut found = self.find(&catalog, range).await?;
         let name = guard.resolve_name(&catalog).await;
         let slot = (name.map_err(|error| failed(range, error))?.clone(), range);
@@ -152,6 +153,7 @@ impl Stores {
             self.set_refusal(&catalog, &slot, Some(refusal));
             error
         };
+
         if let Err(error) = self.check_keys(&guard, &catalog, range).await {
             return Err(failed(range, error));
         }
@@ -159,11 +161,14 @@ impl Stores {
         if let Err(error) = catalog.origin().await {
             return Err(failed(range, format_args!("{error:#}")));
         }
+
+        // Without a Raft store, only other nodes may know that the range has had a store.
         let timeout = match found {
             Found::Nothing => CREATION_TIMEOUT,
             _ => EXCHANGE_TIMEOUT,
         };
         catalog.exchange(&slot, timeout).await;
+
         let is_expected = self.local(range).is_expected.load(Ordering::Relaxed);
         let prepare = |entry: Option<Entry>| match entry {
             None => is_expected.then(Entry::default),
@@ -182,6 +187,8 @@ impl Stores {
             )
         })?;
         check_token(entry, token)?;
+
+        // This check precedes the opening, which would create an empty store if there is none.
         let expected = entry.filter(|_| on_loss == OnLoss::Refuse);
         if Refusal::of(expected, found, None).is_some() {
             // The storage was listed before the entry was read.
@@ -190,6 +197,8 @@ impl Stores {
                 return Err(refuse(refusal));
             }
         }
+
+        // The ID of a store is known only once it is open.
         let store = self.open(range, token).await?;
         let recorded = match expected.and_then(|entry| entry.store) {
             Some(expected) if expected != store.id().0 => Err(refuse(Refusal::Foreign {
@@ -208,6 +217,7 @@ impl Stores {
             close(range, &store).await;
             return Err(error);
         }
+
         if found == Found::Nothing {
             // The other nodes must know of the store before it holds acknowledged writes.
             catalog.exchange(&slot, CREATION_TIMEOUT).await;
@@ -226,12 +236,14 @@ impl Stores {
         let Ok(name) = guard.resolve_name(&catalog).await else {
             return;
         };
+
         // The key types are checked as soon as the storage responds, before the first message.
         let is_available =
             guard.keys_verdict.initialized() || self.find(&catalog, Range(0)).await.is_ok();
         if is_available && self.check_keys(&guard, &catalog, Range(0)).await.is_err() {
             return;
         }
+
         let is_checked_by_owners = self.is_of_app() && self.is_replicated();
         let mut slot = (name.clone(), Range(0));
         for range in Range::all() {
@@ -245,6 +257,7 @@ impl Stores {
             if is_audited && earlier.is_none() {
                 continue;
             }
+
             let is_routine = earlier.is_none() && !learned.contains(&slot);
             // The owners of an app open and check all its stores, and each node would find the
             // same.
@@ -252,6 +265,7 @@ impl Stores {
                 local.is_audited.store(true, Ordering::Relaxed);
                 continue;
             }
+
             let audited = self.audit_one(&catalog, &slot, earlier).await;
             local.is_audited.store(audited.is_some(), Ordering::Relaxed);
             if is_routine && self.is_replicated() {
@@ -269,6 +283,9 @@ impl Stores {
     ) -> Option<()> {
         let entry = catalog.read(slot).await.ok()?;
         let found = self.find(catalog, slot.1).await.ok()?;
+
+        // A store that an earlier release has opened is not in the catalog. An entry with a store
+        // ID comes from an owner, and is never replaced here.
         let token = match found {
             Found::Nothing => None,
             Found::Restored => Some(0),
@@ -285,6 +302,7 @@ impl Stores {
         if adopt(entry).is_some() {
             catalog.update(slot, adopt).await.ok()?;
         }
+
         // An attempt to open the store in the meantime has the more recent result.
         if *self.local(slot.1).refusal.locked() == earlier {
             self.set_refusal(catalog, slot, Refusal::of(entry, found, earlier.as_ref()));

@@ -27,6 +27,7 @@ impl Stores {
     ) -> Result<Journal, OpenError> {
         let store = self.store(ShardId::of(key), token).await?;
         let journal = store.journal(format!("{kind}/{}", key.text()));
+
         let Some((guard, _)) = self.guard() else {
             return Ok(journal);
         };
@@ -36,6 +37,7 @@ impl Stores {
             return Err(refused(key, cause));
         };
         check_key(own, &store, key).await?;
+
         // Only the first type of the stores can have been alone in them.
         if guard.name() == Some(kind)
             && journal.last_sequence() == 0

@@ -51,6 +51,14 @@ impl KeyType {
     }
 }
 
+/// What the inspected stores show about one key type.
+struct Inspected {
+    key: KeyType,
+    evidence: KeyEvidence,
+    /// The number of stores whose [`Marker`] has this key type.
+    markers: usize,
+}
+
 impl Stores {
     /// Inspects stores, starting with that of `first`, until they confirm or refute the key types.
     ///
@@ -62,19 +70,30 @@ impl Stores {
         types: &[KeyType],
         first: Range,
     ) -> Result<(), KeyTypeError> {
-        let new = |key: &KeyType| (key.clone(), KeyEvidence::new(key.kind.clone()), 0);
+        let new = |key: &KeyType| Inspected {
+            key: key.clone(),
+            evidence: KeyEvidence::new(key.kind.clone()),
+            markers: 0,
+        };
         let evidence: Arc<Mutex<Vec<_>>> = Arc::new(Mutex::new(types.iter().map(new).collect()));
+
         let gathered = evidence.clone();
         let visit = move |store: &StoreView, range| {
             let marked = Marker::read(store).map_or_else(Vec::new, |marker| marker.keys);
             let mut is_conclusive = true;
-            for (key, evidence, markers) in &mut *gathered.locked() {
+            for Inspected {
+                key,
+                evidence,
+                markers,
+            } in &mut *gathered.locked()
+            {
                 (key.add)(evidence, store, range);
                 *markers += usize::from(marked.contains(&key.marked()));
                 is_conclusive &= evidence.is_conclusive() || *markers >= SAMPLES;
             }
             is_conclusive
         };
+
         if self.survey(probes, first, visit).await != Surveyed::Enough {
             let kind = &*types[0].kind;
             tracing::warn!(
@@ -82,12 +101,13 @@ impl Stores {
                 "failed to inspect some stores; a change of the key type may go unnoticed in ranges without data"
             );
         }
+
         // An inspection that is still running may hold the lock during a read.
         let judge = move || {
             evidence
                 .locked()
                 .iter()
-                .try_for_each(|(key, evidence, _)| (key.verdict)(evidence))
+                .try_for_each(|Inspected { key, evidence, .. }| (key.verdict)(evidence))
         };
         spawn_blocking(judge)
             .await

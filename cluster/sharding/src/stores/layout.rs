@@ -61,8 +61,10 @@ impl Layout {
     ) -> Result<Self, LayoutError> {
         let mut names = self.names.clone();
         names.retain(|kind, _| !given_up.contains(kind));
+
         let mut users: SortedMap<String, &String> = SortedMap::new();
         for group in groups {
+            // The known types of a group must all have used the same stores.
             let mut known = group
                 .iter()
                 .filter_map(|kind| Some((kind, names.get(kind)?)));
@@ -74,6 +76,7 @@ impl Layout {
                     None => (kind, name.clone()),
                 },
                 None => {
+                    // New stores are named after their first type, but old ones may have that name.
                     let mut name = group[0].clone();
                     while names.values().any(|taken| *taken == name) {
                         name.push_str("/new");
@@ -81,11 +84,14 @@ impl Layout {
                     (&group[0], name)
                 }
             };
+
+            // Two groups with one name would divide types that were stored together.
             if let Some(other) = users.insert(name.clone(), kind) {
                 return Err(LayoutError::Split(other.clone(), kind.clone()));
             }
             names.extend(group.iter().map(|kind| (kind.clone(), name.clone())));
         }
+
         let revision = self.revision + u64::from(names != self.names);
         Ok(Self { revision, names })
     }

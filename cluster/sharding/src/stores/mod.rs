@@ -52,8 +52,10 @@ const SEAL_AFTER: Duration = Duration::from_secs(1);
 const SCRUB_RATE: u64 = 16 << 10;
 /// By this many bytes, the stores of an app on one node may together exceed twice their live data.
 const COMPACTION_BUDGET: u64 = 8 << 20;
-/// The first and the longest pause before a store that failed to open is tried again.
-const REOPEN_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(2));
+/// The first pause before a store that failed to open is tried again.
+const REOPEN_BACKOFF_MIN: Duration = Duration::from_millis(500);
+/// The longest pause before a store that failed to open is tried again.
+const REOPEN_BACKOFF_MAX: Duration = Duration::from_secs(2);
 
 type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
@@ -338,7 +340,7 @@ impl Stores {
             let mut failures = 0;
             while errors.borrow().is_some() {
                 failures += 1;
-                sleep(grown(REOPEN_BACKOFF.0, REOPEN_BACKOFF.1, 2.0, failures)).await;
+                sleep(grown(REOPEN_BACKOFF_MIN, REOPEN_BACKOFF_MAX, 2.0, failures)).await;
                 // The audit checks a refused store without opening it.
                 if self.open_error(range).is_some() {
                     self.warm(range, token).await;
@@ -464,6 +466,7 @@ impl Stores {
             if self.local(range).is_abandoned.load(Ordering::Relaxed) {
                 return Err(failed(range, "the range has left this node"));
             }
+
             let mut options = StoreOptions::new()
                 .token(token)
                 .seal_after(SEAL_AFTER)
@@ -475,6 +478,7 @@ impl Stores {
             if let Some(cache) = self.0.index_cache.get() {
                 options = options.index_cache(cache.clone());
             }
+
             match (self.0.open)(range.0, options).await {
                 // A stale owner may have interfered. If its token is the higher one, the next
                 // attempt fails with that error.

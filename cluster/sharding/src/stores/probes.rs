@@ -88,9 +88,12 @@ impl Stores {
                 },
             )
         };
+
+        // The first store is read alone, so that no other is read if it is enough.
         let others = stream::iter(Range::all().filter(|range| *range != first));
         let others = others.map(inspect).buffer_unordered(THREADS_MAX / 2);
         let mut inspections = stream::once(inspect(first)).chain(others).boxed();
+
         let mut has_read = false;
         let inspect_all = async {
             let mut is_complete = true;
@@ -103,6 +106,7 @@ impl Stores {
             }
             is_complete
         };
+
         match timeout(SURVEY_TIMEOUT, inspect_all).await {
             Ok(true) => Surveyed::Enough,
             _ if has_read => Surveyed::Partly,

@@ -25,7 +25,8 @@ use crate::table::Range;
 
 /// Read models skip journals whose names start with `$`, and earlier releases ignore this one.
 const MARKER_JOURNAL: &str = "$sharding/layout";
-const MARKER_FORMAT: (&str, u32) = ("sharding-layout", 1);
+const MARKER_NAME: &str = "sharding-layout";
+const MARKER_VERSION: u32 = 1;
 /// How many stores are read if nothing suggests that the others differ.
 pub(super) const SAMPLES: usize = 16;
 
@@ -43,7 +44,7 @@ impl Marker {
     }
 
     fn decode(stored: &Snapshot) -> Option<Self> {
-        let is_known = (&*stored.name, stored.version) == MARKER_FORMAT;
+        let is_known = *stored.name == *MARKER_NAME && stored.version == MARKER_VERSION;
         let decoded = take_from_bytes(&stored.payload).ok();
         decoded.filter(|_| is_known).map(|(marker, _)| marker)
     }
@@ -57,7 +58,7 @@ impl Marker {
             return;
         }
         let payload = postcard::to_allocvec(self).expect("encoding into memory cannot fail");
-        let state = NewEvent::new(MARKER_FORMAT.0, MARKER_FORMAT.1, &payload);
+        let state = NewEvent::new(MARKER_NAME, MARKER_VERSION, &payload);
         if let Err(error) = journal.put(Expected::Any, state).await {
             tracing::debug!(%error, "failed to record the entity types of a store");
         }
@@ -169,6 +170,8 @@ impl Catalog {
 
     async fn resolve_layout(&self, state: &mut State) -> Result<Layout, Unverified> {
         let groups: Vec<_> = self.registry.all().iter().map(Stores::kinds).collect();
+
+        // Without a Raft store, the markers in the stores are the only record of the layout.
         let Some(assignment) = &self.state.config.assignment else {
             let contents = self.contents(state).await?;
             if contents.layout.is_none() && contents.stores > 0 {
@@ -177,6 +180,7 @@ impl Catalog {
             let known = contents.layout.unwrap_or_default();
             return Ok(known.with(&groups, &state.given_up)?);
         };
+
         let key = formats::layout_key(assignment, &self.state.config.name);
         loop {
             // The order of the reads is the reverse of the order in which the keys are created.
@@ -194,13 +198,18 @@ impl Catalog {
                 }
                 None => Layout::default(),
             };
+
+            // An assignment without a layout comes from an earlier release, so only the data can
+            // show whether these types have shared their stores.
             if stored.is_none() && has_run && groups.iter().any(|group| group.len() > 1) {
                 self.contents(state).await?.check_absent(&state.given_up)?;
             }
+
             let layout = known.with(&groups, &state.given_up)?;
             if stored.is_some() && layout == known {
                 return Ok(layout);
             }
+
             let bytes = postcard::to_allocvec(&layout).expect("encoding into memory cannot fail");
             let bytes = [prefix.unwrap_or_default(), &bytes].concat();
             match key.write(bytes, stored.map(|stored| stored.revision)).await {

@@ -23,7 +23,9 @@ impl Users {
     /// Records that a type has stopped on all previous owners.
     pub(super) fn arrive(&mut self, kind: &Arc<str>, token: u64) {
         if token > self.token {
-            (self.token, self.arrived, self.opened) = (token, 0, 0);
+            self.token = token;
+            self.arrived = 0;
+            self.opened = 0;
         }
         self.arrived += usize::from(token == self.token);
         self.present.push((kind.clone(), token));

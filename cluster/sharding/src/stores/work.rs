@@ -17,11 +17,13 @@ use treewarden_base::task;
 use treewarden_persistence::{AppendError, OpenError, Store};
 use treewarden_runtime::Failure;
 
-use super::{REOPEN_BACKOFF, Stores};
+use super::{REOPEN_BACKOFF_MAX, Stores};
 use crate::table::Range;
 
-/// The first and the longest pause before failed work is restarted.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// The first pause before failed work is restarted.
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+/// The longest pause before failed work is restarted.
+const BACKOFF_MAX: Duration = Duration::from_secs(10);
 
 type Start = dyn Fn(u16, Store, Leaving) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync;
 
@@ -206,6 +208,7 @@ impl Stores {
                 let Some(store) = opening.await.transpose()? else {
                     return Ok(());
                 };
+
                 latest.mark_unchanged();
                 let mut replaced = self.local(range).replaced.subscribe();
                 // A store that has failed may have been replaced before the subscription.
@@ -217,29 +220,34 @@ impl Stores {
                     _ = replaced.changed() => Err(AppendError::Closed.into()),
                 }
             };
+
             let error = match AssertUnwindSafe(attempt).catch_unwind().await {
                 Ok(Ok(())) => return,
                 Ok(Err(error)) => error,
                 Err(_) => Failure::msg("the work panicked"),
             };
-            failures = if begun.elapsed() > BACKOFF.1 {
+
+            // After a long run, the backoff starts over.
+            failures = if begun.elapsed() > BACKOFF_MAX {
                 1
             } else {
                 failures + 1
             };
-            let mut pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
+            let mut pause = grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
             let is_unopened = error.downcast_ref::<OpenError>().is_some();
             // One task of the range retries a store that does not open, and its success ends the
             // pause.
             if !is_unopened && error.chain().any(Store::is_outage) {
-                pause = pause.min(REOPEN_BACKOFF.1);
+                pause = pause.min(REOPEN_BACKOFF_MAX);
             }
+
             // The store or the health check has reported these causes, which affect all work alike.
             if is_unopened || matches!(error.downcast_ref(), Some(AppendError::Closed)) {
                 tracing::debug!(%range, what = work.what, %error, "the work of a range waits for its store");
             } else {
                 treewarden_persistence::log_limited!(warn, %range, what = work.what, %error, "the work of a range has failed; restarting it");
             }
+
             tokio::select! {
                 biased;
                 () = leaving.started(), if work.is_graceful => return,

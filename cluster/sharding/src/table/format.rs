@@ -63,6 +63,7 @@ impl Table {
             });
             at as u16
         };
+
         let mut runs: Vec<Run> = Vec::new();
         let mut last: Option<&Ownership> = None;
         for place in &self.places {
@@ -78,6 +79,7 @@ impl Table {
             }
             last = Some(place);
         }
+
         let head = Head {
             format: FORMAT,
             hash: HASH_VERSION,
@@ -93,6 +95,7 @@ impl Table {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, TableError> {
+        // The head is checked first, so that a body in another format is not called malformed.
         let read = take_from_bytes::<Head>(bytes);
         let (head, rest) = read.map_err(|_| TableError::Broken)?;
         for (what, found, known) in [
@@ -104,11 +107,13 @@ impl Table {
                 return Err(TableError::OtherVersion { what, found, known });
             }
         }
+
         let (body, _) = take_from_bytes::<Body>(rest).map_err(|_| TableError::Broken)?;
         let length: usize = body.runs.iter().map(|run| usize::from(run.length)).sum();
         if length != range_count() {
             return Err(TableError::Broken);
         }
+
         let owner = |number: &u16| {
             let owner = body.owners.get(usize::from(*number)).cloned();
             owner.ok_or(TableError::Broken)

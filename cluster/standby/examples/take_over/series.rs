@@ -64,14 +64,17 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
     while nodes.copies(writer).count() < NODES - 1 {
         nodes.next("follows")?;
     }
+
     let before = nodes.last_answered(writer, Duration::ZERO)?;
     let at_last = nodes.last_answered(writer, CALM)?;
+
     nodes.children[writer].kill()?;
     let begun = Instant::now();
     if !by_itself {
         let copy = nodes.copies(writer).next().ok_or("there is no standby")?;
         nodes.open(copy, 2)?;
     }
+
     // Output of the killed node may still arrive.
     let mut answered = at_last;
     let (next, has) = loop {
@@ -82,6 +85,7 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
             _ => {}
         }
     };
+
     nodes.wait("answered", |node| node == next)?;
     Ok(Run {
         took: nodes.heard_at - begun,
@@ -112,7 +116,7 @@ impl Nodes {
     fn start(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Self> {
         let directory = parent.join(format!("take-over-{}", std::process::id()));
         std::fs::create_dir(&directory)?;
-        let (say, heard) = mpsc::channel();
+        let (sender, heard) = mpsc::channel();
         let mut nodes = Self {
             children: Vec::new(),
             heard,
@@ -120,6 +124,7 @@ impl Nodes {
             following: Vec::new(),
             directory,
         };
+
         let mut seed = None;
         for node in 0..NODES {
             let name = format!("node-{node}");
@@ -130,6 +135,7 @@ impl Nodes {
                 by_itself,
                 seed,
             };
+
             let mut child = Command::new(std::env::current_exe()?)
                 .args(settings.to_args())
                 .stdin(Stdio::piped())
@@ -137,8 +143,10 @@ impl Nodes {
                 .spawn()?;
             let output = child.stdout.take().ok_or("no output")?;
             nodes.children.push(child);
-            let say = say.clone();
-            std::thread::spawn(move || listen(node, output, &say));
+            let sender = sender.clone();
+            std::thread::spawn(move || listen(node, output, &sender));
+
+            // The address of the first node is the seed of the others.
             let at = nodes.find("at", |other| other == node)?;
             seed = seed.or(Some(at.rest.parse()?));
         }
@@ -206,7 +214,7 @@ impl Drop for Nodes {
     }
 }
 
-fn listen(node: usize, output: impl std::io::Read, say: &Sender<Heard>) {
+fn listen(node: usize, output: impl std::io::Read, sender: &Sender<Heard>) {
     for line in BufReader::new(output).lines().map_while(Result::ok) {
         let (what, rest) = line.split_once(' ').unwrap_or((&line, ""));
         let heard = Heard {
@@ -216,7 +224,7 @@ fn listen(node: usize, output: impl std::io::Read, say: &Sender<Heard>) {
             number: rest.parse().unwrap_or_default(),
             rest: rest.to_owned(),
         };
-        if say.send(heard).is_err() {
+        if sender.send(heard).is_err() {
             return;
         }
     }

@@ -80,6 +80,7 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
     let mut arrived: Vec<Write> = Vec::new();
     // Whether the latest round had more than one write.
     let mut is_shared = false;
+
     loop {
         tokio::select! {
             biased;
@@ -96,6 +97,8 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
         if rounds.is_running() {
             continue;
         }
+
+        // A lone writer has no other writes to wait for, so it is not delayed.
         if is_shared {
             gather(|| writes.len()).await;
         }
@@ -105,6 +108,8 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
         if !arrived.is_empty() {
             is_shared = arrived.len() > 1;
         }
+
+        // A write that is sent again keeps its first deadline.
         let now = Instant::now();
         for mut write in arrived.drain(..) {
             write.until.get_or_insert(now + CALL_TIMEOUT);
@@ -112,6 +117,7 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
             let bytes = write.command.size();
             rounds.push(volume, write, bytes);
         }
+
         let Some(shared) = shared.upgrade() else {
             return;
         };

@@ -104,7 +104,8 @@ impl Checksums {
             let new_end = self.length() + part.len() as u64;
             match self.0.last_mut() {
                 Some((end, Check::Crc(crc))) if used > 0 && may_join => {
-                    (*end, *crc) = (new_end, crc32c::crc32c_append(*crc, part));
+                    *end = new_end;
+                    *crc = crc32c::crc32c_append(*crc, part);
                 }
                 _ => self.0.push((new_end, Check::of(part))),
             }

@@ -100,6 +100,7 @@ impl Disk {
         storage.claim(Epoch(0))?;
         let found = storage.list()?.into_iter();
         let mut found: BTreeMap<_, _> = found.map(|file| (file.name, file.length)).collect();
+
         let mut disk = Self {
             reader: storage.reader(),
             storage: Writer(Some(storage)),
@@ -114,6 +115,7 @@ impl Disk {
             is_stuck: false,
             whole_from: 0,
         };
+
         for expected in state.files() {
             let edition = editions.get(&expected.id).copied().unwrap_or_default();
             let mut file = LocalFile::new(expected, edition);
@@ -125,6 +127,9 @@ impl Disk {
                 Some(length) => file.end = Some(length),
                 None => drop(disk.storage.get()?.create(&file.name)?),
             }
+
+            // The shortest truncation since the checkpoint may already be on disk. The file then
+            // matches the state only after that entry has been replayed.
             let notes = cuts.notes.iter();
             let notes = notes.filter(|note| (note.id, note.edition) == (expected.id, edition));
             if let Some(note) = notes.min_by_key(|note| (note.length, note.index))
@@ -135,8 +140,10 @@ impl Disk {
                 disk.buffered += file.buffered();
                 disk.whole_from = disk.whole_from.max(note.index + 1);
             }
+
             disk.adopt(expected, file, cuts.shortest.get(&expected.id).copied());
         }
+
         for stray in found.keys().filter(|name| LocalFile::is_name(name)) {
             disk.storage.get()?.remove(stray)?;
         }
@@ -154,6 +161,7 @@ impl Disk {
         let end = file.end.unwrap_or_default();
         let intact = cut.map_or(expected.length, |cut| cut.min(expected.length));
         file.pending_cut = cut;
+
         let blocks: Vec<Block> = file.checksums.covering(0..expected.length).collect();
         let reader = file.reader(&self.reader);
         let is_verified = |block| {
@@ -174,6 +182,7 @@ impl Disk {
                 Check::Lost => drop(self.suspects.add_damaged((id, block.start))),
             }
         }
+
         if end < intact {
             let file = file.name.as_str();
             tracing::warn!(file, length = end, expected = intact, "{FILE_IS_SHORT}");
@@ -331,7 +340,8 @@ impl Disk {
             }
             self.unflushed.remove(&id);
         }
-        (self.buffered, self.is_stuck) = (0, false);
+        self.buffered = 0;
+        self.is_stuck = false;
         Ok(())
     }
 
@@ -455,12 +465,14 @@ impl Disk {
         let Some(file) = self.files.get(&id).filter(is_same) else {
             return Ok(());
         };
+
         if suspect.own.as_deref() != Some(bytes) {
             if suspect.own.is_some() && !file.may_be_newer(block) {
                 report(&mut self.suspects, id, &file.name, block, &OUTVOTED);
             }
             self.change(id, |file, storage| file.overwrite(storage, block, bytes))?;
         }
+
         let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
         // A block that has a checksum may have grown since it was inspected.
         if file
@@ -470,6 +482,7 @@ impl Disk {
         {
             file.checksums.set(block.start, Check::of(bytes));
         }
+
         // Only a block that can be read back counts as repaired.
         match self.inspect((id, block.start)) {
             None => Ok(()),
@@ -493,15 +506,20 @@ impl Disk {
     ) -> Result<Vec<(u64, u64)>, StorageError> {
         self.drop_incoming()?;
         self.edition += 1;
+
         let mut needed = Vec::new();
         for file in theirs.files() {
             if self.is_unchanged(file) {
                 self.unchanged.insert(file.id);
                 continue;
             }
+
             let coming = LocalFile::new(file, self.edition);
             self.storage.get()?.create(&coming.name)?;
             let coming = self.incoming.entry(file.id).or_insert(coming);
+
+            // With the same number of truncations, both files have the same bytes up to the shorter
+            // length.
             if let Some(own) = self.files.get(&file.id).filter(|own| own.cuts == file.cuts) {
                 let reader = own.reader(&self.reader);
                 for block in own.checksums.covering(0..file.length) {
@@ -514,6 +532,7 @@ impl Disk {
                     coming.flush(self.storage.get()?)?;
                 }
             }
+
             let offset = coming.checksums.length();
             if offset < file.length {
                 needed.push((file.id, offset));

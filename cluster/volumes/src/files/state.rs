@@ -217,7 +217,8 @@ impl State {
             Command::Claim { folder, floor } => {
                 let found = self.folders.entry(folder.clone()).or_default();
                 found.epoch = found.epoch.max(*floor) + 1;
-                (found.number, found.broken) = (0, None);
+                found.number = 0;
+                found.broken = None;
                 let epoch = found.epoch;
                 (Outcome::Claimed { epoch }, Vec::new())
             }
@@ -230,35 +231,7 @@ impl State {
                 let Some(found) = self.folders.get_mut(folder.as_str()) else {
                     return refused("the directory has not been claimed");
                 };
-                if found.epoch != *epoch {
-                    let epoch = found.epoch;
-                    return (Outcome::Fenced { epoch }, Vec::new());
-                }
-                if let Some(why) = &found.broken {
-                    return refused(why);
-                }
-                if *number <= found.number {
-                    return (Outcome::Written, Vec::new());
-                }
-                let mut effects = Vec::new();
-                let mut written = if *number == found.number + 1 {
-                    Ok(())
-                } else {
-                    Err(format!("write {} is missing", found.number + 1))
-                };
-                for change in changes {
-                    let effect = written.and_then(|()| found.change(change, &mut self.last_id));
-                    written = effect.map(|effect| effects.extend(effect));
-                }
-                found.number = *number;
-                let outcome = match written {
-                    Ok(()) => Outcome::Written,
-                    Err(why) => {
-                        found.broken = Some(why.clone());
-                        Outcome::Refused(why)
-                    }
-                };
-                (outcome, effects)
+                found.write(*epoch, *number, changes, &mut self.last_id)
             }
             Command::Batch(all) => {
                 let mut effects = Vec::with_capacity(all.len());
@@ -336,6 +309,49 @@ fn refused(why: &str) -> (Outcome, Vec<Effect<'static>>) {
 }
 
 impl Folder {
+    /// Applies the write with this number, unless it is fenced or has been applied already.
+    fn write<'c>(
+        &mut self,
+        epoch: u64,
+        number: u64,
+        changes: &'c [Change],
+        last_id: &mut u64,
+    ) -> (Outcome, Vec<Effect<'c>>) {
+        if self.epoch != epoch {
+            return (Outcome::Fenced { epoch: self.epoch }, Vec::new());
+        }
+        if let Some(why) = &self.broken {
+            return refused(why);
+        }
+
+        // A client repeats a write whose response was lost.
+        if number <= self.number {
+            return (Outcome::Written, Vec::new());
+        }
+
+        // The changes before an invalid one stay applied, so their effects are returned too.
+        let mut effects = Vec::new();
+        let mut written = if number == self.number + 1 {
+            Ok(())
+        } else {
+            Err(format!("write {} is missing", self.number + 1))
+        };
+        for change in changes {
+            let effect = written.and_then(|()| self.change(change, last_id));
+            written = effect.map(|effect| effects.extend(effect));
+        }
+
+        self.number = number;
+        let outcome = match written {
+            Ok(()) => Outcome::Written,
+            Err(why) => {
+                self.broken = Some(why.clone());
+                Outcome::Refused(why)
+            }
+        };
+        (outcome, effects)
+    }
+
     fn change<'c>(
         &mut self,
         change: &'c Change,
@@ -347,6 +363,7 @@ impl Folder {
                 if self.files.contains_key(file) {
                     return Err(format!("the file {file} already exists"));
                 }
+
                 *last_id += 1;
                 let created = FileState {
                     id: *last_id,
@@ -367,6 +384,7 @@ impl Folder {
                         "cannot append at offset {offset} to {file}, which ends at {length}"
                     ));
                 }
+
                 found.length += bytes.len() as u64;
                 Ok(Some(Effect::Write {
                     id: found.id,
@@ -379,6 +397,7 @@ impl Folder {
                 if *length >= found.length {
                     return Ok(None);
                 }
+
                 found.length = *length;
                 found.cuts += 1;
                 Ok(Some(Effect::Cut {

@@ -194,6 +194,8 @@ impl Log {
 impl LogWriter for Log {
     fn write(&self, change: LogChange, done: raft::Done) {
         let done: Done = Box::new(move |result| done(result.map_err(io::Error::other)));
+
+        // Events are numbered and queued under one lock, so they reach the store in order.
         let mut log = self.lock();
         match change {
             LogChange::Vote(vote) => {
@@ -215,19 +217,13 @@ impl LogWriter for Log {
                 log.append(batch, done);
             }
             LogChange::Truncate(last) => {
-                while log
-                    .events
-                    .pop_back_if(|(index, _)| Some(*index) > last)
-                    .is_some()
-                {}
+                let is_truncated = |(index, _): &mut (u64, u64)| Some(*index) > last;
+                while log.events.pop_back_if(is_truncated).is_some() {}
                 log.write(&Record::Truncate(last), done);
             }
             LogChange::Purge(upto) => {
-                while log
-                    .events
-                    .pop_front_if(|(index, _)| *index <= upto.index)
-                    .is_some()
-                {}
+                let is_purged = |(index, _): &mut (u64, u64)| *index <= upto.index;
+                while log.events.pop_front_if(is_purged).is_some() {}
                 log.purged = log.purged.max(Some(upto));
                 log.write(&Record::Purge(upto), done);
                 log.forget();
@@ -331,10 +327,13 @@ impl Writer {
                     if self.journal.last_sequence() == event.after => {}
                 Err(error) => return Err(error),
             }
+
             // These jobs were submitted before the retry, so all their events are refused too.
             self.taken
                 .extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
             event.resubmit(&self.journal);
+
+            // Events beyond the limit are resubmitted later, when the writer reaches their errors.
             let mut bytes = event.payload.len();
             for job in &mut self.taken {
                 if let Job::Write(later, _) = job {

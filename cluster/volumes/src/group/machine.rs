@@ -292,6 +292,7 @@ impl Machine {
 
     async fn apply<R: AsyncRuntime>(&self, entry: Entry) -> io::Result<Outcome> {
         let mut inner = self.lock_flushed::<R>(Disk::is_stuck).await?;
+
         let Entry { at, content } = entry;
         let outcome = match content {
             Content::Blank => Outcome::Nothing,
@@ -306,6 +307,7 @@ impl Machine {
                         .batched
                         .fetch_add(all.len() as u64, Ordering::Relaxed);
                 }
+
                 for effect in effects {
                     match effect {
                         Effect::Create(id) => {
@@ -322,6 +324,7 @@ impl Machine {
                             inner.disk.perform(&effect).map_err(io::Error::other)?;
                         }
                     }
+
                     if let Effect::Cut { id, .. } = effect
                         && let Some(note) = inner.disk.cut_note(at.index, id)
                     {
@@ -330,6 +333,7 @@ impl Machine {
                         self.0.log.save_cut(note).await.map_err(io::Error::other)?;
                     }
                 }
+
                 if inner.disk.needs_flush() {
                     // If the disk is full, the next entry waits.
                     (inner, _) = self.try_change::<R>(inner, Disk::flush).await?;
@@ -337,6 +341,7 @@ impl Machine {
                 outcome
             }
         };
+
         inner.last = Some(at);
         drop(inner);
         self.0.applied.send_replace(at.index + 1);
@@ -348,6 +353,7 @@ impl Machine {
         self,
         mut inner: OwnedMutexGuard<Inner>,
     ) -> io::Result<Snapshot> {
+        // The checkpoint describes the files, so they must be durable before it is written.
         inner = self.change::<R>(inner, Disk::flush).await?;
         let batched = self.0.batched.load(Ordering::Relaxed);
         let sync = move || {
@@ -356,10 +362,14 @@ impl Machine {
         };
         let (inner, synced) = self.blocking::<R, _, _>(sync).await?;
         synced.map_err(io::Error::other)?;
+
+        // More entries are applied once the lock is released. The checkpoint covers only the
+        // removals up to here, so only those files may be deleted below.
         let checkpoint = Arc::new(inner.checkpoint());
         let checksums = inner.disk.checksums();
         let removed = inner.disk.removed();
         drop(inner);
+
         let record = self
             .0
             .log
@@ -369,6 +379,8 @@ impl Machine {
         *self.0.latest.locked() = Some(checkpoint.clone());
         self.0.batched.fetch_sub(batched, Ordering::Relaxed);
         let snapshot = snapshot(checkpoint);
+
+        // Removed files stay on disk while a snapshot is being sent.
         if !self.is_sending() {
             let mut inner = self.lock().await;
             let sweep = move || inner.disk.sweep(removed);
@@ -426,7 +438,8 @@ impl<R: AsyncRuntime> StateMachine for MachineOn<R> {
             let mut inner = machine.lock().await;
             inner.disk.install_incoming();
             inner.state = checkpoint.state.clone();
-            (inner.last, inner.membership) = (checkpoint.last, checkpoint.membership.clone());
+            inner.last = checkpoint.last;
+            inner.membership = checkpoint.membership.clone();
             // Some bytes may have been copied from the old files.
             inner.whole_from = inner.whole_from.max(checkpoint.whole_from);
             machine.clone().save_checkpoint::<R>(inner).await?;

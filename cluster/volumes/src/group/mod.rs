@@ -206,6 +206,9 @@ impl<R: AsyncRuntime> Replica<R> {
             pool,
             origin,
         } = environment;
+
+        // The files are opened after the log, because only its truncations tell a shortened file
+        // from a damaged one.
         let mut found = read(&journal).await?;
         let checkpoint = found.checkpoint.as_deref().cloned().unwrap_or_default();
         let cuts = Cuts {
@@ -224,6 +227,7 @@ impl<R: AsyncRuntime> Replica<R> {
             .map_err(OpenFailure::failed)?;
         let disk = disk.map_err(OpenFailure::failed)?;
         let blocks = disk.counters();
+
         let log = Log::start::<R>(journal, &found);
         let machine = Machine::new(found.checkpoint.as_ref(), disk, log.clone(), pool);
         let links = Arc::new(Links {
@@ -237,6 +241,7 @@ impl<R: AsyncRuntime> Replica<R> {
             machine: machine.clone(),
             links,
         };
+
         let entries = found.entries.into_iter().map(|(_, entry)| entry);
         let setup = Setup {
             id: me,
@@ -250,6 +255,7 @@ impl<R: AsyncRuntime> Replica<R> {
                 runtime: PhantomData,
             }),
         };
+
         let parts = Arc::new(Parts {
             me,
             group_id: group,
@@ -263,6 +269,8 @@ impl<R: AsyncRuntime> Replica<R> {
             bounds,
             batches_entries,
         });
+
+        // The tasks hold weak references, so they stop when the replica is dropped.
         parts.group.raft.run();
         let every = |period| Ticker::<R> { origin, period };
         drop(R::spawn(task::erased(beat(
@@ -400,6 +408,8 @@ impl<R: AsyncRuntime> Replica<R> {
         if !membership.voter_ids().any(|id| id == self.0.me) {
             return Ok(false);
         }
+
+        // Learners may be left over from an earlier call that wanted other replicas.
         let unwanted = membership
             .non_write_voter_ids()
             .filter(|id| !wanted.contains_key(id));
@@ -409,6 +419,7 @@ impl<R: AsyncRuntime> Replica<R> {
                 .await?;
             return Ok(false);
         }
+
         let voters: BTreeSet<u64> = membership.voter_ids().collect();
         let ids: BTreeSet<u64> = wanted.keys().copied().collect();
         let is_joint = membership.get_joint_config().len() > 1;
@@ -419,12 +430,15 @@ impl<R: AsyncRuntime> Replica<R> {
             raft.change_membership(nothing, false).await?;
             return Ok(false);
         }
+
         if voters == ids && !is_joint {
             // Until the change is committed, an election may still need the old replicas.
             return Ok(
                 server.committed_membership_config.log_id() == server.membership_config.log_id()
             );
         }
+
+        // New replicas join as learners, which receive the data without holding up commits.
         let mut added = server.membership_config.log_id().map_or(0, |at| at.index);
         for (id, node) in wanted {
             if membership.get_node(id).is_none() {
@@ -435,9 +449,10 @@ impl<R: AsyncRuntime> Replica<R> {
                     .index;
             }
         }
+
         // The lag alone is not enough: in a short log, even a replica that never responded is
         // hardly behind.
-        let have_everything = |metrics: &RaftMetrics<Types<R>>| {
+        let have_caught_up = |metrics: &RaftMetrics<Types<R>>| {
             let last = metrics.last_log_index.unwrap_or_default();
             let needed = added.max(last.saturating_sub(self.0.bounds.kept_behind));
             ids.difference(&voters).all(|id| {
@@ -445,11 +460,13 @@ impl<R: AsyncRuntime> Replica<R> {
                 matched.is_some_and(|matched| matched.index >= needed)
             })
         };
+
+        // Only a leader has replication metrics, so the wait also ends with the leadership.
         let is_decided = |metrics: &RaftMetrics<Types<R>>| {
-            metrics.replication.is_none() || have_everything(metrics)
+            metrics.replication.is_none() || have_caught_up(metrics)
         };
         let metrics = raft.wait(None).metrics(is_decided, "new replicas").await?;
-        if have_everything(&metrics) {
+        if have_caught_up(&metrics) {
             raft.change_membership(ids, false).await?;
         }
         Ok(false)
@@ -597,8 +614,9 @@ async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
 /// Keeps the log and the buffers of the files short.
 async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
     let mut compaction = Compaction::default();
-    let mut flushed = Duration::ZERO;
+    let mut flushed_at = Duration::ZERO;
     let mut applied = 0;
+
     loop {
         let now = ticker.tick().await;
         let Some(parts) = parts.upgrade() else {
@@ -608,17 +626,22 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
             tracing::error!(%error, "a volume replica has stopped; the node will reopen it");
             return;
         }
+
         let replica = Replica(parts.clone());
         if replica.is_log_long().await {
             // A few entries can hold many commands.
             compaction.snapshot_early();
             parts.group.compact(&mut compaction, now).await;
         }
-        if now + ticker.period > flushed + FLUSH_EVERY {
+
+        // The files are flushed now if the next tick would be too late.
+        if now + ticker.period > flushed_at + FLUSH_EVERY {
             parts.machine.flush::<R>().await;
-            flushed = now;
+            flushed_at = now;
+
             let before = std::mem::replace(&mut applied, replica.applied());
-            if replica.has_garbage(applied == before).await {
+            let is_idle = applied == before;
+            if replica.has_garbage(is_idle).await {
                 compaction.snapshot_early();
                 parts.group.compact(&mut compaction, now).await;
             }

@@ -99,8 +99,10 @@ impl<R: AsyncRuntime> Network<R> {
         checkpoint: &Arc<Checkpoint>,
     ) -> Result<Vote, PeerError> {
         let Repairer { machine, links } = &self.files;
-        let _stay = machine.sending();
+        let _keeps_removed_files = machine.sending();
         let transfer = links.transfers.fetch_add(1, Ordering::Relaxed);
+
+        // Editions are local to each replica, so the receiver chooses its own.
         let theirs = Checkpoint {
             editions: Default::default(),
             ..Checkpoint::clone(checkpoint)
@@ -113,12 +115,14 @@ impl<R: AsyncRuntime> Network<R> {
             Reply::Needs(needs) => needs,
             other => return Err(PeerError::unexpected(&other)),
         };
+
         for (id, mut offset) in needs {
             let Some(file) = checkpoint.state.files().find(|file| file.id == id) else {
                 return Err(failed(
                     "the receiver requested a file that is not in the snapshot",
                 ));
             };
+
             while offset < file.length {
                 let length = PIECE.min((file.length - offset) as usize);
                 let read = self
@@ -129,6 +133,7 @@ impl<R: AsyncRuntime> Network<R> {
                 // Bytes that later entries have truncated or removed are sent as zeros, or as they
                 // are now. The receiver applies those entries too before it serves any read.
                 bytes.resize(length, 0);
+
                 let sent = bytes.len() as u64;
                 let piece = Call::Piece {
                     transfer,
@@ -143,6 +148,9 @@ impl<R: AsyncRuntime> Network<R> {
                 R::sleep(Duration::from_secs_f64(sent as f64 / links.rate as f64)).await;
             }
         }
+
+        // `whole_from` is read after the last piece, because the pieces may reflect any entry that
+        // was applied during the transfer.
         let finish = Call::Finish {
             transfer,
             vote,

@@ -18,6 +18,7 @@ impl<R: AsyncRuntime> Replica<R> {
         let raft = &self.0.group.raft;
         let machine = &self.0.machine;
         machine.reached(index).await;
+
         // Entries that have arrived together share an event of the journal.
         let last = raft
             .data_metrics()
@@ -29,6 +30,9 @@ impl<R: AsyncRuntime> Replica<R> {
             return Ok(());
         };
         machine.reached(last + 1).await;
+
+        // Entries can only be purged once a snapshot covers them. openraft does both in the
+        // background, so the requests repeat until its metrics show the result.
         loop {
             let (covered, purged) = {
                 let metrics = raft.data_metrics();
@@ -45,11 +49,13 @@ impl<R: AsyncRuntime> Replica<R> {
             }
             R::sleep(CHECK_EVERY).await;
         }
+
         // This replica has caught up, so an unfinished transfer to it is no longer needed.
         let mut incoming = self.0.incoming.lock().await;
         *incoming = None;
         machine.lock().await.disk.drop_incoming()?;
         drop(incoming);
+
         // A transfer to another replica, or an error, may have kept files at the last checkpoint.
         let newest = machine.lock().await.disk.last_removed();
         if let Some(newest) = newest {
@@ -60,6 +66,7 @@ impl<R: AsyncRuntime> Replica<R> {
                 ));
             }
         }
+
         self.0.log.forget_now().await?;
         Ok(())
     }

@@ -51,12 +51,14 @@ impl<R: AsyncRuntime> Parts<R> {
                 checkpoint,
             } => {
                 self.group.check_accepts_requests()?;
+
                 let mut incoming = self.incoming.lock().await;
                 let mut inner = self.machine.lock().await;
                 let theirs = checkpoint.state.clone();
                 let begin = move || inner.disk.begin_incoming(&theirs);
                 let begun = self.machine.blocking::<R, _, _>(begin).await;
                 let needs = begun.map_err(|error| error.to_string())?;
+
                 *incoming = Some(Incoming {
                     of: (from, transfer),
                     checkpoint: *checkpoint,
@@ -74,6 +76,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 if of != Some((from, transfer)) {
                     return Err("a newer snapshot transfer has replaced this one".into());
                 }
+
                 let mut inner = self.machine.lock().await;
                 let take = move || inner.disk.take_incoming(id, offset, &bytes);
                 let taken = self.machine.blocking::<R, _, _>(take).await;
@@ -91,12 +94,16 @@ impl<R: AsyncRuntime> Parts<R> {
                 let Some(Incoming { mut checkpoint, .. }) = found else {
                     return Err("a newer snapshot transfer has replaced this one".into());
                 };
+
+                // The lock is held during the installation, or a new transfer could delete the
+                // files that have been received.
                 checkpoint.whole_from = whole_from;
                 let snapshot = snapshot(checkpoint.into());
                 let installed = self.group.install_snapshot(vote, snapshot).await;
                 return installed.map(Reply::Installed);
             }
         };
+
         self.group.handle(request).await.map(Reply::from)
     }
 }

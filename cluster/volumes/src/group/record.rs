@@ -172,7 +172,9 @@ impl Replayed {
                 purged,
                 checkpoint,
             } => {
-                (self.vote, self.purged) = (vote, self.purged.max(purged));
+                self.vote = vote;
+                self.purged = self.purged.max(purged);
+
                 // An installed snapshot replaces a log that ends before it.
                 let last = checkpoint.last.map_or(0, |last| last.index);
                 if let Some((_, entry)) = self.entries.back()
@@ -180,10 +182,12 @@ impl Replayed {
                 {
                     self.entries.clear();
                 }
+
                 self.checkpoint = Some(checkpoint);
                 let parts = self.parts.take();
-                (self.checkpoint_event, self.checksums) =
-                    parts.unwrap_or((event, FileChecksums::new()));
+                let (first_event, checksums) = parts.unwrap_or((event, FileChecksums::new()));
+                self.checkpoint_event = first_event;
+                self.checksums = checksums;
             }
         }
         Ok(())

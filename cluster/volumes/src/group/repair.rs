@@ -104,6 +104,8 @@ impl Repairer {
             let inner = self.machine.lock().await;
             (inner.voters(), inner.applied())
         };
+
+        // The local bytes count as one offer, but only if this replica is a voter.
         let mut tally = Tally::new(suspect.block, voters.len());
         if voters.remove(&self.links.me)
             && let Some(own) = &suspect.own
@@ -111,6 +113,7 @@ impl Repairer {
         {
             return Ok(bytes.to_vec());
         }
+
         let call = Call::Fetch(Fetch {
             id: suspect.id,
             cuts: suspect.cuts,
@@ -121,6 +124,7 @@ impl Repairer {
         for voter in voters {
             replies.push(self.links.call(voter, &call, FETCH_MAX));
         }
+
         let mut has_old_peer = false;
         while let Some(reply) = replies.next().await {
             match reply {
@@ -133,6 +137,8 @@ impl Repairer {
                 _ => {}
             }
         }
+
+        // After `OldPeers`, a read falls back to the local bytes, so they must be undisputed.
         if has_old_peer && suspect.own.is_some() && !tally.is_disputed() {
             return Err(RepairError::OldPeers);
         }
@@ -151,9 +157,12 @@ impl Repairer {
                 .range(fetch.id, fetch.range.clone())
                 .filter(|_| has)
         };
+
         if fetch.range.end.saturating_sub(fetch.range.start) > BLOCK {
             return Offer::Nothing;
         }
+
+        // This replica may lag behind the caller, and have the block a moment later.
         let mut file = find().await;
         if file.is_none() {
             // After a timeout the second attempt fails too.
@@ -163,6 +172,7 @@ impl Repairer {
         let Some(file) = file else {
             return Offer::Nothing;
         };
+
         let has_checksums = file.has_checksums();
         let read = move || file.read(Accept::Unconfirmed);
         let bytes = match self.machine.blocking::<R, _, _>(read).await {
@@ -175,6 +185,7 @@ impl Repairer {
             }
             Err(_) => return Offer::Nothing,
         };
+
         // The file must not have been truncated and overwritten during the read.
         match find().await {
             None => Offer::Nothing,

@@ -22,6 +22,7 @@ const SMALL_FILES: u64 = 512 << 10;
 impl<R: AsyncRuntime> Replica<R> {
     pub(crate) async fn serve(&self, call: Call) -> Result<Served, ReplicaError> {
         call.check().map_err(ReplicaError::unknown)?;
+
         match call {
             Call::Write(command) => {
                 let (outcome, seen) = self.write(command).await?;
@@ -30,6 +31,7 @@ impl<R: AsyncRuntime> Replica<R> {
             Call::Writes(commands) => self.write_all(commands).await.map(Served::AllWritten),
             Call::Claim { folder, floor } => self.claim(folder, floor).await.map(Served::Claimed),
             Call::List { folder } => {
+                // A listing must include every acknowledged write, so it needs a confirmed leader.
                 self.0.machine.reached(self.confirm().await?).await;
                 let inner = self.0.machine.lock().await;
                 let files = inner.state.list(&folder);
@@ -43,6 +45,7 @@ impl<R: AsyncRuntime> Replica<R> {
                 length,
                 seen,
             } => {
+                // Any replica can serve a read, once it has applied what the caller has seen.
                 let reached = R::timeout(BEHIND_MAX, self.0.machine.reached(seen)).await;
                 reached.map_err(|_| ReplicaError::unknown("its replica is behind"))?;
                 let place = (offset, length as usize);
@@ -146,14 +149,15 @@ impl<R: AsyncRuntime> Replica<R> {
     ) -> Vec<(String, SharedBytes)> {
         let machine = &self.0.machine;
         let mut found = Vec::new();
-        let mut room = SMALL_FILES;
+        let mut bytes_left = SMALL_FILES;
+
         let inner = machine.lock().await;
         for (file, length) in files.iter().rev() {
-            if (1..=SMALL_FILE.min(room)).contains(length)
+            if (1..=SMALL_FILE.min(bytes_left)).contains(length)
                 && let Some(state) = inner.state.find(folder, file)
                 && let Some(range) = inner.disk.range(state.id, 0..*length)
             {
-                room -= length;
+                bytes_left -= length;
                 found.push((file.clone(), range, *length as usize));
             }
         }
@@ -161,6 +165,8 @@ impl<R: AsyncRuntime> Replica<R> {
         if found.is_empty() {
             return Vec::new();
         }
+
+        // The lock has been released, so writes continue while the disk is read.
         let read = move || {
             let whole = found.into_iter().filter_map(|(file, range, length)| {
                 let bytes = range.read(Accept::Verified).ok()?;

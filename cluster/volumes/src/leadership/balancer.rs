@@ -82,7 +82,8 @@ impl Balancer {
     /// Records a transfer. A preferred leader that keeps losing the volume gets it ever less often.
     pub(super) fn transferred(&mut self, now: Duration, volume: u16) {
         let (count, at) = self.transfers.entry(volume).or_default();
-        (*count, *at) = (*count + 1, now);
+        *count += 1;
+        *at = now;
     }
 }
 

@@ -33,6 +33,7 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
     let mut balancer = Balancer::new(local.id, delay);
     let started = Instant::now();
     let mut triage = Triage::default();
+
     loop {
         let disks = triage.poll(&shared.config.consensus);
         let led: SortedSet<u16> = {
@@ -42,6 +43,8 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
         };
         let due = balancer.poll(started.elapsed(), view(shared, &disks), &led);
         *local.preferred.locked() = balancer.own().collect();
+
+        // A node with a faulty disk resigns from all its volumes, without waiting for the balancer.
         if disks.evacuates(shared.node.id().name.as_str()) {
             for volume in led {
                 if let Some(hosted) = shared.hosted(volume) {
@@ -49,6 +52,7 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
                 }
             }
         }
+
         match due.filter(|_| disks != Verdict::Hold) {
             None => sleep(POLL).await,
             Some((volume, to)) => {

@@ -129,6 +129,7 @@ impl Client {
                     Duration::from_millis([400, 3_000, 8_000][random.below(3)]),
                 )
             };
+
             let renewals = self.world.lock().random.up_to(8);
             let mut holding: Option<Holding> = None;
             for _ in 0..=renewals {
@@ -143,6 +144,7 @@ impl Client {
                     // The client's process pauses before it reads the response.
                     self.pause(ttl).await;
                 }
+
                 let now = self.world.now();
                 if let Ok(Answer::Granted { token }) = answer {
                     // The client measures the TTL on its own clock.
@@ -166,11 +168,13 @@ impl Client {
                         None => {}
                     }
                 }
+
                 if holding.is_none() && self.world.lock().random.one_in(2) {
                     break;
                 }
                 self.pause(ttl / 2).await;
             }
+
             let (releases, restarts) = {
                 let random = &mut self.world.lock().random;
                 (random.one_in(2), random.one_in(2))
@@ -189,6 +193,8 @@ impl Client {
                     life += 1;
                 }
             }
+
+            // A restarted client is a new owner, which cannot renew the lease of the old one.
             if restarts {
                 life += 1;
             }
@@ -205,6 +211,7 @@ impl Client {
             if self.world.is_over() {
                 return;
             }
+
             let name = name.to_owned();
             let owner = format!("{}/{life}", self.number);
             let request = Request::Acquire {
@@ -216,6 +223,8 @@ impl Client {
             let Ok(Answer::Granted { token }) = self.propose(request).await else {
                 continue;
             };
+
+            // A grant that arrives after its TTL gives the client no right to act.
             let now = self.world.now();
             if now < until {
                 history.locked().leases.push(Holding {
@@ -226,6 +235,7 @@ impl Client {
                     until: now,
                 });
             }
+
             // If the release is lost, the lease expires.
             let _ = self.propose(Request::Release { name, owner, token }).await;
         }
@@ -248,6 +258,7 @@ impl Client {
                 _ if choice == 1 => Expected::Absent,
                 _ => Expected::Any,
             };
+
             value += 1;
             let invoked = self.world.now();
             let (action, seen) = match choice {
@@ -270,6 +281,8 @@ impl Client {
                 }
                 _ => (Action::Read, self.read(&key).await),
             };
+
+            // An operation that certainly had no effect is left out of the history.
             if let Some(seen) = seen {
                 if let Seen::Value(Some((_, revision))) | Seen::Written(revision) = seen {
                     last_seen = Some((key.clone(), revision));
@@ -288,6 +301,7 @@ impl Client {
                     .or_default()
                     .push(operation);
             }
+
             self.pause(Duration::from_millis(400)).await;
         }
     }

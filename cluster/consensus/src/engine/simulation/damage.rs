@@ -29,15 +29,19 @@ pub(super) async fn damage_a_voter(world: &World) {
         let id = *id.expect("the index is in range");
         (id, Random::new(inner.random.next_u64()))
     };
+
     // A power cut may lose the high-water mark, and damage behind the mark is undetectable.
     if !world.is_running(id) || world.has_failed(id) {
         return;
     }
+
     world.kill(id, false);
     let disk = world.lock().voters[&id].disk.clone();
     let acknowledged = log::salvage(&mut disk.storage()).expect("the disk is readable");
     let how = damage(&disk, &mut random);
     world.print(format_args!("voter {id} {how}"));
+
+    // The log must either report the damage or still hold everything that was acknowledged.
     match Journal::reopen(Box::new(disk.storage()), id) {
         Err(OpenError::Damaged { .. }) => return replace(world, id, since),
         Ok(journal) if Some(journal.kept()) != acknowledged.kept.as_ref() => {
@@ -55,12 +59,14 @@ fn damage(disk: &SimulatedDisk, random: &mut Random) -> String {
     let files = disk.contents();
     let (file, bytes) = files.last().expect("a running voter has a log file");
     let used = bytes.iter().rposition(|&byte| byte != 0).unwrap_or(0) as u64;
+
     // The end is where damage looks like a torn write.
     let offset = if random.one_in(2) {
         used - random.up_to(used.min(100))
     } else {
         random.up_to(used)
     };
+
     match random.below(5) {
         0 => {
             disk.flip(file, offset, 1 << random.below(8));

@@ -71,6 +71,8 @@ struct Search<'o> {
 pub(super) fn check(operations: &[Operation]) -> Result<(), String> {
     let mut sorted = operations.to_vec();
     sorted.sort_by_key(|operation| operation.invoked);
+
+    // Each put has a unique value, so all clients must have seen it with the same revision.
     let mut revisions = BTreeMap::new();
     for operation in &sorted {
         let (value, revision) = match (operation.action, operation.seen) {
@@ -85,6 +87,7 @@ pub(super) fn check(operations: &[Operation]) -> Result<(), String> {
             return Err(format!("value {value} has two revisions"));
         }
     }
+
     let mut search = Search {
         operations: &sorted,
         revisions,
@@ -94,6 +97,7 @@ pub(super) fn check(operations: &[Operation]) -> Result<(), String> {
     if search.explains(&mut done, None) {
         return Ok(());
     }
+
     let lines = sorted.iter().map(|operation| format!("\n  {operation}"));
     Err(format!(
         "no order explains this:{}",
@@ -149,12 +153,15 @@ impl Search<'_> {
             } => (expected, Some(next)),
             Action::Delete { expected } => (expected, None),
         };
+
+        // The outer `None` is an absent key, and the inner one a revision that no client has seen.
         let revision = value.map(|value| self.revisions.get(&value).copied());
         let is_met = match expected {
             Expected::Any => true,
             Expected::Absent => value.is_none(),
             Expected::Revision(expected) => revision == Some(Some(expected)),
         };
+
         let fits = match operation.seen {
             Seen::Nothing => true,
             Seen::Written(_) => is_met,

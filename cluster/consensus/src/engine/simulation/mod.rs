@@ -75,6 +75,7 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
         }
         return;
     }
+
     let range = treewarden_test_support::seeds::seeds(SEEDS);
     let seeds = range.end - range.start;
     let mut grants = 0;
@@ -93,6 +94,7 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
             Err(why) => panic!("seed {seed}: {why}\nTREEWARDEN_SEED={seed} prints what happened"),
         }
     }
+
     // The checks would be vacuous if the clients never succeeded.
     assert!(grants > 5 * seeds, "{grants} grants in {seeds} runs");
     assert!(writes > 20 * seeds, "{writes} writes in {seeds} runs");

@@ -22,6 +22,7 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
                 random.duration_below(Duration::from_secs(6)),
             )
         };
+
         match kind {
             0 | 1 => cut(world),
             2 => {
@@ -70,6 +71,8 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
             }
         }
         SimRuntime::sleep(pause).await;
+
+        // A stopped voter may stay down, so that its absence overlaps the next fault.
         for id in ids(world) {
             if world.has_failed(id) {
                 world.kill(id, false);

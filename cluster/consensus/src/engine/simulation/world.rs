@@ -191,6 +191,7 @@ impl World {
             ),
             _ => return,
         };
+
         let is_alive = Arc::new(AtomicBool::new(true));
         let environment = Environment {
             me: VoterId(id),
@@ -213,6 +214,7 @@ impl World {
             },
             build: Group::<Processes>::build,
         };
+
         let journal = if has_log {
             Journal::reopen(Box::new(disk.storage()), id)
         } else {
@@ -225,6 +227,7 @@ impl World {
             Err(error) => panic!("voter {id} does not open: {error}"),
         };
         self.check_vote(id, &journal);
+
         let random = Mutex::new(Random::new(self.lock().random.next_u64()));
         let opened = Core::open(environment, journal, move |journal| {
             let latency = move || random.locked().duration_below(*sync_time.locked());
@@ -237,6 +240,7 @@ impl World {
             Ok(core) => core,
             Err(error) => panic!("voter {id} does not start: {error}"),
         };
+
         self.print(format_args!("voter {id} starts"));
         if let Some(voter) = self.lock().voters.get_mut(&id) {
             voter.has_log = true;
@@ -448,9 +452,11 @@ impl World {
                     other => last = Some((id, other)),
                 }
             }
+
             SimRuntime::sleep(Duration::from_millis(500)).await;
             self.restart_failed().await;
         }
+
         let inner = self.lock();
         let status = |(id, voter): (&u64, &Voter)| {
             let running = voter.running.as_ref();
@@ -526,6 +532,7 @@ impl Peers for Network {
             me: self.me,
             is_alive: self.is_alive.clone(),
         };
+
         // The receiver keeps handling the request even if the sender times out.
         SimRuntime::spawn(async move {
             let me = network.me;
@@ -535,6 +542,8 @@ impl Peers for Network {
             let Some(running) = network.world.running(to.0) else {
                 return;
             };
+
+            // The network sometimes delivers a request twice.
             let twice = network.world.lock().random.one_in(50);
             let receive = || {
                 let received = running.core.receive(VoterId(me), &request);
@@ -545,6 +554,8 @@ impl Peers for Network {
                 network.world.travel().await;
                 answer = receive().await;
             }
+
+            // A voter that was killed in the meantime sends no response.
             let is_alive = running.is_alive.load(Ordering::Relaxed);
             if is_alive {
                 network.world.has_answered(to.0, &request, &answer);
@@ -553,6 +564,7 @@ impl Peers for Network {
                 let _ = send.send(answer);
             }
         });
+
         Box::pin(async move {
             match SimRuntime::timeout(limit, answer).await {
                 Ok(Ok(answer)) => Ok(answer),

@@ -26,24 +26,31 @@ pub(super) struct Run {
 
 /// A [`Consensus`] that does not keep its node alive.
 #[derive(Clone)]
-struct WeakConsensus(Weak<Inner>, Duration);
+struct WeakConsensus {
+    inner: Weak<Inner>,
+    timeout: Duration,
+}
 
 impl WeakConsensus {
     fn upgrade(&self) -> Result<Consensus, Failure> {
         let inner = self
-            .0
+            .inner
             .upgrade()
             .ok_or_else(|| Failure::msg("the node has stopped"))?;
-        let timeout = self.1;
+        let timeout = self.timeout;
         Ok(Consensus { inner, timeout })
     }
 }
 
 /// Registers the actions for as long as `consensus` exists.
 pub(crate) fn register(consensus: &Consensus) {
-    let weak = WeakConsensus(Arc::downgrade(&consensus.inner), consensus.timeout);
+    let weak = WeakConsensus {
+        inner: Arc::downgrade(&consensus.inner),
+        timeout: consensus.timeout,
+    };
     consensus.inner.node.system().actions().add(move || {
-        weak.0.upgrade()?;
+        weak.inner.upgrade()?;
+
         let starting = |verb, effect: &str| {
             let weak = weak.clone();
             Action::new(PATH, verb, effect, move |order| {
@@ -54,6 +61,7 @@ pub(crate) fn register(consensus: &Consensus) {
                        and ranges move to the other nodes, and its voter is removed.";
         let replaces = "Replaces this node or a dead one permanently. Its voter moves to the new \
                         node, and its replicas and ranges to any running nodes.";
+
         let polled = weak.clone();
         let progress = Action::new(PATH, "progress", "", move |order| {
             ready(
@@ -62,6 +70,7 @@ pub(crate) fn register(consensus: &Consensus) {
                     .and_then(|inner| progress(&inner, order.value.trim())),
             )
         });
+
         Some(vec![
             starting("remove", removes).input("the node's name", ""),
             starting("replace", replaces)
@@ -72,10 +81,8 @@ pub(crate) fn register(consensus: &Consensus) {
 }
 
 async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<String, Failure> {
-    let (old, new) = match (
-        verb,
-        &order.value.split_whitespace().collect::<Vec<_>>()[..],
-    ) {
+    let names: Vec<&str> = order.value.split_whitespace().collect();
+    let (old, new) = match (verb, &names[..]) {
         ("remove", &[old]) => (old, None),
         ("replace", &[old]) => (old, Some(old)),
         ("replace", &[old, new]) => (old, Some(new)),
@@ -90,6 +97,7 @@ async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<St
         old: old.into(),
         new: new.map(Into::into),
     };
+
     let consensus = &weak.upgrade()?;
     let removing = Removing {
         consensus,
@@ -98,6 +106,8 @@ async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<St
     let refused = |why| Failure::msg(format!("nothing was changed: {why}"));
     removing.check().await.map_err(refused)?;
     removing.start().await.map_err(Failure::msg)?;
+
+    // Replacing an earlier run drops its receiver, which stops its task after the current step.
     let (sender, progress) = watch::channel(Progress::Waiting("starting".into()));
     *consensus.inner.removals.latest.locked() = Some(Run {
         old: old.into(),

@@ -162,8 +162,10 @@ impl Removing<'_> {
         if let Err(why) = self.check_members() {
             return Ok(Progress::Failed(why));
         }
+
         let remaining = self.remaining().await;
         let voters = self.voters().await?;
+
         // A lost voter is replaced first, because the cluster tolerates fewer failures without it.
         // A running one goes last, so that the operator can cancel the removal until then.
         let is_due = !self.is_leaving() || remaining.as_ref().is_ok_and(Vec::is_empty);
@@ -179,6 +181,7 @@ impl Removing<'_> {
                 return Ok(Progress::Waiting("the voters have changed".into()));
             }
         }
+
         Ok(match remaining?.join("; ") {
             work if !work.is_empty() => Progress::Waiting(work),
             _ => Progress::Done(voters.summary(self.removal, &self.consensus.inner.voters)),

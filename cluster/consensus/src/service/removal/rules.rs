@@ -30,14 +30,17 @@ impl Voters {
         let old = &removal.old;
         match self.0.get(old) {
             None => return Ok(false),
+            // The voter takes part, so it is not on the lost disk.
             Some(true) if removal.is_new_disk() => return Ok(false),
             Some(_) => {}
         }
+
         let others = self
             .0
             .iter()
             .filter(|(name, is_up)| *name != old && **is_up);
         let others: Vec<&str> = others.map(|(name, _)| &**name).collect();
+
         match &removal.new {
             None if self.0.len() <= VOTERS_MIN => Err(format!(
                 "{old} is a voter, and a cluster needs {VOTERS_MIN} voters to tolerate a failure; \

@@ -60,7 +60,8 @@ impl Case {
         let Ok(Some((Outcome::Written, seen, leader))) = written else {
             panic!("{written:?}");
         };
-        (self.seen, self.leader) = (seen, leader);
+        self.seen = seen;
+        self.leader = leader;
     }
 
     /// Restarts replicas after a power failure that comes just after all their files were written

@@ -159,10 +159,12 @@ impl World {
             }
             _ => return Ok(()),
         };
+
         let store = match StoreOptions::new().inline().open(log.storage()).await {
             Err(OpenError::Damaged(damage)) => return Err(damage.to_string()),
             store => store.unwrap_or_else(|error| panic!("the log of {id}: {error}")),
         };
+
         let is_alive = Arc::new(AtomicBool::new(true));
         let environment = Environment {
             me: id,
@@ -190,6 +192,7 @@ impl World {
             Err(OpenFailure::LogDamaged(why)) => return Err(why),
             replica => replica.unwrap_or_else(|error| panic!("copy {id}: {error}")),
         };
+
         self.print(&format!("{id} starts"));
         if let Some(machine) = self.lock().machines.get_mut(&id) {
             machine.running = Some((replica, is_alive));
@@ -269,6 +272,7 @@ impl World {
                 let pause = inner.random.duration_below(Duration::from_secs(3));
                 (inner.random.up_to(12), one, other, pause)
             };
+
             match what {
                 0..=2 => self.stop(one, false),
                 // Only one disk is lost at a time, and its replacement must catch up first.
@@ -300,12 +304,15 @@ impl World {
                 _ => {}
             }
             SimRuntime::sleep(pause).await;
+
+            // A stopped machine may stay down, so that its absence overlaps the next fault.
             for id in self.ids() {
                 if self.lock().random.one_in(2) {
                     self.start(id).await;
                 }
             }
         }
+
         self.print("everything is repaired");
         {
             let mut inner = self.lock();
@@ -379,6 +386,7 @@ impl World {
                 }
                 contents.push(records);
             }
+
             let [records, side] = &mut contents[..] else {
                 assert!(contents.is_empty(), "both files are made in one step");
                 return Some(Vec::new());
@@ -390,6 +398,7 @@ impl World {
             );
             Some(std::mem::take(records))
         };
+
         let looked = SimRuntime::timeout(Duration::from_secs(2), look).await;
         looked.ok()?
     }
@@ -464,6 +473,7 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
             continue;
         };
         check(&records, &told.locked());
+
         let mut length = records.len() as u64 * RECORD;
         let rounds = world.lock().random.up_to(60);
         for write in 1..=rounds {
@@ -473,6 +483,8 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
                 let fillers = random.one_in(4).then(|| random.below(200));
                 (random.one_in(8), fillers.unwrap_or(0))
             };
+
+            // The truncation removes any fillers that the previous write has left.
             record += 1;
             let bytes = record.to_le_bytes();
             changes.push(if length == 0 {
@@ -489,6 +501,7 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
                 changes.extend((length > 0).then(|| remove(SIDE)));
                 changes.extend([create(SIDE), append(SIDE, 0, bytes.repeat(4))]);
             }
+
             let command = Command::Write {
                 folder: FOLDER.into(),
                 epoch,
@@ -502,6 +515,7 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
                 Some((other, ..)) => panic!("{other:?}"),
             }
             length += RECORD;
+
             let pause = world
                 .lock()
                 .random
@@ -533,6 +547,8 @@ fn run(seed: u64, prints: bool) -> [u64; 3] {
         let spawn = |number| SimRuntime::spawn(writer(world.clone(), number, told.clone()));
         let writers = [spawn(1), spawn(2)];
         world.trouble().await;
+
+        // After the faults, writes must succeed again and all replicas must return.
         let before = told.locked().len();
         let until = Instant::now() + RECOVERS;
         while told.locked().len() == before || !world.is_whole().await {
@@ -540,11 +556,13 @@ fn run(seed: u64, prints: bool) -> [u64; 3] {
             assert!(!is_late, "nothing is written after everything was repaired");
             SimRuntime::sleep(Duration::from_millis(100)).await;
         }
+
         world.lock().is_over = true;
         for writer in writers {
             writer.await.unwrap();
         }
         SimRuntime::sleep(Duration::from_secs(3)).await;
+
         // Every replica must have all records, and not only the leader.
         let seen = world.ids().into_iter();
         let seen = seen.map(|id| world.running(id).unwrap().0.applied()).max();
@@ -552,6 +570,7 @@ fn run(seed: u64, prints: bool) -> [u64; 3] {
             let records = world.records(id, seen.unwrap()).await;
             check(&records.expect("it can be read"), &told.locked());
         }
+
         let inner = world.lock();
         assert_eq!(inner.false_alarms, [0; 0], "intact replicas report damage");
         let told = told.locked().len() as u64;
@@ -605,6 +624,7 @@ impl Peers for Network {
         let world = self.world.clone();
         let me = self.me;
         let is_alive = self.is_alive.clone();
+
         // The receiver keeps handling the request even if the sender times out.
         SimRuntime::spawn(async move {
             let passes = |from, to| {
@@ -618,6 +638,7 @@ impl Peers for Network {
             let Some((replica, their_life)) = world.running(to.0) else {
                 return;
             };
+
             let is_too_new = world.lock().of_format_1.contains(&to.0)
                 && wire::read_call(&request).unwrap().0.version > 1;
             let refusal = "the request has format 2, and this copy reads up to 1";
@@ -626,11 +647,13 @@ impl Peers for Network {
             } else {
                 replica.receive(VoterId(me), &request).await
             };
+
             world.travel().await;
             if their_life.load(Ordering::Relaxed) && passes(to.0, me) {
                 let _ = send.send(reply);
             }
         });
+
         Box::pin(async move {
             match SimRuntime::timeout(limit, answer).await {
                 Ok(Ok(reply)) => Ok(reply),

@@ -68,10 +68,12 @@ impl Accounts {
             Err(OpenError::Fenced { .. } | OpenError::Storage(_)) => return None,
             Err(error) => panic!("range {range}: {error}"),
         };
+
         let books = self.books.entry(range).or_default();
         assert!(token >= books.opened_by, "a stale owner has opened {range}");
         self.counts.take_overs += u64::from(token > books.opened_by && !books.told.is_empty());
         books.opened_by = token;
+
         let mut replay = store.journal("account").replay(..);
         let mut found = BTreeMap::new();
         loop {
@@ -87,12 +89,14 @@ impl Accounts {
                     .map(|one| (one.sequence, one.payload.to_vec())),
             );
         }
+
         for (sequence, event) in &books.told {
             assert_eq!(found.get(sequence), Some(event), "{range}: {sequence}");
         }
         // Each event starts with the token of its writer.
         let tokens = found.values().map(|event| &event[..8]);
         assert!(tokens.is_sorted(), "the events of {range} are not one line");
+
         Some(Awake {
             store,
             token,
@@ -104,6 +108,7 @@ impl Accounts {
 
 impl Entities for Accounts {
     fn work(&mut self, node: usize, range: u16, token: u64) {
+        // A stale owner always tries to write, because those are the writes that must be fenced.
         let is_stale = self
             .books
             .get(&range)
@@ -112,11 +117,13 @@ impl Entities for Accounts {
             return;
         }
         self.counts.stale += u64::from(is_stale);
+
         let awake = self.awake.remove(&(node, range));
         let awake = awake.filter(|awake| awake.token == token);
         let Some(mut awake) = awake.or_else(|| self.wake(range, token)) else {
             return;
         };
+
         let payload = [token, self.random.next_u64()]
             .map(u64::to_be_bytes)
             .concat();
@@ -130,6 +137,7 @@ impl Entities for Accounts {
             self.counts.unanswered += u64::from(!is_stale);
             return;
         }
+
         assert!(!is_stale, "a stale owner of {range} has written");
         awake.sequence += 1;
         let told = &mut self.books.entry(range).or_default().told;

@@ -176,22 +176,26 @@ async fn lose_all_but_the_truncated_replica(kept: usize) {
     let mut case = Case::with_checkpoint(20_000).await;
     let [late, lost] = case.followers();
     let leader = case.leader;
+
     case.world.stop(late, false);
     case.write(vec![append(FILE, 20_000, vec![1; LENGTH - 20_000])])
         .await;
     SimRuntime::sleep(Duration::from_secs(2)).await;
+
     let end = kept as u64;
     case.write(vec![cut(FILE, end + 9), append(FILE, end + 9, vec![3])])
         .await;
     case.write(vec![cut(FILE, end), append(FILE, end, vec![2; 5])])
         .await;
     SimRuntime::sleep(Duration::from_secs(2)).await;
+
     case.world.stop(lost, true);
     for _ in 0..2 {
         case.restart(&[leader]).await;
         assert_eq!(case.replica(leader).blocks().unconfirmed(), 0);
         SimRuntime::sleep(Duration::from_secs(2)).await;
     }
+
     let new = case.world.add();
     for id in [late, new] {
         case.world.start(id).await;
@@ -357,6 +361,7 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
             let mut case = Case::with_checkpoint(20_000).await;
             let [stale, forgetful] = case.followers();
             let leader = case.leader;
+
             case.world.stop(stale, false);
             let log = case.world.lock().machine(forgetful).log.clone();
             let before = written(&log).pop().unwrap();
@@ -364,12 +369,15 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
             case.write(vec![append(FILE, 20_000, vec![2])]).await;
             case.world.stop(leader, false);
             case.world.kill_for_log_damage(forgetful);
+
             let (file, length) = written(&log).pop().unwrap();
             let offset = match damage {
                 Damage::Truncated if file == before.0 => before.1,
                 _ => length - 1,
             };
             damage.apply(&log, &file, offset);
+
+            // These two would be a majority without the write, so they must not elect a leader.
             for id in [stale, forgetful] {
                 case.world.start(id).await;
             }
@@ -378,6 +386,7 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
                 !case.replica(stale).leads(),
                 "{damage:?}: a stale replica leads"
             );
+
             case.world.start(leader).await;
             case.write(Vec::new()).await;
             case.becomes_whole().await;

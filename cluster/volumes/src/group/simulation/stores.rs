@@ -54,11 +54,14 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
     loop {
         let is_last = is_repaired.load(Ordering::Relaxed);
         let store = open(questions, told);
+
+        // Opening the store must have fenced a writer that was left open.
         if let Some(before) = before.take() {
             let event = [NewEvent::new("ordered", 1, b"late")];
             let journal = before.journal("orders");
             journal.append(Expected::Any, &event).wait().unwrap_err();
         }
+
         let journal = store.journal("orders");
         let mut replay = journal.replay(..);
         let mut found = 0;
@@ -69,12 +72,14 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
             }
         }
         assert_eq!(found, told);
+
         for _ in 0..=random.up_to(30) {
             let payload = payload(told);
             let event = [NewEvent::new("ordered", 1, &payload)];
             journal.append(Expected::At(told), &event).wait().unwrap();
             told += 1;
         }
+
         if is_last {
             return told;
         }
@@ -173,8 +178,9 @@ fn each_new_writer_finds_all_acknowledged_events_under_faults() {
     let mut cuts = 0;
     for seed in range {
         println!("seed {seed}");
-        let counted = run(seed, false);
-        (events, cuts) = (events + counted.0, cuts + counted.1);
+        let (more_events, more_cuts) = run(seed, false);
+        events += more_events;
+        cuts += more_cuts;
     }
     assert!(
         events > 30 * seeds && cuts > 0,
@@ -194,6 +200,7 @@ fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
             questions.send(question).unwrap();
         }
     });
+
     let openings = std::thread::spawn(move || {
         let opening = |sequence| {
             let before = calls.load(Ordering::Relaxed);
@@ -210,6 +217,7 @@ fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
         };
         (0..20).map(opening).collect::<Vec<_>>()
     });
+
     run_seeded(7, async {
         serve(World::begin(7, false).await, asked).await
     });
