@@ -105,12 +105,15 @@ impl ActError {
 /// Fails if the service cannot be reached, or if the action is invalid, unconfirmed or rejected.
 pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<(), ActError> {
     let mut offered = offered_at(&act.addr, &act.path)?;
+    // The path may have been copied from our output, which escapes some characters.
     if let Some(path) = escape::original(&act.path).filter(|_| offered.is_empty()) {
         offered = offered_at(&act.addr, &path)?;
     }
+
     let Some(verb) = &act.verb else {
         return write!(out, "{}", list(act, &offered)).map_err(ActError::Terminal);
     };
+
     // An empty path lists many targets. It may come from a variable that was not set.
     if act.path.is_empty() {
         let message = format!("the path is empty; name the target of the action {verb:?}");
@@ -123,6 +126,7 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
         return Err(ActError::Usage(message.trim_end().into()));
     };
     let value = checked_value(act, verb, &action["input"])?;
+
     let path = action["path"].as_str().unwrap_or_default();
     let effect = plain(action["effect"].as_str().unwrap_or_default());
     if !act.is_confirmed && !effect.ends_with("Changes nothing.") {
@@ -137,6 +141,7 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
             return Err(ActError::Unconfirmed);
         }
     }
+
     let done = send(&act.addr, &act.by, (path, verb, &value))?;
     writeln!(out, "{done}").map_err(ActError::Terminal)
 }

@@ -144,6 +144,7 @@ impl BackupArgs {
             })
             .into());
         };
+
         let act = |verb: &str, value: &str| {
             let path = format!("backup/{service}");
             let by = act::user_or("treewarden backup");
@@ -152,10 +153,12 @@ impl BackupArgs {
             let response = response.map_err(|error| Error::Lost(error.to_string()))?;
             response.outcome().map_err(Error::Failed)
         };
+
         let started = Instant::now();
         let mut line = ProgressLine::new();
         let reply = act("start", if self.full { "full" } else { "incremental" })?;
         let run = reply.rsplit(' ').next().unwrap_or_default();
+
         let bytes = |text: &str| size(text.parse().unwrap_or_default());
         loop {
             let reply = act("progress", run)?;

@@ -107,6 +107,7 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, ChaosErro
 pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosError> {
     // All files are validated before the first experiment runs.
     let experiments = read(args)?;
+
     match &args.verb {
         Verb::Stop(_) => stop(args, out),
         Verb::Check(_) => {
@@ -116,6 +117,7 @@ pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosEr
             }
             Ok(Ended::Fine)
         }
+
         Verb::Plan(_) => {
             let mut ended = Ended::Fine;
             for experiment in &experiments {
@@ -127,6 +129,7 @@ pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosEr
             }
             Ok(ended)
         }
+
         Verb::Monkey(_) => monkey(args, experiments, out),
         Verb::Run(_) => {
             let mut reports = Vec::new();
@@ -134,8 +137,10 @@ pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosEr
                 let mut tell = |line: &str| drop(say(out, &format!("{}\n", client::plain(line))));
                 let report = experiment.run(&args.by(), &mut tell);
                 reports.push(report.map_err(ChaosError::Run)?);
+                // The reports are written after each run, so that a later error does not lose them.
                 write_reports(args, &reports)?;
             }
+
             for report in &reports {
                 let verdict = client::plain(&report.verdict.to_string());
                 say(
@@ -217,8 +222,10 @@ fn stop(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosError> {
     let mut failed = None;
     for addr in addrs {
         let mut stop = Act::new("faults");
-        (stop.addr, stop.verb) = (addr.clone(), Some("stop".into()));
-        (stop.by, stop.is_confirmed) = (args.by(), true);
+        stop.addr = addr.clone();
+        stop.verb = Some("stop".into());
+        stop.by = args.by();
+        stop.is_confirmed = true;
         say(out, &format!("{addr}: "))?;
         if let Err(error) = act::run(&stop, &mut io::empty(), out) {
             say(out, &format!("failed: {error}\n"))?;

@@ -47,9 +47,9 @@ impl Default for Query {
 /// Fails if the service cannot be reached, or has no such entity type.
 pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
     let kinds = act::subjects(&query.addr, "entities/", "show")?;
-    let is_meant = |kind: &&String| query.kind.as_ref().is_none_or(|wanted| wanted == *kind);
-    let meant: Vec<&String> = kinds.iter().filter(is_meant).collect();
-    if meant.is_empty() {
+    let is_selected = |kind: &&String| query.kind.as_ref().is_none_or(|wanted| wanted == *kind);
+    let selected: Vec<&String> = kinds.iter().filter(is_selected).collect();
+    if selected.is_empty() {
         return Err(ActError::Usage(match &query.kind {
             None => "the service has no entities".into(),
             Some(kind) => format!(
@@ -58,7 +58,8 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
             ),
         }));
     }
-    for kind in meant {
+
+    for kind in selected {
         let mut act = Act::new(format!("entities/{kind}"));
         act.addr.clone_from(&query.addr);
         act.is_confirmed = true;
@@ -68,6 +69,7 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
             write!(out, "{kind}: ").map_err(ActError::Terminal)?;
         }
         act::run(&act, &mut std::io::empty(), out)?;
+
         if query.key.is_some() {
             write_sharding(
                 query,
@@ -81,6 +83,7 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
             )?;
         }
     }
+
     if query.kind.is_none() {
         write_sharding(query, "report", |_| true, out)?;
     }

@@ -33,6 +33,7 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
             )
         }));
     }
+
     let request = |target: &str, body: Option<&str>| {
         client::request(addr, target, body, TIMEOUT).map_err(|error| ActError::Away {
             addr: redacted(addr),
@@ -51,6 +52,8 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
             ))
         }
     };
+
+    // The content needs the right to run actions. A caller without it still gets the status below.
     let mut refused = None;
     if wants_content {
         let path = format!("entities/{kind}");
@@ -65,6 +68,7 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
         }
         refused = Some(response.describe());
     }
+
     let target = format!(
         "/api/entity/status?type={}&key={}",
         encoded(kind),
@@ -129,6 +133,7 @@ impl Page<'_> {
                 shown(&report["content_refused"])
             );
         }
+
         let problems = list(&report["problems"]);
         let gaps = list(&report["gaps"]);
         let stored = &report["stored"];
@@ -141,6 +146,7 @@ impl Page<'_> {
             _ => "NEEDS ATTENTION",
         };
         let _ = writeln!(self.text, "\n\n{verdict}");
+
         for problem in problems {
             self.item(&shown(&problem["text"]), problem);
         }
@@ -187,11 +193,13 @@ impl Page<'_> {
         let listing = &self.report[field];
         let now = number(&self.report["at"]);
         let listed = list(&listing["listed"]);
+        // A partial listing without entries does not prove that there are none.
         let is_known = listing.is_object() && (listing["is_partial"] != true || !listed.is_empty());
         self.title(title, is_known.then_some(listed.len()));
-        for it in listed {
-            let at = number(&it["at"]);
-            let text = |field: &str| shown(&it[field]);
+
+        for delivery in listed {
+            let at = number(&delivery["at"]);
+            let text = |field: &str| shown(&delivery[field]);
             let age = span(now.saturating_sub(at));
             let peer = match field {
                 "timers" if at > now => {
@@ -199,27 +207,29 @@ impl Page<'_> {
                 }
                 "timers" => format!("by the timer {}, due {age} ago", text("timer")),
                 "incoming" => format!("from {}, sent {age} ago", text("from")),
-                _ if it["to"].is_null() => format!("to {}, sent {age} ago", text("queue")),
+                _ if delivery["to"].is_null() => format!("to {}, sent {age} ago", text("queue")),
                 _ => format!("to {}, sent {age} ago", text("to")),
             };
+
             let mut line = format!("{}: {} {peer}", text("stage"), text("name"));
-            if let Some(period) = it["period_ms"].as_u64() {
+            if let Some(period) = delivery["period_ms"].as_u64() {
                 let _ = write!(line, ", every {}", span(period));
             }
-            if it["schedule"].is_string() {
+            if delivery["schedule"].is_string() {
                 let _ = write!(line, ", cron {}", text("schedule"));
             }
-            if let attempts @ 1.. = number(&it["attempts"]) {
+            if let attempts @ 1.. = number(&delivery["attempts"]) {
                 let _ = write!(line, ", attempts: {attempts}");
             }
-            if let Some(at) = it["progress_at"].as_u64() {
+            if let Some(at) = delivery["progress_at"].as_u64() {
                 let _ = write!(line, ", last progress {} ago", span(now.saturating_sub(at)));
             }
-            if let Some(counts) = it["counts"].as_str() {
+            if let Some(counts) = delivery["counts"].as_str() {
                 let _ = write!(line, ", {counts}");
             }
-            self.item(&line, it);
+            self.item(&line, delivery);
         }
+
         if let more @ 1.. = number(&listing["total"]).saturating_sub(listed.len() as u64) {
             let _ = writeln!(self.text, "  and {more} more");
         }
@@ -229,6 +239,7 @@ impl Page<'_> {
         let stored = &self.report["stored"];
         let state = &stored["state"];
         let events = list(&stored["events"]);
+
         let current = &self.report["current"];
         if current["content"].is_string() {
             self.title("STATE", Some(1));
@@ -237,6 +248,7 @@ impl Page<'_> {
         } else if current.is_object() {
             self.text += "\nSTATE: derive Serialize or Debug for its type to see it\n";
         }
+
         let state = if state.is_null() {
             &[]
         } else {
@@ -249,16 +261,16 @@ impl Page<'_> {
         };
         for (title, records) in [(title, state), ("LATEST EVENTS", events)] {
             self.title(title, stored.is_object().then_some(records.len()));
-            for it in records {
+            for record in records {
                 let [sequence, version, bytes] =
-                    ["sequence", "version", "bytes"].map(|field| number(&it[field]));
-                let name = shown(&it["name"]);
+                    ["sequence", "version", "bytes"].map(|field| number(&record[field]));
+                let name = shown(&record["name"]);
                 let mut line = format!("#{sequence} {name}, version {version}, {bytes} bytes");
-                if let Some(at) = it["at"].as_u64() {
+                if let Some(at) = record["at"].as_u64() {
                     let age = number(&self.report["at"]).saturating_sub(at);
                     let _ = write!(line, ", {} ago", span(age));
                 }
-                self.item(&line, it);
+                self.item(&line, record);
             }
         }
     }

@@ -56,11 +56,14 @@ impl Args {
             let status = act::send(&order.addr, &order.by, (&order.path, "progress", ""))?;
             return writeln!(out, "{status}").map_err(ActError::Terminal);
         };
-        (order.verb, order.value) = if ignore.is_empty() {
-            (Some("upgrade".into()), None)
+
+        if ignore.is_empty() {
+            order.verb = Some("upgrade".into());
+            order.value = None;
         } else {
-            (Some("upgrade-ignoring".into()), Some(ignore.join(" ")))
-        };
+            order.verb = Some("upgrade-ignoring".into());
+            order.value = Some(ignore.join(" "));
+        }
         order.is_confirmed = yes;
         act::run(&order, answers, out)?;
         act::follow_progress(&order, "", out)

@@ -137,6 +137,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
         name,
     } = args;
     let locate = |store| StoreLocation::new(store, schema.as_deref(), name.as_deref());
+
     let answer = match verb {
         Verb::List { .. } | Verb::Schema { .. } | Verb::Migrate { .. } | Verb::TakeOver { .. }
             if name.is_some() =>
@@ -159,6 +160,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             let place = StoreLocation::new(url, Some(&schema), None)?;
             schemas::take_over(&place, &app, cluster.as_deref())?
         }
+
         Verb::Info { store } => info(&locate(store)?)?,
         Verb::Check { store } => check(&locate(store)?)?,
         Verb::Dump { store, wanted } => {
@@ -179,6 +181,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             scratch,
         } => drill(&backup, live.map(locate).transpose()?, scratch)?,
     };
+
     let text = if json {
         text::json(&answer.json) + "\n"
     } else {

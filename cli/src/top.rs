@@ -159,6 +159,7 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
         "{:<22} {:<16} {:>9} {:>9} {:>8}\n",
         "NODE", "service", "running", "waiting", "members"
     );
+
     for (top, state) in tops.iter().zip(states) {
         let addr = redacted(&top.addr);
         let state = match state {
@@ -168,6 +169,7 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
                 continue;
             }
         };
+
         let number = |name: &str| state["summary"][name].as_u64().unwrap_or(0);
         let members = state["cluster"].as_array().into_iter().flatten();
         let members = members.flat_map(|node| node["members"].as_array().into_iter().flatten());
@@ -179,6 +181,7 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
             number("running"),
             number("queued"),
         );
+
         let findings = state["verdict"]["findings"].as_array();
         let findings = findings.into_iter().flatten().cloned();
         let (remote, findings): (Vec<_>, Vec<_>) =
@@ -227,6 +230,16 @@ pub struct Before(Option<(Instant, HashMap<String, u64>)>);
 /// Renders the state of one service as text.
 pub fn render(state: &Value, before: &mut Before) -> String {
     let mut text = String::new();
+    render_summary(&mut text, state);
+    render_findings(&mut text, state);
+    service::render(&mut text, &state["service"]);
+    render_members(&mut text, state);
+    tree(&mut text, &state["tree"], before);
+    render_events(&mut text, state);
+    text
+}
+
+fn render_summary(text: &mut String, state: &Value) {
     let summary = &state["summary"];
     let number = |value: &Value| value.as_u64().unwrap_or(0);
     let _ = writeln!(
@@ -237,30 +250,37 @@ pub fn render(state: &Value, before: &mut Before) -> String {
         number(&summary["waiting"]),
         counted(number(&summary["queued"]), "message", "messages")
     );
+}
+
+fn render_findings(text: &mut String, state: &Value) {
     let findings = state["verdict"]["findings"].as_array();
-    match findings.filter(|findings| !findings.is_empty()) {
-        None => text += "ALL WELL\n",
-        Some(findings) => {
-            text += "NOT WELL\n";
-            for finding in findings.iter().take(5) {
-                let path = path_of(finding);
-                let what = shown(&finding["what"], 200);
-                let others = others(finding) + &nodes(finding);
-                if finding["caused_by"].is_string() {
-                    let _ = writeln!(text, "    effect: {path} {what}{others}");
-                    continue;
-                }
-                let _ = writeln!(text, "  {path} {what}{others}");
-                let error: Vec<char> = shown(&finding["error"], ERROR_MAX).chars().collect();
-                for line in error.chunks(74) {
-                    let _ = writeln!(text, "    {}", line.iter().collect::<String>());
-                }
-                let _ = writeln!(text, "    do: {}", shown(&finding["remedy"], 200));
-            }
-            count_omitted(&mut text, findings, 5);
+    let Some(findings) = findings.filter(|findings| !findings.is_empty()) else {
+        text.push_str("ALL WELL\n");
+        return;
+    };
+
+    text.push_str("NOT WELL\n");
+    for finding in findings.iter().take(5) {
+        let path = path_of(finding);
+        let what = shown(&finding["what"], 200);
+        let others = others(finding) + &nodes(finding);
+        if finding["caused_by"].is_string() {
+            let _ = writeln!(text, "    effect: {path} {what}{others}");
+            continue;
         }
+
+        let _ = writeln!(text, "  {path} {what}{others}");
+        let error: Vec<char> = shown(&finding["error"], ERROR_MAX).chars().collect();
+        for line in error.chunks(74) {
+            let _ = writeln!(text, "    {}", line.iter().collect::<String>());
+        }
+        let _ = writeln!(text, "    do: {}", shown(&finding["remedy"], 200));
     }
-    service::render(&mut text, &state["service"]);
+    count_omitted(text, findings, 5);
+}
+
+/// Lists the members of the cluster, unless the service's own view has a table of nodes.
+fn render_members(text: &mut String, state: &Value) {
     let nodes = state["cluster"].as_array();
     let nodes = nodes.filter(|_| !service::has_nodes(&state["service"]));
     for node in nodes.into_iter().flatten() {
@@ -280,8 +300,11 @@ pub fn render(state: &Value, before: &mut Before) -> String {
         }
         text.push('\n');
     }
-    tree(&mut text, &state["tree"], before);
-    text += "\nEVENTS\n";
+}
+
+/// Lists the latest events of this node and of its peers, the newest first.
+fn render_events(text: &mut String, state: &Value) {
+    let number = |value: &Value| value.as_u64().unwrap_or(0);
     let mut events: Vec<_> = service::list(&state["events"]["events"])
         .iter()
         .rev()
@@ -292,6 +315,8 @@ pub fn render(state: &Value, before: &mut Before) -> String {
             .position(|event| number(&event["at"]) < number(&remote["at"]));
         events.insert(older.unwrap_or(events.len()), remote);
     }
+
+    text.push_str("\nEVENTS\n");
     for event in events
         .into_iter()
         .filter(|event| event["severity"] != "debug")
@@ -316,7 +341,6 @@ pub fn render(state: &Value, before: &mut Before) -> String {
             what.chars().take(66).collect::<String>()
         );
     }
-    text
 }
 
 /// Describes how many other paths have the problem of this finding.
@@ -351,11 +375,13 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
     let now = Instant::now();
     let known = before.0.take();
     let mut handled = HashMap::new();
+
     let _ = writeln!(
         text,
         "\n{:<38} {:<14} {:>9} {:>7} {:>8}",
         "TREE", "state", "msgs/s", "waiting", "restarts"
     );
+
     let rows = tree["rows"].as_array().into_iter().flatten();
     let (collapsed, rows): (Vec<_>, Vec<_>) = rows.partition(|row| row["collapsed"] == true);
     for row in rows.into_iter().take(ROWS_MAX) {
@@ -368,6 +394,7 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
                 risen as f64 / now.duration_since(*at).as_secs_f64().max(0.001)
             ))
         });
+
         // A long path gets its own line, so that it can be copied into another command.
         let is_long = path.chars().count() > 38;
         if is_long {
@@ -388,10 +415,12 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
         );
         handled.insert(path, number("handled"));
     }
+
     if !collapsed.is_empty() {
         let paths: Vec<_> = collapsed.into_iter().take(ROWS_MAX).map(path_of).collect();
         let _ = writeln!(text, "  internal: {}", paths.join(" "));
     }
+
     before.0 = Some((now, handled));
 }
 

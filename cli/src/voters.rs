@@ -166,15 +166,18 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, VotersEr
             return Err(VotersError::Usage(what.into()));
         }
         Verb::Recover => {
+            // Recovery works on the directory itself, and does not use the voter's socket.
             let dir = directory(&args)?;
             let recovered = treewarden_consensus::recover(&dir).map_err(VotersError::Recover)?;
             return tell_recovered(&recovered, &dir, args.json, out);
         }
     };
+
     let dir = directory(&args)?;
     let report = control::order(&dir, &order).map_err(VotersError::Control)?;
     let report = report.map_err(VotersError::Refused)?;
     let ended = tell(&report, args.json, out)?;
+
     // The change succeeded, even if some nodes' configurations still have to be updated.
     Ok(if order == Order::Status {
         ended

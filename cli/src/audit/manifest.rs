@@ -25,6 +25,7 @@ fn of_text(text: &str) -> Result<String, String> {
         let what = error.info();
         format!("line {line}: {what}")
     })?;
+
     let pods = documents.iter().filter_map(pod);
     let found = pods.flat_map(|pod| {
         let containers = pod["containers"].as_vec().into_iter().flatten();
@@ -36,21 +37,23 @@ fn of_text(text: &str) -> Result<String, String> {
         .ok_or(
             "no container in it has a probe for /livez, /startupz or /readyz; pass the file with this service's workload",
         )?;
+
     let liveness = &container["livenessProbe"];
     let readiness = &container["readinessProbe"];
     let number = |value: &Yaml, usual: i64| value.as_i64().unwrap_or(usual);
-    let patience = |probe: &Yaml| {
+    let seconds_to_fail = |probe: &Yaml| {
         number(&probe["periodSeconds"], PERIOD) * number(&probe["failureThreshold"], FAILURES)
     };
+
     let grace = number(&pod["terminationGracePeriodSeconds"], GRACE);
     let mut query = format!("?grace={grace}");
     if !liveness.is_badvalue() {
-        query += &format!("&killed_after={}", patience(liveness));
+        query += &format!("&killed_after={}", seconds_to_fail(liveness));
         let is_unready = path(liveness) == Some("/readyz");
         query += &format!("&killed_unready={is_unready}");
     }
     if !readiness.is_badvalue() {
-        query += &format!("&left_alone_after={}", patience(readiness));
+        query += &format!("&left_alone_after={}", seconds_to_fail(readiness));
     }
     Ok(query)
 }

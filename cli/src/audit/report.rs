@@ -84,22 +84,26 @@ impl Report {
                 }
             }
         }
+
         let risk = |finding: &Finding| match finding.body["risk"].as_str() {
             Some("low") => 2,
             Some("medium") => 1,
             _ => 0,
         };
         findings.sort_by_key(risk);
+
         let mut unused = accepted.to_vec();
         for finding in &mut findings {
             let name = finding.text("name");
             let path = finding.text("path");
             unused.retain(|accepted| !accepted.is_about(&name, &path));
+            // If several entries accept a finding, the one that expires last applies.
             let about = accepted.iter().filter(|entry| entry.is_about(&name, &path));
             finding.accepted = about.max_by_key(|entry| entry.until).cloned();
             let until = finding.accepted.as_ref().map(|accepted| accepted.until);
             finding.is_new = until.is_none_or(|until| until < today);
         }
+
         Self {
             findings,
             left_out,
@@ -117,13 +121,16 @@ impl Report {
         let mut text = String::new();
         let (new, known): (Vec<_>, Vec<_>) =
             self.findings.iter().partition(|finding| finding.is_new);
-        let mut before = String::new();
+
+        // Consecutive findings with the same name share a heading and the advice below them.
+        let mut previous_name = String::new();
         for (index, finding) in new.iter().enumerate() {
             let name = finding.text("name");
-            if name != before {
+            if name != previous_name {
                 let risk = finding.text("risk").to_uppercase();
                 let _ = writeln!(text, "{risk} {name}");
             }
+
             let _ = write!(
                 text,
                 "  {}: {}",
@@ -137,17 +144,19 @@ impl Report {
                 let _ = write!(text, "; it was accepted until {}", accepted.until);
             }
             text.push('\n');
-            if new
+
+            let is_last_of_name = new
                 .get(index + 1)
-                .is_none_or(|next| next.text("name") != name)
-            {
+                .is_none_or(|next| next.text("name") != name);
+            if is_last_of_name {
                 for (what, field) in [("then", "then"), ("do", "remedy"), ("see", "runbook")] {
                     let _ = writeln!(text, "    {what:<5}{}", finding.text(field));
                 }
                 text.push('\n');
             }
-            before = name;
+            previous_name = name;
         }
+
         if self.left_out > 0 {
             let _ = writeln!(
                 text,
@@ -162,6 +171,7 @@ impl Report {
                 accepted.finding, accepted.path
             );
         }
+
         let accepted = match known.len() {
             0 => String::new(),
             count => format!("; {count} accepted"),

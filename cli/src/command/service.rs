@@ -81,9 +81,11 @@ impl Top {
             search: self.search.clone().unwrap_or_default(),
         });
         let tops: Vec<_> = tops.collect();
+
         if !self.once && !self.json {
             return top::watch(&tops, &mut io::stdout().lock()).map_err(failure);
         }
+
         loop {
             let states = top::fetch_all(&tops);
             if self.json || tops.len() == 1 {
@@ -98,6 +100,7 @@ impl Top {
             } else {
                 print(top::render_all(&tops, &states))?;
             }
+
             if self.once {
                 return Ok(());
             }

@@ -22,6 +22,7 @@ pub(super) fn write(
     let exists = |name: &String| journals.iter().any(|journal| *journal.name == **name);
     let mut names = Vec::new();
     for name in &wanted.journals {
+        // The name may have been copied from our output, which escapes some characters.
         let mut meanings = [Some(name.clone()), escape::original(name)]
             .into_iter()
             .flatten();
@@ -32,6 +33,7 @@ pub(super) fn write(
             ))
         })?);
     }
+
     let mut dump = Dump {
         out: BufWriter::new(out),
         json,
@@ -44,6 +46,7 @@ pub(super) fn write(
         .try_for_each(|journal| dump.journal(look, journal, wanted.from))
         .and_then(|()| dump.damages(look))
         .and_then(|()| dump.out.flush());
+
     match written {
         // The reader, such as `head`, has closed the pipe.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(dump.ended),
@@ -64,6 +67,8 @@ impl Dump<'_> {
         if self.left == 0 {
             return Ok(());
         }
+
+        // The callback cannot return an error, so it leaves a failure to write in `written`.
         let mut written = Ok(());
         let mut next = from;
         let read = look.read(name, from, |event| {
@@ -90,6 +95,8 @@ impl Dump<'_> {
         if let Err(error) = read {
             self.stopped(name, &format!("sequence {next}"), &error.to_string())?;
         }
+
+        // The snapshot may be intact even if the events are not.
         match look.snapshot(name) {
             Ok(Some(whole)) if whole.sequence >= from => self.line(&Line {
                 journal: name,

@@ -46,6 +46,7 @@ impl StoreLocation {
                 ))),
             };
         }
+
         // Messages show a store as `URL, schema SCHEMA` or `URL, schema SCHEMA, name NAME`.
         let printed = place.to_str().and_then(|url| url.split_once(", schema "));
         if let (Some((url, printed)), None) = (printed, schema) {
@@ -56,11 +57,13 @@ impl StoreLocation {
                 None => Self::new(url.into(), Some(printed), name),
             };
         }
+
         let schema = checked_schema(schema)?;
         let name = name.unwrap_or_default();
         if is_address(name.as_ref()) {
             return Err(StoreError::Usage("--name is an address".into()));
         }
+
         let wrong = |what: String| StoreError::Usage(format!("the address of the store: {what}"));
         let url = place.into_string().map_err(|_| {
             wrong("non-ASCII characters must be percent-encoded, as in %C3%A4".into())

@@ -67,6 +67,7 @@ pub(super) fn info(look: &StoreView) -> Answer {
     let position = look.position();
     let store = look.store().to_string();
     let files: Vec<_> = look.segments().collect();
+
     let mut text = format!("store       {store}\n");
     let _ = writeln!(text, "journals    {}", journals.len());
     let _ = writeln!(text, "position    {position}");
@@ -76,6 +77,7 @@ pub(super) fn info(look: &StoreView) -> Answer {
     for damage in look.damages() {
         let _ = writeln!(text, "damage      {damage}");
     }
+
     let file = |file: &treewarden_persistence::backup::SegmentInfo| json!({"file": file.file.as_str(), "position": file.position, "epoch": file.epoch});
     let json = json!({
         "store": store,
@@ -86,6 +88,7 @@ pub(super) fn info(look: &StoreView) -> Answer {
         "histories": histories(look.histories()),
         "damages": damages(look.damages()),
     });
+
     let ended = if look.damages().is_empty() {
         Ended::Fine
     } else {
@@ -98,6 +101,7 @@ pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
     let size = text::size(info.bytes);
     let mut text = format!("backup of   {}\n", info.store);
     let _ = writeln!(text, "size        {size} in {}", text::files(info.files));
+
     for cut in info.cuts.iter().rev().take(10) {
         let at = time(cut.at_ms);
         let position = cut.position;
@@ -110,12 +114,14 @@ pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
             counted(info.cuts.len() as u64 - 10, "time", "times")
         );
     }
+
     if let Some(file) = &info.broken {
         let _ = writeln!(
             text,
             "unfinished  {file}: a backup was interrupted; the next one cleans up"
         );
     }
+
     let cut = |cut: &treewarden_persistence::backup::Cut| json!({"position": cut.position, "at_ms": cut.at_ms, "written_ms": cut.written_ms});
     let json = json!({
         "backup_of": info.store.to_string(),
@@ -137,6 +143,7 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
             let _ = writeln!(text, "  the data before position {position} is intact");
         }
     }
+
     if checked.damages.is_empty() {
         let _ = writeln!(
             text,
@@ -158,6 +165,7 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
              To read the intact events, use treewarden store dump.\n",
         );
     }
+
     if checked.torn > 0 {
         let _ = writeln!(
             text,
@@ -165,6 +173,7 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
             checked.torn
         );
     }
+
     let json = json!({
         "bytes": checked.bytes,
         "files": checked.files,
@@ -172,6 +181,7 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
         "unfinished_bytes": checked.torn,
         "damages": damages(&checked.damages),
     });
+
     let ended = if checked.damages.is_empty() {
         Ended::Fine
     } else {
@@ -258,6 +268,7 @@ pub(super) fn drill(drill: &Drill) -> Answer {
         counted(drill.events, "event", "events"),
         counted(drill.journals as u64, "journal", "journals")
     );
+
     let _ = match &drill.live {
         Some(live) if live.missing == 0 => {
             writeln!(
@@ -273,6 +284,7 @@ pub(super) fn drill(drill: &Drill) -> Answer {
         ),
         None => writeln!(text, "recovery point  {}", time(report.written_ms)),
     };
+
     let live = drill.live.map(|live| {
         json!({
             "position": live.position,

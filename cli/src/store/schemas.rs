@@ -56,9 +56,11 @@ pub(super) fn migrate(
     if places.is_empty() && !json {
         writeln!(out, "no schema that this role can write to has format 1")?;
     }
+
     for place in places {
         let migrated = place.postgres()?.migrate_blocking();
         let migrated = migrated.map_err(failed(&place))?;
+
         let shown = place.shown().display();
         let line = match (json, migrated) {
             (true, _) => text::json(&json!({ "store": shown.to_string(), "migrated": migrated })),
@@ -77,6 +79,7 @@ pub(super) fn take_over(
     cluster: Option<&str>,
 ) -> Result<Answer, StoreError> {
     let database = place.postgres()?;
+
     // An owner of the other deployment could never start, and the real one would be locked out.
     let names = database.store_names_blocking().map_err(failed(place))?;
     let mistake = names.iter().find_map(|name| match cluster {
@@ -89,9 +92,11 @@ pub(super) fn take_over(
             "the schema has the data of {mistake}"
         )));
     }
+
     let previous = database
         .take_over_blocking(app, cluster)
         .map_err(failed(place))?;
+
     let text = format!(
         "{}: taken over; previous owner: {}\n",
         place.shown().display(),

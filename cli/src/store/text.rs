@@ -51,7 +51,8 @@ pub(crate) fn size(bytes: u64) -> String {
     while value >= 1024.0
         && let Some(larger) = units.next()
     {
-        (value, unit) = (value / 1024.0, larger);
+        value /= 1024.0;
+        unit = larger;
     }
     match unit {
         "bytes" => format!("{bytes} bytes"),

@@ -47,7 +47,8 @@ fn entities(text: &mut String, service: &Value) {
         let numbers = format!("{active:>8} {rate:>9} {median:>8} {p99:>8} {queued:>7}");
         let _ = writeln!(text, "{name:<24} {numbers} {failures:>9}{note}");
     };
-    for (index, it) in list(&service["entities"]).iter().enumerate() {
+
+    for (index, entity_type) in list(&service["entities"]).iter().enumerate() {
         if index == 0 {
             let title = format!("\n{:<24}", "ENTITIES");
             line(
@@ -57,36 +58,42 @@ fn entities(text: &mut String, service: &Value) {
                 "",
             );
         }
-        let hot = list(&it["hot_keys"]).iter().take(3);
+
+        let hot = list(&entity_type["hot_keys"]).iter().take(3);
         let hot: Vec<_> = hot
             .map(|hot| format!("{} ({}%)", name(&hot["key"]), number(&hot["percent"])))
             .collect();
         let mut note = String::new();
-        if number(&it["down"]) > 0 {
-            let _ = write!(note, "\n  down after failures: {}", number(&it["down"]));
+        if number(&entity_type["down"]) > 0 {
+            let _ = write!(
+                note,
+                "\n  down after failures: {}",
+                number(&entity_type["down"])
+            );
         }
         let live = [
             ("subscriptions", "subscribed"),
             ("interrupted", "interrupted"),
             ("transient", "with transient state"),
         ];
-        let live = counts(it, &live);
+        let live = counts(entity_type, &live);
         if !live.is_empty() {
             let _ = write!(note, "\n  {}", live.join(", "));
         }
         if !hot.is_empty() {
             let _ = write!(note, "\n  hottest: {}", hot.join(", "));
         }
+
         let cells = [
-            name(&it["name"]),
-            number(&it["active"]).to_string(),
-            it["rate"]
+            name(&entity_type["name"]),
+            number(&entity_type["active"]).to_string(),
+            entity_type["rate"]
                 .as_f64()
                 .map_or("-".into(), |rate| format!("{rate:.1}")),
-            duration(&it["median"]),
-            duration(&it["p99"]),
-            number(&it["queued"]).to_string(),
-            number(&it["failed"]).to_string(),
+            duration(&entity_type["median"]),
+            duration(&entity_type["p99"]),
+            number(&entity_type["queued"]).to_string(),
+            number(&entity_type["failed"]).to_string(),
         ];
         line(cells.each_ref().map(String::as_str), &note);
     }
@@ -102,6 +109,7 @@ fn work(text: &mut String, service: &Value) {
             &queue["lag"],
         )
     });
+
     let read_models = list(&service["read_models"]).iter().map(|model| {
         let title = format!("read-model/{}", name(&model["name"]));
         (
@@ -111,6 +119,7 @@ fn work(text: &mut String, service: &Value) {
             &model["lag"],
         )
     });
+
     for (index, (title, state, backlog, lag)) in queues.chain(read_models).enumerate() {
         if index == 0 {
             let _ = writeln!(
@@ -134,6 +143,7 @@ fn cluster(text: &mut String, service: &Value) {
                 "CLUSTER", "state", "Raft store", "ranges", "replicas", "leads"
             );
         }
+
         let local = if node["is_local"] == true {
             " (this node)"
         } else {
@@ -156,31 +166,44 @@ fn cluster(text: &mut String, service: &Value) {
             "{title:<24} {state:<13} {role:<12} {ranges:>7} {replicas:>9} {led:>9}"
         );
     }
-    for it in list(&service["shardings"]) {
-        let mut states = counts(it, &[("unowned", "without an owner"), ("stuck", "stuck")]);
-        states.extend(list(&it["moves"]).iter().map(|transfer| {
+
+    for sharding in list(&service["shardings"]) {
+        let mut states = counts(
+            sharding,
+            &[("unowned", "without an owner"), ("stuck", "stuck")],
+        );
+        states.extend(list(&sharding["moves"]).iter().map(|transfer| {
             let from = name(&transfer["from"]);
             let to = name(&transfer["to"]);
             format!("{} moving from {from} to {to}", number(&transfer["ranges"]))
         }));
-        let all = list(&it["owners"]).len();
+        let all = list(&sharding["owners"]).len();
         let states = joined(states, "none moving");
-        let _ = writeln!(text, "  {all} ranges of {}: {states}", name(&it["name"]));
+        let _ = writeln!(
+            text,
+            "  {all} ranges of {}: {states}",
+            name(&sharding["name"])
+        );
     }
-    for it in list(&service["volumes"]) {
+
+    for volumes in list(&service["volumes"]) {
         let states = [
             ("leaderless", "without a leader"),
             ("degraded", "missing a replica"),
             ("changing", "moving a replica"),
         ];
-        let all = number(&it["count"]);
+        let all = number(&volumes["count"]);
         let calm = if all > 0 {
             "fully replicated"
         } else {
             "waiting for nodes"
         };
-        let states = joined(counts(it, &states), calm);
-        let _ = writeln!(text, "  {all} volumes of {}: {states}", name(&it["name"]));
+        let states = joined(counts(volumes, &states), calm);
+        let _ = writeln!(
+            text,
+            "  {all} volumes of {}: {states}",
+            name(&volumes["name"])
+        );
     }
 }
 

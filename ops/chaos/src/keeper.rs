@@ -21,7 +21,9 @@ use treewarden_runtime::{Severity, System, SystemEvent, injection::WeakSystem};
 
 use crate::{
     attached::BeginError,
-    effect::{self, Effect, Felt, disk::Disks, links::Links, messages::Messages, own::Own},
+    effect::{
+        self, Effect, EffectCounter, disk::Disks, links::Links, messages::Messages, own::Own,
+    },
     lease::{End, FaultId, Leases, Refused},
     order::{KINDS, Order},
     settings::Settings,
@@ -57,7 +59,7 @@ struct Entry {
     /// The fault in its text form, with its operator.
     what: String,
     path: Arc<str>,
-    felt: Felt,
+    felt: EffectCounter,
     effect: Option<Box<dyn Effect>>,
     next_turn: Option<Instant>,
     /// Set if the fault must end as soon as its effect is returned to the table.
@@ -103,7 +105,7 @@ impl Shared {
     ) -> Result<Begun, BeginError> {
         let kind = order.fault.kind();
         let plan = effect::plan(self, system, order).map_err(BeginError::Refused)?;
-        let felt = Felt::of_kind(self.felt[kind].clone());
+        let felt = EffectCounter::of_kind(self.felt[kind].clone());
         let entry = Entry {
             kind,
             what: format!("{order}, by {by}"),
@@ -113,6 +115,8 @@ impl Shared {
             next_turn: None,
             ending: None,
         };
+
+        // The entry is added before the fault starts, so that a request to end it can find it.
         let id = {
             let mut state = self.state.locked();
             let begun =
@@ -123,10 +127,12 @@ impl Shared {
             state.faults.insert(id, entry);
             id
         };
+
         let text = plan.text.clone();
         self.tell(&plan.path, "fault.began", kind, || {
             format!("{order}, by {by}: {text}")
         });
+
         match plan.start(felt) {
             Ok(effect) => self.bring_back(id, effect, Instant::now()),
             Err(why) => {
@@ -142,6 +148,7 @@ impl Shared {
                 return Err(BeginError::Refused(why));
             }
         }
+
         self.watch();
         Ok(Begun { id, text })
     }
@@ -199,11 +206,13 @@ impl Shared {
         else {
             return;
         };
+
         // A panic while one fault ends must not keep the others from ending.
         let ended = catch_unwind(AssertUnwindSafe(|| drop(effect)));
         if ended.is_err() {
             tracing::error!(%path, "panic while ending a fault: {what}");
         }
+
         let why = match end {
             End::Over => "it has expired",
             End::Abandoned => "it was not renewed",
@@ -319,6 +328,7 @@ impl Shared {
                 Some((*id, effect?))
             });
             let due: Vec<_> = due.collect();
+
             if !over.is_empty() || !due.is_empty() {
                 // Effects may run user code, so they run outside the lock.
                 drop(state);
@@ -329,10 +339,14 @@ impl Shared {
                 state = self.state.locked();
                 continue;
             }
+
+            // The flag is cleared under the same lock as this check, so `watch` starts a new thread
+            // for any later fault.
             if state.faults.is_empty() {
                 state.has_thread = false;
                 return;
             }
+
             let turns = state.faults.values().filter_map(|entry| entry.next_turn);
             let next = turns.chain(state.leases.next_end()).min();
             // If there is no deadline, another thread is about to end the last fault.

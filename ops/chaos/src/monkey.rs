@@ -136,6 +136,7 @@ impl Monkey {
         if self.experiments.is_empty() {
             return Err(MonkeyError::Nothing);
         }
+
         let mut schedule = Schedule::new(self.experiments.len(), self.every, self.seed);
         let begun = Instant::now();
         let mut left = self.times;
@@ -144,11 +145,13 @@ impl Monkey {
             "running experiments at random during {}",
             self.window
         ));
+
         while left != Some(0) {
             let Some(number) = schedule.look(begun.elapsed(), self.window.is_open()) else {
                 thread::sleep(LOOK.min(self.every / 10));
                 continue;
             };
+
             // A new seed selects different targets each time.
             seed = seed.wrapping_add(1);
             let experiment = self.experiments[number].clone().seed(seed);

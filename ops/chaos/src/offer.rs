@@ -13,6 +13,11 @@ use crate::{attached::BeginError, effect, keeper::Shared, order::Order};
 pub(crate) const PATH: &str = "faults";
 
 pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
+    register_metrics(system, shared);
+    register_actions(system, shared);
+}
+
+fn register_metrics(system: &System, shared: &Arc<Shared>) {
     let figures = Arc::downgrade(shared);
     system.metrics().add(move || {
         let mut active = MetricFamily::gauge("faults_active", "Injected faults that are active.");
@@ -26,6 +31,9 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
         }
         Some(vec![active, felt])
     });
+}
+
+fn register_actions(system: &System, shared: &Arc<Shared>) {
     let offered = Arc::downgrade(shared);
     system.actions().add(move || {
         let shared = offered.upgrade()?;
@@ -34,6 +42,7 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
             0 => ("none".to_owned(), "None is active.".to_owned()),
             _ => (active.join("; "), format!("Active: {}.", active.join("; "))),
         };
+
         let start = action(
             &shared,
             "start",
@@ -44,6 +53,7 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
             "a fault, such as: slow path=/app/mail by=200ms for=60s",
             &now,
         );
+
         let stop = format!("Ends all faults immediately. {under_way}");
         let stop = action(&shared, "stop", stop, |shared, _| {
             Ok(match shared.end_all(None) {
@@ -51,6 +61,8 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
                 count => format!("ended {count}"),
             })
         });
+
+        // Experiments call these four, and operators do not see them.
         let plan = action(&shared, "plan", "", plan).for_programs();
         let begin = action(&shared, "begin", "", start_of_run).for_programs();
         let renew = action(&shared, "renew", "", |shared, order| {
@@ -59,6 +71,7 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
         let end = action(&shared, "end", "", |shared, order| {
             Ok(shared.end_all(Some(&order.value)).to_string())
         });
+
         Some(vec![
             start,
             stop,

@@ -100,6 +100,7 @@ pub(crate) fn choose(
     if healthy == 0 {
         return Err(NoTargets::NoneHealthy);
     }
+
     let part = |share: f64| ((all as f64 * share).round() as usize).max(1);
     let number = wanted.share.map_or(1, part).min(healthy);
     let max = part(share_max);
@@ -115,12 +116,15 @@ pub(crate) fn choose(
             });
         }
     }
+
     let is_healthy = |candidate: &Candidate| candidate.state == CandidateState::Healthy;
     let paths = candidates
         .into_iter()
         .filter(is_healthy)
         .map(|candidate| candidate.path);
     let mut paths: Vec<_> = paths.collect();
+
+    // Sorting first makes the choice depend on the seed, and not on the order of the candidates.
     paths.sort_unstable();
     Random::new(wanted.seed).shuffle(&mut paths);
     paths.truncate(number);

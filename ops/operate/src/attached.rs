@@ -302,6 +302,7 @@ impl Operate {
             .collector
             .locked()
             .read(&self.system, &shared.runtime, lag);
+
         let misdirected = Misdirected::count_in(&reading.parts);
         let started = shared
             .misdirected
@@ -310,6 +311,7 @@ impl Operate {
         if let Some(problem) = started {
             tracing::warn!("{problem}");
         }
+
         let report = self.ready_by_itself();
         reading.ready = report.is_ready();
         let problems = report.why.into_iter().filter_map(|why| why.problem);
@@ -320,9 +322,12 @@ impl Operate {
             .iter()
             .map(Requests::reading)
             .collect();
+
         let events = shared.events.locked();
-        (reading.events, reading.events_forgotten) = (events.count(), events.forgotten());
+        reading.events = events.count();
+        reading.events_forgotten = events.forgotten();
         drop(events);
+
         shared.note_guards(&reading.protections);
         shared.history.locked().add(Point::of(&reading));
         reading

@@ -23,6 +23,8 @@ fn limits(read: impl Fn(&Path) -> String) -> Vec<MemoryLimit> {
         used: 1024 * total.saturating_sub(number(&machine, "MemAvailable:").unwrap_or(total)),
     });
     let mut limits: Vec<_> = machine.into_iter().collect();
+
+    // A line has the form `ID:CONTROLLERS:PATH`. In cgroup v2, the controllers are empty.
     for line in read(Path::new("/proc/self/cgroup")).lines() {
         let mut parts = line.splitn(3, ':').skip(1);
         // Each limit is a file, and the start of its line.
@@ -44,6 +46,8 @@ fn limits(read: impl Fn(&Path) -> String) -> Vec<MemoryLimit> {
             ),
             _ => continue,
         };
+
+        // The limits of all parent groups apply too.
         let group = parts.next().unwrap_or_default().trim_start_matches('/');
         for group in Path::new(group).ancestors() {
             let value = |(file, name)| number(&read(&Path::new(root).join(group).join(file)), name);
@@ -52,6 +56,7 @@ fn limits(read: impl Fn(&Path) -> String) -> Vec<MemoryLimit> {
             limits.extend(found.map(|bytes| MemoryLimit { bytes, used }));
         }
     }
+
     limits
 }
 

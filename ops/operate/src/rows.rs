@@ -170,15 +170,18 @@ impl Lookout {
         };
         let below = wanted.below.trim_end_matches('/');
         let search = wanted.search.as_bytes();
+
+        // These rows enter the table last, because later slices add to their totals.
         let mut parents: HashMap<Arc<str>, Row> = HashMap::new();
         for slice in system.read() {
             if !search.is_empty() {
-                let is_it = |node: &&NodeReading| contains(node.path.as_bytes(), search);
-                for node in slice.nodes.iter().filter(is_it) {
+                let is_match = |node: &&NodeReading| contains(node.path.as_bytes(), search);
+                for node in slice.nodes.iter().filter(is_match) {
                     table.add(Row::of(node));
                 }
                 continue;
             }
+
             let here = slice.path.trim_end_matches('/');
             if here.is_empty() && below.starts_with("/$") {
                 let is_part = |node: &&NodeReading| component_of(&node.path) == Some(below);
@@ -202,6 +205,7 @@ impl Lookout {
                 .strip_prefix(below)
                 .and_then(|rest| rest.strip_prefix('/'))
             {
+                // A deeper slice counts toward the row of the child that it is under.
                 let name = rest.split('/').next().unwrap_or(rest);
                 let child = &here[..here.len() - rest.len() + name.len()];
                 if let Some(row) = parents.get_mut(child) {
@@ -209,6 +213,7 @@ impl Lookout {
                 }
             }
         }
+
         parents.into_values().for_each(|row| table.add(row));
         table.keep_first();
         if search.is_empty() && !Class::is_internal(below) {
@@ -216,6 +221,7 @@ impl Lookout {
                 row.is_collapsed = row.class == Class::Internal && row.trouble() == 0;
             }
         }
+
         self.before = Some((table.now, table.handled));
         table.found
     }

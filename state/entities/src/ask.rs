@@ -258,6 +258,7 @@ where
     }
 
     fn begin(&mut self, question: F) {
+        // Only an ask without its own context inherits one. The earlier deadline then applies.
         let inherited = || {
             let inherited = MessageContext::inherited();
             self.deadline = self
@@ -273,12 +274,14 @@ where
             Some(deadline) => Some(context.unwrap_or_default().with_deadline(deadline)),
             None => context,
         };
+
         let (answered, mut answer) = oneshot::channel();
         let reply = Reply::from_fn(move |result| {
             // The caller may have dropped the ask.
             let _ = answered.send(result);
         });
         let envelope = question(reply).into_envelope(Travelling::from(context));
+
         let entities = self.entities;
         let hash = self.hash;
         self.asking = Some(Box::pin(async move {
@@ -286,11 +289,13 @@ where
                 entities.send(hash, envelope).await.map_err(not_sent)?;
                 return answer.await.unwrap_or(Err(AskError::NoReply));
             };
+
             match timeout_at(deadline, entities.send(hash, envelope)).await {
                 Ok(sent) => sent.map_err(not_sent)?,
                 // The request was never queued.
                 Err(_) => return Err(AskError::Expired),
             }
+
             match timeout_at(deadline, &mut answer).await {
                 Ok(answer) => answer.unwrap_or(Err(AskError::NoReply)),
                 Err(_) => Err(AskError::Timeout),

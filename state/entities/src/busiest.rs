@@ -44,11 +44,14 @@ impl<K: Key> Busiest<K> {
     pub(crate) fn note(&mut self, hash: u64, key: &K, weight: u32) {
         let weight = u64::from(weight);
         self.messages += weight;
-        let is_it =
+
+        let has_key =
             |counted: &&mut Counted<K>| counted.hash == hash && is_same_key(&*counted.key, key);
-        if let Some(counted) = self.counted.iter_mut().find(is_it) {
+        if let Some(counted) = self.counted.iter_mut().find(has_key) {
             counted.count += weight;
         } else {
+            // The new key may have been counted and replaced before, so it inherits the lowest
+            // count.
             let mut error = 0;
             if self.counted.len() == KEYS_MAX {
                 let by_count = |at: &usize| self.counted[*at].count;
@@ -63,6 +66,7 @@ impl<K: Key> Busiest<K> {
                 error,
             });
         }
+
         if self.messages >= HALVED_AFTER {
             self.messages /= 2;
             for counted in &mut self.counted {

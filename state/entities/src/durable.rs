@@ -160,15 +160,18 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         let kind = name.clone();
         let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let options = Arc::new(options);
+
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
             let journal = match journal_name(&kind, &key.text()) {
                 Ok(journal) => journal,
                 Err(failure) => return Box::pin(std::future::ready(Err(failure))),
             };
+
             let opening = stores(ShardId::of(&key), token);
             let options = options.clone();
             let making = factory(key.clone(), init);
             let check = check.clone();
+
             Box::pin(async move {
                 let store = opening.await?;
                 check.run::<K, A::Event>(&store, &key).await?;
@@ -176,6 +179,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
                 Ok(Persistent::new(actor, store.journal(journal), options))
             })
         };
+
         Self::made_by(name, Arc::new(make), Some(&InHost)).with_journals()
     }
 }

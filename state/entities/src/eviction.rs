@@ -68,12 +68,17 @@ impl Eviction {
     /// Returns the next entity to evict, or `None` if no idle one was found.
     pub(crate) fn next(&mut self, awake: &mut impl ActiveSet) -> Option<u64> {
         let all = self.new.len() + self.main.len();
-        let mut has_met_busy = false;
+        let mut tries_other_queue = false;
+
         // Each step removes one use, or finds an entity that is gone or busy.
         for _ in 0..TURNS_MAX.min(all * (1 + usize::from(USES_MAX))) {
-            let is_due = self.new.len() * NEW_PART > all;
+            let is_new_too_long = self.new.len() * NEW_PART > all;
             // If one queue has busy entities, the other may have an idle one.
-            let is_new = if has_met_busy { !is_due } else { is_due };
+            let is_new = if tries_other_queue {
+                !is_new_too_long
+            } else {
+                is_new_too_long
+            };
             let is_new = (is_new && !self.new.is_empty()) || self.main.is_empty();
             let queue = if is_new {
                 &mut self.new
@@ -81,11 +86,12 @@ impl Eviction {
                 &mut self.main
             };
             let hash = queue.pop_front()?;
+
             match awake.see(hash) {
                 Candidate::Gone => {}
                 Candidate::Busy => {
                     queue.push_back(hash);
-                    has_met_busy = !has_met_busy;
+                    tries_other_queue = !tries_other_queue;
                 }
                 Candidate::Idle(uses) if is_new && uses >= USES_TO_STAY => {
                     awake.set_uses(hash, 0);
@@ -103,6 +109,7 @@ impl Eviction {
                 }
             }
         }
+
         None
     }
 

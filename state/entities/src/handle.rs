@@ -87,14 +87,15 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
                 memory_budget: AtomicU64::new(u64::MAX),
             });
         }
-        let balanced = if remote.is_some() { SHARDS } else { 0 };
+
+        let shards_with_load = if remote.is_some() { SHARDS } else { 0 };
         let inner = Inner {
             #[cfg(feature = "persistence")]
             reminders: Arc::new(crate::reminders::Monitor::new(kind.clone())),
             kind,
             latency: Arc::default(),
             shared_hosts: shared_hosts.into_boxed_slice(),
-            loads: zeros(balanced),
+            loads: zeros(shards_with_load),
             tokens: zeros(SHARDS),
             open: zeros(SHARDS),
             remote,

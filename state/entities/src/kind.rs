@@ -243,17 +243,21 @@ impl<E: Entity> Kind<E> {
             callbacks,
             config,
         } = self;
+
+        // This function cannot return an error, so the child reports it when it starts.
         if let Err(error) = config.check() {
             let entities = Entities::new(name.clone(), &Config::default(), remote);
             let child = Child::custom(name, move |_| Err(Failure::permanent(error)));
             return (entities, child);
         }
+
         let entities = Entities::new(name.clone(), &config, remote);
         let shutdown = config.shutdown;
         let watchdog = callbacks
             .protection
             .and_then(|protection| protection.watchdog);
         let config = Arc::new(config);
+
         let is_registered = Arc::new(AtomicBool::new(false));
         let known = entities.clone();
         let count = config.hosts;
@@ -271,12 +275,15 @@ impl<E: Entity> Kind<E> {
                         let place = (entities, number);
                         Host::new(run::<E>, init.myself(), place, config, callbacks.clone())
                     });
+                    // The metrics and actions cover the whole entity type, so only the first start
+                    // of any host registers them.
                     if !is_registered.swap(true, Ordering::Relaxed) {
                         monitor::register(&entities, init.system());
                     }
                     async move { host }
                 },
             );
+
             let host = match watchdog {
                 Some(budget) => host.handler_budget(budget),
                 None => host,
@@ -284,6 +291,7 @@ impl<E: Entity> Kind<E> {
             // The host drains, because its entities may be waiting for each other's replies.
             host.drain(true).shutdown(Shutdown::Timeout(shutdown))
         });
+
         let hosts = hosts.with(|hosts| hosts.intensity(4, Duration::from_secs(10)));
         (entities, hosts.child().into())
     }

@@ -103,7 +103,9 @@ impl Windows {
     fn advance(&mut self, now: Instant) {
         let age = now.saturating_duration_since(self.started);
         if age >= 2 * WINDOW {
-            (self.started, self.current, self.previous) = (now, [0; BUCKETS], [0; BUCKETS]);
+            self.started = now;
+            self.current = [0; BUCKETS];
+            self.previous = [0; BUCKETS];
         } else if age >= WINDOW {
             self.started += WINDOW;
             self.previous = std::mem::replace(&mut self.current, [0; BUCKETS]);

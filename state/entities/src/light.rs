@@ -200,12 +200,15 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         let Stage::Light(light) = &mut self.stage else {
             unreachable!("the caller has checked the stage");
         };
+
         let travelling = mem::take(&mut cx.travelling);
         let ticket = Ticket::of(travelling.get());
         if ticket.as_ref().is_some_and(|ticket| !ticket.start()) {
             let reason = DeadLetterReason::Stale;
             return guest::discard(cx.system(), || cx.path(), msg, travelling, reason);
         }
+
+        // The address is created only if the handler asks for its context.
         let recipe = &*self.recipe;
         let address = OnceLock::new();
         let handled = {
@@ -226,6 +229,7 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
                 context: None,
                 background: &mut cx.background,
             };
+
             let actor = light.actor.get_mut();
             let actor = actor.unwrap_or_else(PoisonError::into_inner);
             let handling = async move {
@@ -234,6 +238,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             };
             supervise(entity, guest, &address, handling).await
         };
+
+        // An address that is still in use needs a task to serve its mailbox.
         let address = address.into_inner().and_then(if_used);
         let (reason, cause) = match handled {
             Ok(heap_bytes) => {
@@ -248,6 +254,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             Err(reason) if ticket.is_some() => (reason, Cause::Reminder),
             Err(reason) => (reason, Cause::Handler),
         };
+
+        // The box keeps the state of a restart out of the future of every message.
         Box::pin(self.restart(reason, cause, address, cx)).await;
     }
 
@@ -266,14 +274,17 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         cx: &mut EntityContext<Self>,
     ) {
         let (mut actor, mut lineage) = self.take_light().into_parts();
-        let mut is_of_storage = is_outage(&reason);
+        let mut is_storage_error = is_outage(&reason);
         if matches!(reason, ExitReason::Failed(_)) {
-            is_of_storage |= self.recipe.driver().has_store_failed(&actor);
+            is_storage_error |= self.recipe.driver().has_store_failed(&actor);
             self.recipe.driver().stop(&mut actor).await;
         }
         let path = cx.path();
         contain::drop_value(&|| path.clone(), actor);
-        if is_of_storage && address.is_none() {
+
+        // If the address is unused, nothing has to outlive this incarnation, and the next message
+        // can activate the entity again.
+        if is_storage_error && address.is_none() {
             tracing::debug!(%path, %reason, "passivating an entity after a storage error");
             return cx.stop();
         }
@@ -281,9 +292,11 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             restarter::log_failure(&path, &reason, Recovery::Restart);
             return cx.stop();
         }
+
         let restarts = lineage.restarts();
         let mut recovery = restarter::decide(&mut restarts.failures, &reason, cause);
         restarter::log_failure(&path, &reason, recovery);
+
         if address.is_none() && recovery == Recovery::Restart {
             restarts.count = restarts.count.saturating_add(1);
             restarts.last_exit = Some(reason);
@@ -296,6 +309,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             restarter::log_failure(&path, &reason, recovery);
             address = Some(next);
         }
+
+        // The restart has to wait, is not allowed, or has to keep an address. A task takes over.
         let address = address.unwrap_or_else(|| lineage.address(&cx.entities, &cx.key));
         address.exited(reason.clone());
         let resumed = Resumed::Failed(reason, recovery);
@@ -374,6 +389,8 @@ async fn incarnate<K: Key, A: Actor>(
         context: None,
         background: &mut cx.background,
     };
+
+    // The factory is called inside the future, so that `supervise` also catches its panic.
     let starting = async move {
         let making = (recipe.make)(key.clone(), token, init);
         let mut actor = making.await.map_err(Into::into)?;
@@ -381,6 +398,7 @@ async fn incarnate<K: Key, A: Actor>(
         let heap_bytes = recipe.heap_bytes(&actor);
         Ok((actor, heap_bytes))
     };
+
     let entity = guest::current();
     let guest = Guest::new(entity, &Travelling::default());
     let started = supervise(entity, guest, &address, starting).await;
@@ -406,6 +424,7 @@ async fn supervise<M: Send, T>(
         })
         .await
     }));
+
     let is_killed = || address.get().is_some_and(DetachedAddress::is_killed);
     poll_fn(|cx| {
         if !is_killed() {
@@ -414,6 +433,8 @@ async fn supervise<M: Send, T>(
                 Poll::Ready(Err(panic)) => return Poll::Ready(Err(ExitReason::Panicked(panic))),
                 Poll::Pending => {}
             }
+
+            // The second check finds a kill that came before the waker was registered.
             if let Some(address) = address.get() {
                 address.register(cx.waker());
             }
@@ -421,6 +442,7 @@ async fn supervise<M: Send, T>(
                 return Poll::Pending;
             }
         }
+
         guest.cut_off(work.as_mut());
         Poll::Ready(Err(ExitReason::Killed))
     })

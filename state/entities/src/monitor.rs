@@ -101,16 +101,19 @@ fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
     let counter = |name: &'static str, help, of: fn(&HostMetrics) -> u64| {
         MetricFamily::counter(name, help).sample([kind()], sum(of))
     };
+
     let mut ended =
         MetricFamily::counter("entities_ended_total", "Entities that stopped, by reason.");
     for (at, reason) in HostMetrics::REASONS.into_iter().enumerate() {
         let count = inner.sum(&|metrics| metrics.ended(at));
         ended.push([kind(), ("reason", reason.into())], count as f64);
     }
+
     let latency = |name: &'static str, help, quantile| {
         let seconds = inner.latency().quantile(quantile).as_secs_f64();
         MetricFamily::gauge(name, help).sample([kind()], seconds)
     };
+
     vec![
         gauge("entities_awake", "Active entities.", |f| f.awake.get()),
         gauge(
@@ -169,13 +172,14 @@ fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
 fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
     let path = format!("entities/{}", inner.kind());
     let weak = Arc::downgrade(inner);
-    let known = move || {
+    let upgrade = move || {
         let inner = weak.upgrade();
         inner.ok_or_else(|| Failure::msg("the entity type no longer exists"))
     };
-    let weak = known.clone();
+
+    let upgrade_for_show = upgrade.clone();
     let show = move |_| {
-        let inner = weak();
+        let inner = upgrade_for_show();
         async move {
             let inner = inner?;
             let mut text = summary(&*inner);
@@ -188,10 +192,11 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
             Ok(text)
         }
     };
+
     // For the dashboard: one line for each hot key, with its percentage before a tab.
-    let weak = known.clone();
+    let upgrade_for_overview = upgrade.clone();
     let overview = move |_| {
-        let inner = weak();
+        let inner = upgrade_for_overview();
         async move {
             let busiest = inner?.busiest().await;
             let lines = busiest.iter().take(5).map(|busy| {
@@ -201,8 +206,9 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
             Ok(lines.collect())
         }
     };
+
     let find = move |order: ActionOrder| {
-        let inner = known();
+        let inner = upgrade();
         async move {
             let inner = inner?;
             let location = inner.clone().locate(&order.value).await;
@@ -213,6 +219,7 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
             Ok(location.to_string())
         }
     };
+
     let shows = "Shows the number and state of the active entities. Changes nothing.";
     let finds = "Shows the location and state of the entity with a key. Changes nothing.";
     vec![

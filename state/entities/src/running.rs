@@ -108,6 +108,7 @@ impl<M: Send + 'static> Running<M> {
         let key = cx.key.clone();
         let hash = key::hash(&cx.key);
         let activity = Arc::new(Activity::new(entities.guest(hash)));
+
         let on_self_stop = move || {
             if let Some(host) = entities.inner.shared_host(hash).host.get() {
                 let stopped = Control::ActorStopped(hash, key.clone());
@@ -115,6 +116,7 @@ impl<M: Send + 'static> Running<M> {
                 let _ = host.try_tell(HostMessage::control(stopped));
             }
         };
+
         let system = cx.system().clone();
         let host = address.handle();
         let restarter = Restarter::new(
@@ -125,6 +127,7 @@ impl<M: Send + 'static> Running<M> {
             failures,
             on_self_stop,
         );
+
         Self {
             actor: address.reference(),
             host: address.handle(),
@@ -148,6 +151,7 @@ impl<M: Send + 'static> Running<M> {
             activity: activity.clone(),
             memory_of,
         });
+
         let recipe = recipe.clone();
         let key = cx.key.clone();
         let token = cx.token;
@@ -163,6 +167,7 @@ impl<M: Send + 'static> Running<M> {
                 }))
             }
         };
+
         address.spawn(running, factory, self.restarter.clone());
     }
 
@@ -178,6 +183,7 @@ impl<M: Send + 'static> Running<M> {
         let travelling = mem::take(&mut cx.travelling);
         let can_move = cx.entities.inner.remote.is_some();
         let queued = || self.restarter.message_queued();
+
         // The host reads the memory use when this returns.
         let told = if can_move || reports_memory {
             let activity = &self.activity;
@@ -189,6 +195,7 @@ impl<M: Send + 'static> Running<M> {
             };
             told.map(|()| queued())
         };
+
         match told {
             Ok(()) => {
                 // The host ignores the actor's notice while this handler is waiting.

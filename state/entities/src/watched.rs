@@ -84,24 +84,26 @@ impl Activity {
     ) -> Result<(), TellError<M>> {
         let context = travelling.get().map(MessageContext::once_more);
         let ticket = Ticket::of(travelling.get());
-        let (settles, settled) = oneshot::channel::<()>();
+        let (on_settled, settled) = oneshot::channel::<()>();
         let mut receipt = Receipt::new(move |is_handled| {
             if is_handled {
                 travelling.handled();
             } else {
                 drop(travelling);
             }
-            drop(settles);
+            drop(on_settled);
         });
         if let Some(ticket) = ticket {
             receipt = receipt.tagged(ticket);
         }
+
         // The receipt alone may come too late: that of a stashed message waits with the message,
         // and that of a persistent actor waits for its events.
         let returned = pin!(self.returned.notified());
         let context = context.unwrap_or_default().with_receipt(receipt);
         actor.tell_with(message, context).await?;
         queued();
+
         select(settled, returned).await;
         Ok(())
     }

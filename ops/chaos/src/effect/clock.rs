@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use treewarden_base::clock::{self, Off};
 
-use super::{Effect, Felt, Plan};
+use super::{Effect, EffectCounter, Plan};
 use crate::fields::in_words;
 
 /// How often to check whether the clock was read.
@@ -15,7 +15,7 @@ const LOOK: Duration = Duration::from_millis(100);
 
 struct Wrong {
     off: Off,
-    felt: Felt,
+    felt: EffectCounter,
     noted: u64,
 }
 

@@ -7,7 +7,7 @@ use std::{
 
 use treewarden_runtime::{System, injection::WeakSystem};
 
-use super::{Done, Effect, Felt, Plan, common_path, in_words, targets};
+use super::{Done, Effect, EffectCounter, Plan, common_path, in_words, targets};
 use crate::{
     keeper::Shared,
     order::{Children, Order},
@@ -20,7 +20,7 @@ pub(super) struct Crashes {
     children: Children,
     every: Option<Duration>,
     next: Option<Instant>,
-    felt: Felt,
+    felt: EffectCounter,
 }
 
 impl Crashes {
@@ -37,7 +37,7 @@ impl Crashes {
             children,
             every,
             next: None,
-            felt: Felt::default(),
+            felt: EffectCounter::default(),
         }
     }
 

@@ -9,8 +9,8 @@ use std::{
 
 use treewarden_base::sync::MutexExt;
 
-use super::{Effect, Felt, Plan};
-use crate::order::DiskHarm;
+use super::{Effect, EffectCounter, Plan};
+use crate::order::DiskEffect;
 
 /// The disks that faults can target, by the names under which the program registered them.
 #[derive(Default)]
@@ -19,7 +19,7 @@ pub(crate) struct Disks(Mutex<BTreeMap<String, Arc<Disk>>>);
 /// The fault state of one disk.
 #[derive(Default)]
 pub(crate) struct Disk {
-    harm: Mutex<Option<(DiskHarm, Felt)>>,
+    harm: Mutex<Option<(DiskEffect, EffectCounter)>>,
     changed: Condvar,
 }
 
@@ -38,7 +38,7 @@ impl Disks {
         disks.entry(name.to_owned()).or_default().clone()
     }
 
-    pub(crate) fn plan(&self, name: &str, harm: DiskHarm) -> Result<Plan, String> {
+    pub(crate) fn plan(&self, name: &str, harm: DiskEffect) -> Result<Plan, String> {
         let disks = self.0.locked();
         let Some(disk) = disks.get(name).cloned() else {
             let known: Vec<_> = disks.keys().map(String::as_str).collect();
@@ -52,9 +52,9 @@ impl Disks {
             return Err(format!("a fault is already active on the disk {name:?}"));
         }
         let text = match harm {
-            DiskHarm::Slow(_) => "slows down the disk",
-            DiskHarm::Full => "fills the disk",
-            DiskHarm::Fails => "breaks the disk",
+            DiskEffect::Slow(_) => "slows down the disk",
+            DiskEffect::Full => "fills the disk",
+            DiskEffect::Fails => "breaks the disk",
         };
         let text = format!("{text} {name:?}; reads still work");
         Ok(Plan::new(format!("disk/{name}"), text, move |felt| {
@@ -74,9 +74,9 @@ impl Disk {
             Some((harm, felt)) => {
                 felt.note();
                 match harm {
-                    DiskHarm::Full => return Err(DiskRefusal::Full),
-                    DiskHarm::Fails => return Err(DiskRefusal::Failed),
-                    DiskHarm::Slow(by) => *by,
+                    DiskEffect::Full => return Err(DiskRefusal::Full),
+                    DiskEffect::Fails => return Err(DiskRefusal::Failed),
+                    DiskEffect::Slow(by) => *by,
                 }
             }
         };

@@ -3,7 +3,7 @@
 
 use crate::{
     effect::Plan,
-    order::{LinkHarm, Way},
+    order::{LinkEffect, Way},
 };
 
 /// Without the feature `cluster` there are no links.
@@ -13,7 +13,7 @@ pub(crate) struct Links(());
 
 #[cfg(not(feature = "cluster"))]
 impl Links {
-    pub(crate) fn plan(&self, _: &str, _: Way, _: LinkHarm) -> Result<Plan, String> {
+    pub(crate) fn plan(&self, _: &str, _: Way, _: LinkEffect) -> Result<Plan, String> {
         Err("this program was built without the feature `cluster`".into())
     }
 }
@@ -35,7 +35,7 @@ mod gated {
         transport::{Direction, Gate, Impairment},
     };
 
-    use super::{LinkHarm, Plan, Way};
+    use super::{LinkEffect, Plan, Way};
     use crate::effect::Effect;
 
     type Members = dyn Fn() -> Vec<(String, Vec<SocketAddr>)> + Send + Sync;
@@ -69,17 +69,23 @@ mod gated {
             *self.0.members.locked() = Some(Arc::new(node.whereabouts()));
         }
 
-        pub(crate) fn plan(&self, member: &str, way: Way, harm: LinkHarm) -> Result<Plan, String> {
+        pub(crate) fn plan(
+            &self,
+            member: &str,
+            way: Way,
+            harm: LinkEffect,
+        ) -> Result<Plan, String> {
             let members = self.0.members.locked().clone();
             let members = members.ok_or(
                 "no node can be cut off: give its settings to `Chaos::gated` before it starts, and the node to `Chaos::node`",
             )?;
+
             let all = members();
             let names: Vec<_> = all.iter().map(|(name, _)| name.clone()).collect();
-            let meant = all
+            let selected = all
                 .into_iter()
                 .filter(|(name, _)| member == "*" || name == member);
-            let addrs: Vec<SocketAddr> = meant.flat_map(|(_, addrs)| addrs).collect();
+            let addrs: Vec<SocketAddr> = selected.flat_map(|(_, addrs)| addrs).collect();
             if addrs.is_empty() {
                 let known = match names.len() {
                     0 => "there is none".into(),
@@ -87,6 +93,7 @@ mod gated {
                 };
                 return Err(format!("there is no other member {member:?}; {known}"));
             }
+
             let (text, impairment) = described(harm);
             let whom = match member {
                 "*" => format!("all others ({})", names.join(", ")),
@@ -102,6 +109,7 @@ mod gated {
                 "*" => "node".into(),
                 _ => format!("member/{member}"),
             };
+
             Ok(Plan::new(path, format!("{text} {whom}"), move |felt| {
                 let fault = links.next();
                 let wishes = addrs.iter().flat_map(|addr| {
@@ -114,6 +122,7 @@ mod gated {
                 });
                 links.0.wanted.locked().extend(wishes);
                 links.apply(&addrs);
+
                 felt.note();
                 Ok(Box::new(Held {
                     links,
@@ -145,18 +154,18 @@ mod gated {
         }
     }
 
-    fn described(harm: LinkHarm) -> (&'static str, Impairment) {
+    fn described(harm: LinkEffect) -> (&'static str, Impairment) {
         let nothing = Impairment::default();
         match harm {
-            LinkHarm::Cut => (
+            LinkEffect::Cut => (
                 "cuts this node off from",
                 Impairment {
                     is_cut: true,
                     ..nothing
                 },
             ),
-            LinkHarm::Lag(delay) => ("delays traffic to", Impairment { delay, ..nothing }),
-            LinkHarm::Throttle(rate) => (
+            LinkEffect::Lag(delay) => ("delays traffic to", Impairment { delay, ..nothing }),
+            LinkEffect::Throttle(rate) => (
                 "throttles links to",
                 Impairment {
                     bytes_per_second: Some(rate),

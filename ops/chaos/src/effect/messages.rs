@@ -21,10 +21,10 @@ use treewarden_runtime::{
     injection::{Fate, Injecting, Injector},
 };
 
-use super::{Effect, Felt, Plan, common_path, in_words};
+use super::{Effect, EffectCounter, Plan, common_path, in_words};
 use crate::{
     keeper::Shared,
-    order::{Children, Harm, Which},
+    order::{Children, MessageEffect, Which},
 };
 
 /// The maximum number of lost messages that are kept until the fault ends, so that their asks stay
@@ -38,11 +38,11 @@ pub(crate) struct Messages(RwLock<HashMap<Arc<str>, Vec<Arc<MessageFault>>>>);
 /// A fault that affects the messages of some actors.
 pub(crate) struct MessageFault {
     which: Which,
-    harm: Harm,
+    harm: MessageEffect,
     seed: u64,
     /// The number of messages that matched.
     fitted: AtomicU64,
-    felt: Felt,
+    felt: EffectCounter,
     /// Closed when the fault is over.
     over: watch::Receiver<()>,
     /// The sender of `over`. Dropping it closes the channel.
@@ -51,14 +51,14 @@ pub(crate) struct MessageFault {
 }
 
 impl MessageFault {
-    pub(super) fn new(which: Which, harm: Harm, seed: u64) -> Self {
+    pub(super) fn new(which: Which, harm: MessageEffect, seed: u64) -> Self {
         let (open, over) = watch::channel(());
         Self {
             which,
             harm,
             seed,
             fitted: AtomicU64::new(0),
-            felt: Felt::default(),
+            felt: EffectCounter::default(),
             over,
             open: Mutex::new(Some(open)),
             kept: Mutex::default(),
@@ -92,14 +92,14 @@ impl MessageFault {
     async fn happens(&self) -> Fate {
         self.felt.note();
         match self.harm {
-            Harm::Hang => self.is_over().await,
-            Harm::Slow(by) => tokio::select! {
+            MessageEffect::Hang => self.is_over().await,
+            MessageEffect::Slow(by) => tokio::select! {
                 () = tokio::time::sleep(by) => {}
                 () = self.is_over() => {}
             },
-            Harm::Fail => return Fate::Dropped,
-            Harm::Lose => return Fate::Lost,
-            Harm::Panic => {
+            MessageEffect::Fail => return Fate::Dropped,
+            MessageEffect::Lose => return Fate::Lost,
+            MessageEffect::Panic => {
                 return Fate::Panics("injected fault; see the events".into());
             }
         }
@@ -170,7 +170,7 @@ impl Injector for Hook {
 
     fn keep(&self, path: &str, message: Box<dyn Any + Send>) {
         let faults = self.0.messages.of(path).into_iter();
-        let mut losing = faults.filter(|fault| fault.harm == Harm::Lose);
+        let mut losing = faults.filter(|fault| fault.harm == MessageEffect::Lose);
         if let Some(fault) = losing.next() {
             let mut kept = fault.kept.locked();
             if kept.len() < KEPT_MAX {
@@ -201,14 +201,16 @@ pub(super) fn plan(
             host.ok_or_else(|| format!("{path} is not an actor; only `crash` can affect it"))?;
         hosts.push((path.clone(), host));
     }
+
     let verb = match fault.harm {
-        Harm::Hang => "hangs",
-        Harm::Slow(_) => "slows down",
-        Harm::Fail => "refuses messages of",
-        Harm::Lose => "loses messages of",
-        Harm::Panic => "panics in",
+        MessageEffect::Hang => "hangs",
+        MessageEffect::Slow(_) => "slows down",
+        MessageEffect::Fail => "refuses messages of",
+        MessageEffect::Lose => "loses messages of",
+        MessageEffect::Panic => "panics in",
     };
     let text = format!("{verb} {}", in_words(&paths));
+
     let shared = shared.clone();
     Ok(Plan::new(
         common_path(children, &paths),

@@ -56,13 +56,13 @@ impl Effect for Done {}
 
 /// Counts how often a fault had an effect. An experiment without effects is inconclusive.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Felt {
+pub(crate) struct EffectCounter {
     own: Arc<AtomicU64>,
     /// The counter that all faults of this kind share.
     of_kind: Arc<AtomicU64>,
 }
 
-impl Felt {
+impl EffectCounter {
     pub(crate) fn of_kind(of_kind: Arc<AtomicU64>) -> Self {
         Self {
             own: Arc::default(),
@@ -84,7 +84,7 @@ impl Felt {
     }
 }
 
-type Start = Box<dyn FnOnce(Felt) -> Result<Box<dyn Effect>, String> + Send>;
+type Start = Box<dyn FnOnce(EffectCounter) -> Result<Box<dyn Effect>, String> + Send>;
 
 /// A fault that has been validated, and is ready to start.
 pub(crate) struct Plan {
@@ -100,7 +100,7 @@ impl Plan {
     fn new(
         path: impl Into<Arc<str>>,
         text: impl Into<String>,
-        start: impl FnOnce(Felt) -> Result<Box<dyn Effect>, String> + Send + 'static,
+        start: impl FnOnce(EffectCounter) -> Result<Box<dyn Effect>, String> + Send + 'static,
     ) -> Self {
         Self {
             path: path.into(),
@@ -110,7 +110,7 @@ impl Plan {
     }
 
     /// Injects the fault. An error includes the remedy, and leaves no effect behind.
-    pub(crate) fn start(self, felt: Felt) -> Result<Box<dyn Effect>, String> {
+    pub(crate) fn start(self, felt: EffectCounter) -> Result<Box<dyn Effect>, String> {
         (self.start)(felt)
     }
 }

@@ -12,7 +12,7 @@ use super::{Endpoint, Experiment, GameDay, On, Planned, Steady, condition::Condi
 use crate::{
     client::{ADDR, Address, AddressError},
     fields::{FieldError, Fields},
-    order::{Fault, LinkHarm, Order, Way},
+    order::{Fault, LinkEffect, Order, Way},
     window::{FORM, Window},
 };
 
@@ -77,6 +77,7 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
             addr: ADDR.into(),
         }],
     };
+
     let mut experiment = Experiment {
         name: top.text("name")?.unwrap_or_else(|| name.to_owned()),
         seed: top.number("seed", 0, u64::MAX)?.unwrap_or(1),
@@ -91,6 +92,7 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
         well_again_within: Duration::from_secs(30),
         day: game_day(top.table("day")?, top.tables("hint")?)?,
     };
+
     for mut fields in top.tables("steady")? {
         experiment.steady.push(Steady {
             condition: Condition::read(&mut fields)?,
@@ -98,14 +100,17 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
         });
         fields.end()?;
     }
+
     for fields in top.tables("fault")? {
         let planned = faults(fields, &experiment.nodes)?;
         experiment.faults.extend(planned);
     }
+
     for mut fields in top.tables("abort")? {
         experiment.aborts.push(Condition::read(&mut fields)?);
         fields.end()?;
     }
+
     if let Some(mut fields) = top.table("expect")? {
         experiment.events = fields.list("events")?;
         if let Some(time) = fields.time("well_again_within")? {
@@ -113,6 +118,8 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
         }
         fields.end()?;
     }
+
+    // Unknown fields are reported first, because a misspelled table also looks like a missing one.
     top.end()?;
     if experiment.steady.is_empty() {
         let why =
@@ -128,8 +135,8 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
 
 /// Reads the game day. Hints without a story are an error.
 fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, FieldError> {
-    let mut told = Vec::new();
-    let mut first = None;
+    let mut timed_hints = Vec::new();
+    let mut error_without_day = None;
     for mut fields in hints {
         let at = fields.time("at")?;
         let at = at.ok_or_else(|| {
@@ -140,14 +147,17 @@ fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, 
         })?;
         let text = fields.text("text")?;
         let text = text.ok_or_else(|| fields.wrong("text", "it is missing; write the hint"))?;
-        first.get_or_insert_with(|| fields.wrong("", "hints need a [day] with a story"));
+        error_without_day
+            .get_or_insert_with(|| fields.wrong("", "hints need a [day] with a story"));
         fields.end()?;
-        told.push((at, text));
+        timed_hints.push((at, text));
     }
-    told.sort();
+    timed_hints.sort();
+
     let Some(mut fields) = day else {
-        return first.map_or(Ok(None), Err);
+        return error_without_day.map_or(Ok(None), Err);
     };
+
     let story = fields.text("story")?;
     let day = GameDay {
         story: story.ok_or_else(|| {
@@ -158,7 +168,7 @@ fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, 
         })?,
         roles: fields.list("roles")?,
         solution: fields.text("solution")?.unwrap_or_default(),
-        hints: told,
+        hints: timed_hints,
     };
     fields.end()?;
     Ok(Some(day))
@@ -188,6 +198,7 @@ fn places(fields: Fields) -> Result<Vec<Endpoint>, FieldError> {
 fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldError> {
     let at = fields.time("at")?.unwrap_or_default();
     let on = on(&mut fields, nodes)?;
+
     let is_isolation =
         fields.read("kind", "a string", |kind| Some(kind == "isolate"))? == Some(true);
     if !is_isolation {
@@ -198,23 +209,27 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
         fields.end()?;
         return Ok(vec![Planned { at, order, on }]);
     }
+
     let On::These(cut) = &on else {
         return Err(fields.wrong("on", "name the node to isolate"));
     };
     let lasts = fields.time("for")?.filter(|time| !time.is_zero());
     let lasts = lasts.ok_or_else(|| fields.wrong("for", "set its duration, such as 20s"))?;
     fields.end()?;
+
     let order = |member: &str| Order {
         fault: Fault::Link {
             member: member.into(),
             way: Way::Both,
-            harm: LinkHarm::Cut,
+            harm: LinkEffect::Cut,
         },
         lasts,
         may_hit_last: false,
         seed: 0,
         run: None,
     };
+
+    // An isolated node cuts all of its links. Every other node cuts those to the isolated ones.
     let mut planned = Vec::new();
     for number in 0..nodes.len() {
         let on = On::These(vec![number]);

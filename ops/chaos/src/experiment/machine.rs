@@ -191,6 +191,8 @@ impl Machine {
         if let Some(failed) = self.failed(now, seen, true) {
             return failed;
         }
+
+        // The steady state must hold without interruption, and only time after the faults counts.
         let Some(since) = self.well_since else {
             self.well_at = None;
             return Vec::new();
@@ -200,12 +202,15 @@ impl Machine {
         if now - well_at < self.terms.after {
             return Vec::new();
         }
+
+        // It proves nothing unless every fault had an effect and every expected event was seen.
         let unfelt = self.felt.iter().position(|felt| !felt);
         let is_missing = unfelt.is_some() || !self.events_missing.is_empty();
         if is_missing && now - over_at < self.terms.well_again_within {
             // The effects of a fault may be delayed.
             return Vec::new();
         }
+
         let verdict = match (self.events_missing.first(), unfelt) {
             (Some(event), _) => Conclusion::Inconclusive(format!(
                 "the steady state held, but the event {event} was expected and never seen: the fault had no effect"

@@ -126,7 +126,8 @@ impl Spread {
             min: value,
             max: value,
         });
-        (known.min, known.max) = (known.min.min(value), known.max.max(value));
+        known.min = known.min.min(value);
+        known.max = known.max.max(value);
     }
 }
 

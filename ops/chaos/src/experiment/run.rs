@@ -184,8 +184,11 @@ impl<'e> Run<'e> {
     fn begin(experiment: &'e Experiment, by: &str) -> Result<Self, RunError> {
         let mut evaluator = Evaluator::new(Vec::new(), Needs::Cluster).keep(RANGE_MAX);
         let mut histories = Vec::new();
+
+        // Every node must allow faults and have none active. A node without the metric has faults
+        // disabled.
         for place in &experiment.nodes {
-            let mut looks = 0;
+            let mut retries = 0;
             loop {
                 let now = SystemTime::now();
                 let looked = place.look(None).map_err(|why| away(place, why))?;
@@ -195,6 +198,7 @@ impl<'e> Run<'e> {
                     .iter()
                     .filter(|(labels, _)| labels.get("instance") == Some(&place.name));
                 let here: Vec<f64> = here.map(|(_, active)| *active).collect();
+
                 let node = place.name.clone();
                 if here.is_empty() {
                     return Err(RunError::Off { node });
@@ -205,14 +209,16 @@ impl<'e> Run<'e> {
                     histories.push(history);
                     break;
                 }
-                if looks == LOOKS_MAX {
+
+                if retries == LOOKS_MAX {
                     return Err(RunError::Busy { node });
                 }
                 // Metrics are cached for a second, so the fault may have ended already.
-                looks += 1;
+                retries += 1;
                 thread::sleep(EVERY);
             }
         }
+
         let now = SystemTime::now();
         let steady = experiment.steady.iter();
         let measure = |steady: &super::Steady| MeasureReport {
@@ -223,6 +229,7 @@ impl<'e> Run<'e> {
             during: None,
             after: None,
         };
+
         Ok(Self {
             by: by.into(),
             id: format!("{:016x}", fresh_seed()),
@@ -247,6 +254,7 @@ impl<'e> Run<'e> {
     fn look(&mut self, tell: &mut dyn FnMut(&str)) {
         let run = (self.machine.phase == Phase::During).then_some(&*self.id);
         let nodes = &self.experiment.nodes;
+
         // The nodes are polled in parallel, so that a paused one does not delay the others.
         let looked: Vec<Result<Looked, String>> = thread::scope(|scope| {
             let looks: Vec<_> = nodes
@@ -258,6 +266,7 @@ impl<'e> Run<'e> {
                 .map(|look| look.unwrap_or_else(|_| Err("the request panicked".into())))
                 .collect()
         });
+
         let now = SystemTime::now();
         let at = self.begun.elapsed();
         let mut seen = Seen::default();
@@ -267,6 +276,7 @@ impl<'e> Run<'e> {
         // The evaluator has no rules, so this only removes old samples.
         self.evaluator.evaluate(now);
         self.measure(now, &mut seen);
+
         let before = self.machine.phase;
         let commands = self.machine.look(at, &seen);
         self.obey(commands, now, at, tell);
@@ -281,6 +291,7 @@ impl<'e> Run<'e> {
                 Phase::Before | Phase::During => {}
             }
         }
+
         self.hint(at, tell);
     }
 
@@ -346,11 +357,15 @@ impl<'e> Run<'e> {
                 Spread::add(into, value);
             }
         }
+
         // Unlike a steady-state condition, an abort condition triggers when it holds.
         seen.abort = self.experiment.aborts.iter().find_map(|abort| {
             let value = abort.met(&self.evaluator, now)?;
             Some(format!("{} was {}", abort.name, rounded(value)))
         });
+
+        // The counters are cumulative, so a fault had an effect if one of its kind has risen since
+        // the fault began.
         let felt = felt(&self.evaluator, now);
         let faults = self.felt_before.iter().enumerate();
         seen.felt = faults
@@ -445,6 +460,7 @@ impl<'e> Run<'e> {
             well_at,
             ..
         } = self.machine;
+
         let between = |from: Option<Duration>, to: Option<Duration>| {
             let (from, to) = from.zip(to)?;
             Some(to.saturating_sub(from))
@@ -453,6 +469,7 @@ impl<'e> Run<'e> {
         let expected = expected.map(|kind| (kind.clone(), self.events_seen.contains(kind)));
         let nodes = self.experiment.nodes.iter();
         let day = self.experiment.day.clone().unwrap_or_default();
+
         Report {
             story: day.story,
             roles: day.roles,

@@ -40,17 +40,17 @@ pub(crate) enum Fault {
     Messages {
         children: Children,
         which: Which,
-        harm: Harm,
+        harm: MessageEffect,
     },
     /// The traffic between this node and another one is impaired.
     Link {
         /// The name of the other member, or `*` for all other members.
         member: String,
         way: Way,
-        harm: LinkHarm,
+        harm: LinkEffect,
     },
     /// A disk is slow, full or broken.
-    Disk { name: String, harm: DiskHarm },
+    Disk { name: String, harm: DiskEffect },
     /// A circuit breaker is forced open.
     Breaker { name: String },
     /// A custom fault that the program has registered.
@@ -90,7 +90,7 @@ pub(crate) struct Which {
 
 /// The effect on a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Harm {
+pub(crate) enum MessageEffect {
     /// Its handler hangs until the fault ends.
     Hang,
     /// It is delayed.
@@ -118,7 +118,7 @@ impl Way {
 
 /// The effect on the traffic between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum LinkHarm {
+pub(crate) enum LinkEffect {
     /// All traffic is blocked.
     Cut,
     /// The traffic is delayed.
@@ -129,7 +129,7 @@ pub(crate) enum LinkHarm {
 
 /// The effect on a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum DiskHarm {
+pub(crate) enum DiskEffect {
     /// Each write and each sync takes longer.
     Slow(Duration),
     /// The disk is full.
@@ -171,21 +171,21 @@ impl Fault {
         match self {
             Self::Crash { .. } => "crash",
             Self::Messages { harm, .. } => match harm {
-                Harm::Hang => "hang",
-                Harm::Slow(_) => "slow",
-                Harm::Fail => "fail",
-                Harm::Lose => "lose",
-                Harm::Panic => "panic",
+                MessageEffect::Hang => "hang",
+                MessageEffect::Slow(_) => "slow",
+                MessageEffect::Fail => "fail",
+                MessageEffect::Lose => "lose",
+                MessageEffect::Panic => "panic",
             },
             Self::Link { harm, .. } => match harm {
-                LinkHarm::Cut => "cut",
-                LinkHarm::Lag(_) => "lag",
-                LinkHarm::Throttle(_) => "throttle",
+                LinkEffect::Cut => "cut",
+                LinkEffect::Lag(_) => "lag",
+                LinkEffect::Throttle(_) => "throttle",
             },
             Self::Disk { harm, .. } => match harm {
-                DiskHarm::Slow(_) => "disk-slow",
-                DiskHarm::Full => "disk-full",
-                DiskHarm::Fails => "disk-fails",
+                DiskEffect::Slow(_) => "disk-slow",
+                DiskEffect::Full => "disk-full",
+                DiskEffect::Fails => "disk-fails",
             },
             Self::Breaker { .. } => "breaker",
             Self::Own { .. } => "own",

@@ -2,7 +2,7 @@
 
 use std::{str::FromStr, time::Duration};
 
-use super::{Children, DiskHarm, Fault, Harm, KINDS, LinkHarm, Order, Way, Which};
+use super::{Children, DiskEffect, Fault, KINDS, LinkEffect, MessageEffect, Order, Way, Which};
 use crate::{
     fields::{FieldError, Fields},
     pattern::Pattern,
@@ -35,12 +35,13 @@ impl Order {
             kinds.into_iter().find(is_it)
         })?;
         let fault = fault(kind, fields)?;
-        let is_short = match &fault {
+
+        let is_instant = match &fault {
             Fault::Crash { every, .. } => every.is_none(),
             Fault::Kill => true,
             _ => false,
         };
-        let lasts = match (fields.time("for")?, is_short) {
+        let lasts = match (fields.time("for")?, is_instant) {
             (Some(time), false) if !time.is_zero() => time,
             (None, true) => Duration::ZERO,
             (Some(_), true) => {
@@ -54,6 +55,7 @@ impl Order {
                 return Err(fields.wrong("for", "set its duration, such as 60s"));
             }
         };
+
         Ok(Self {
             fault,
             lasts,
@@ -65,75 +67,43 @@ impl Order {
 }
 
 fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
-    let harm = match kind {
-        "crash" => {
-            return Ok(Fault::Crash {
-                children: children(fields)?,
-                every: every(fields)?,
-            });
-        }
-        "cut" | "lag" | "throttle" => return link(kind, fields),
-        "disk-slow" | "disk-full" | "disk-fails" => {
-            let harm = match kind {
-                "disk-full" => DiskHarm::Full,
-                "disk-fails" => DiskHarm::Fails,
-                _ => DiskHarm::Slow(by(fields, "each write")?),
-            };
-            let name = fields.text("name")?;
-            let missing = || {
-                fields.wrong(
-                    "name",
-                    "it is missing; give the name under which the program registered it",
-                )
-            };
-            return Ok(Fault::Disk {
-                name: name.ok_or_else(missing)?,
-                harm,
-            });
-        }
-        "breaker" | "own" => {
-            let name = fields.text("name")?;
-            let missing = || {
-                fields.wrong(
-                    "name",
-                    "it is missing; give the name under which the program registered it",
-                )
-            };
-            let name = name.ok_or_else(missing)?;
-            return Ok(match kind {
-                "own" => Fault::Own { name },
-                _ => Fault::Breaker { name },
-            });
-        }
-        "clock" => return clock(fields),
+    match kind {
+        "crash" => Ok(Fault::Crash {
+            children: children(fields)?,
+            every: every(fields)?,
+        }),
+        "cut" | "lag" | "throttle" => link(kind, fields),
+        "disk-slow" | "disk-full" | "disk-fails" => disk(kind, fields),
+        "breaker" => registered_name(fields).map(|name| Fault::Breaker { name }),
+        "own" => registered_name(fields).map(|name| Fault::Own { name }),
+
+        "clock" => clock(fields),
         "cpu" => {
             let threads = fields.number("threads", 1, THREADS_MAX)?.unwrap_or(1);
-            return Ok(Fault::Cpu { threads });
+            Ok(Fault::Cpu { threads })
         }
         "workers" => {
             let threads = fields.number("threads", 1, THREADS_MAX)?.unwrap_or(1);
-            return Ok(Fault::Workers { threads });
+            Ok(Fault::Workers { threads })
         }
-        "memory" => {
-            let mebibytes = fields.number("mebibytes", 1, MEBIBYTES_MAX)?;
-            let missing = || {
-                fields.wrong(
-                    "mebibytes",
-                    "it is missing; set how much memory to take, such as 512",
-                )
-            };
-            return Ok(Fault::Memory {
-                mebibytes: mebibytes.ok_or_else(missing)?,
-            });
-        }
-        "pause" => return Ok(Fault::Pause),
-        "kill" => return Ok(Fault::Kill),
-        "hang" => Harm::Hang,
-        "fail" => Harm::Fail,
-        "lose" => Harm::Lose,
-        "panic" => Harm::Panic,
-        _ => Harm::Slow(by(fields, "each message")?),
+        "memory" => memory(fields),
+        "pause" => Ok(Fault::Pause),
+        "kill" => Ok(Fault::Kill),
+
+        // The caller has checked the kind against `KINDS`, so only faults of messages remain.
+        _ => messages(kind, fields),
+    }
+}
+
+fn messages(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
+    let harm = match kind {
+        "hang" => MessageEffect::Hang,
+        "fail" => MessageEffect::Fail,
+        "lose" => MessageEffect::Lose,
+        "panic" => MessageEffect::Panic,
+        _ => MessageEffect::Slow(by(fields, "each message")?),
     };
+
     Ok(Fault::Messages {
         children: children(fields)?,
         which: Which {
@@ -143,6 +113,41 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
         },
         harm,
     })
+}
+
+fn disk(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
+    let harm = match kind {
+        "disk-full" => DiskEffect::Full,
+        "disk-fails" => DiskEffect::Fails,
+        _ => DiskEffect::Slow(by(fields, "each write")?),
+    };
+    let name = registered_name(fields)?;
+    Ok(Fault::Disk { name, harm })
+}
+
+fn memory(fields: &mut Fields) -> Result<Fault, FieldError> {
+    let mebibytes = fields.number("mebibytes", 1, MEBIBYTES_MAX)?;
+    let missing = || {
+        fields.wrong(
+            "mebibytes",
+            "it is missing; set how much memory to take, such as 512",
+        )
+    };
+    Ok(Fault::Memory {
+        mebibytes: mebibytes.ok_or_else(missing)?,
+    })
+}
+
+/// Reads the required field `name`.
+fn registered_name(fields: &mut Fields) -> Result<String, FieldError> {
+    let name = fields.text("name")?;
+    let missing = || {
+        fields.wrong(
+            "name",
+            "it is missing; give the name under which the program registered it",
+        )
+    };
+    name.ok_or_else(missing)
 }
 
 /// Reads the required delay in the field `by`.
@@ -174,8 +179,8 @@ fn clock(fields: &mut Fields) -> Result<Fault, FieldError> {
 
 fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
     let harm = match kind {
-        "cut" => LinkHarm::Cut,
-        "lag" => LinkHarm::Lag(by(fields, "what is sent")?),
+        "cut" => LinkEffect::Cut,
+        "lag" => LinkEffect::Lag(by(fields, "what is sent")?),
         _ => {
             let rate = fields.number("bytes_per_second", 1, u64::MAX)?;
             let missing = || {
@@ -184,17 +189,19 @@ fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
                     "it is missing; set the rate, such as 10000",
                 )
             };
-            LinkHarm::Throttle(rate.ok_or_else(missing)?)
+            LinkEffect::Throttle(rate.ok_or_else(missing)?)
         }
     };
+
     let way = match harm {
-        LinkHarm::Cut => fields.read("way", "both, in or out", |text| {
+        LinkEffect::Cut => fields.read("way", "both, in or out", |text| {
             let known = Way::WORDS.iter().find(|(word, _)| *word == text);
             known.map(|(_, way)| *way)
         })?,
         // A node can delay or throttle only its outgoing traffic.
-        LinkHarm::Lag(_) | LinkHarm::Throttle(_) => Some(Way::Out),
+        LinkEffect::Lag(_) | LinkEffect::Throttle(_) => Some(Way::Out),
     };
+
     let bound = "the name of a member, or * for all others";
     Ok(Fault::Link {
         member: fields.needed("member", bound, |text| {

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use super::{Children, DiskHarm, Fault, Harm, LinkHarm, Order, Way, Which};
+use super::{Children, DiskEffect, Fault, LinkEffect, MessageEffect, Order, Way, Which};
 use crate::fields::{in_words, quoted};
 
 impl Display for Order {
@@ -27,6 +27,7 @@ impl Display for Order {
 impl Display for Fault {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_str(self.kind())?;
+
         match self {
             Self::Crash { children, every } => {
                 write!(f, "{children}")?;
@@ -35,34 +36,38 @@ impl Display for Fault {
                     None => Ok(()),
                 }
             }
+
             Self::Messages {
                 children,
                 which,
                 harm,
             } => {
                 write!(f, "{children}")?;
-                if let Harm::Slow(by) = harm {
+                if let MessageEffect::Slow(by) = harm {
                     write!(f, " by={}", in_words(*by))?;
                 }
                 write!(f, "{which}")
             }
+
             Self::Link { member, way, harm } => {
                 write!(f, " member={}", quoted(member))?;
                 match (harm, way) {
-                    (LinkHarm::Cut, Way::Both) => Ok(()),
-                    (LinkHarm::Cut, Way::In) => f.write_str(" way=in"),
-                    (LinkHarm::Cut, Way::Out) => f.write_str(" way=out"),
-                    (LinkHarm::Lag(by), _) => write!(f, " by={}", in_words(*by)),
-                    (LinkHarm::Throttle(rate), _) => write!(f, " bytes_per_second={rate}"),
+                    (LinkEffect::Cut, Way::Both) => Ok(()),
+                    (LinkEffect::Cut, Way::In) => f.write_str(" way=in"),
+                    (LinkEffect::Cut, Way::Out) => f.write_str(" way=out"),
+                    (LinkEffect::Lag(by), _) => write!(f, " by={}", in_words(*by)),
+                    (LinkEffect::Throttle(rate), _) => write!(f, " bytes_per_second={rate}"),
                 }
             }
+
             Self::Disk { name, harm } => {
                 write!(f, " name={}", quoted(name))?;
                 match harm {
-                    DiskHarm::Slow(by) => write!(f, " by={}", in_words(*by)),
-                    DiskHarm::Full | DiskHarm::Fails => Ok(()),
+                    DiskEffect::Slow(by) => write!(f, " by={}", in_words(*by)),
+                    DiskEffect::Full | DiskEffect::Fails => Ok(()),
                 }
             }
+
             Self::Breaker { name } | Self::Own { name } => write!(f, " name={}", quoted(name)),
             Self::Clock { by, is_ahead } => {
                 let direction = if *is_ahead { "ahead" } else { "behind" };

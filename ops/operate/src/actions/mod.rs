@@ -141,9 +141,13 @@ impl Operate {
                 offered: shown.map(|action| action.verb).collect(),
             });
         };
+
+        // An action for programs is not recorded in the audit log or the events.
         if action.is_for_programs {
             return action.act(order).await.map_err(ActError::Failed);
         }
+
+        // In its own task, the action finishes and is recorded even if the caller is cancelled.
         let operate = self.clone();
         let action = action.clone();
         let acting = task::spawn_on(&self.shared.runtime, async move {
@@ -154,22 +158,25 @@ impl Operate {
             let what = format!("{}{value}, by {}", action.verb, order.by);
             tracing::info!(target: AUDIT, path = %action.path, "{what}");
             operate.note(&action, "action.begun", Severity::Info, what.clone());
+
             let result = PROGRESS.scope(progress, action.act(order)).await;
-            let (kind, severity, came) = match &result {
+            let (kind, severity, summary) = match &result {
                 // Stored data must not remain in the history after its entity is purged.
-                Ok(said) if said.contains('\n') || is_inspection(&action) => {
-                    let lines = said.lines().count();
+                Ok(output) if output.contains('\n') || is_inspection(&action) => {
+                    let lines = output.lines().count();
                     ("action.done", Severity::Info, format!("{lines} lines"))
                 }
-                Ok(said) => ("action.done", Severity::Info, said.clone()),
+                Ok(output) => ("action.done", Severity::Info, output.clone()),
                 Err(failure) => ("action.failed", Severity::Warn, format!("{failure:#}")),
             };
+
             if result.is_err() {
-                tracing::warn!(target: AUDIT, path = %action.path, "{what}: {came}");
+                tracing::warn!(target: AUDIT, path = %action.path, "{what}: {summary}");
             }
-            operate.note(&action, kind, severity, format!("{what}: {came}"));
+            operate.note(&action, kind, severity, format!("{what}: {summary}"));
             result
         });
+
         let result = acting.await.unwrap_or_else(|error| Err(error.into()));
         result.map_err(ActError::Failed)
     }

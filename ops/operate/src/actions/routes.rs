@@ -125,10 +125,11 @@ async fn act(
     wanted: Result<Json<Wanted>, JsonRejection>,
 ) -> Response {
     // Access is checked first, so that an error does not reveal which paths and actions exist.
-    let known = match api.authorize(&head) {
-        Ok(known) => known,
+    let authenticated_name = match api.authorize(&head) {
+        Ok(authenticated_name) => authenticated_name,
         Err(refusal) => return answer(refusal),
     };
+
     let Wanted {
         path,
         verb,
@@ -138,8 +139,10 @@ async fn act(
         Ok(Json(wanted)) => wanted,
         Err(error) => return answer(refusal(error.status(), error.body_text())),
     };
+
     let _open = connection.hold();
-    let order = ActionOrder::by(known.unwrap_or(by)).value(value);
+    // An authenticated name takes precedence over the one that the request claims.
+    let order = ActionOrder::by(authenticated_name.unwrap_or(by)).value(value);
     let progress = Progress::default();
     let operate = api.operate;
     let reported = progress.clone();
@@ -150,6 +153,7 @@ async fn act(
             Err(error) => refusal(StatusCode::CONFLICT, error),
         }
     });
+
     answer(if mode.is_async {
         api.runs.start(action, progress).await
     } else {

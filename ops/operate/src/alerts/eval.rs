@@ -28,6 +28,7 @@ fn value(expr: &Expr, history: &History, now: f64) -> Value {
     Value::Vector(match expr {
         Expr::Number(number) => return Value::Number(*number),
         Expr::Time => return Value::Number(now),
+
         Expr::Last(series) => history
             .last(&series.metric(), now)
             .filter(|(labels, _)| is_meant(series, labels))
@@ -40,6 +41,7 @@ fn value(expr: &Expr, history: &History, now: f64) -> Value {
             let each = risen.into_iter().map(|(labels, by)| (labels, by / range));
             each.collect()
         }
+
         Expr::By(fold, by, inner) => match value(inner, history, now) {
             Value::Number(number) => return Value::Number(number),
             Value::Vector(vector) => folded(*fold, by, vector),
@@ -49,8 +51,9 @@ fn value(expr: &Expr, history: &History, now: f64) -> Value {
             Value::Vector(buckets) => quantiles(*quantile, buckets),
         },
         Expr::Pair(left, operator, right) => {
-            let sides = (value(left, history, now), value(right, history, now));
-            return pair(sides.0, *operator, sides.1);
+            let left = value(left, history, now);
+            let right = value(right, history, now);
+            return pair(left, *operator, right);
         }
     })
 }
@@ -150,7 +153,7 @@ fn quantile_of(quantile: f64, buckets: &[(f64, f64)]) -> Option<f64> {
 }
 
 fn pair(left: Value, operator: Operator, right: Value) -> Value {
-    let of = |left: f64, right: f64| match operator {
+    let apply = |left: f64, right: f64| match operator {
         Operator::Minus => Some(left - right),
         Operator::DividedBy => Some(left / right),
         Operator::Above => (left > right).then_some(left),
@@ -160,27 +163,29 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
         Operator::Differs => (left != right).then_some(left),
         Operator::And => Some(left),
     };
+
     Value::Vector(match (left, right) {
         // A false comparison of two scalars has no value.
         (Value::Number(left), Value::Number(right)) => {
-            let value = of(left, right).map(|value| (Labels::new(), value));
+            let value = apply(left, right).map(|value| (Labels::new(), value));
             value.into_iter().collect()
         }
         (Value::Vector(left), Value::Number(right)) => {
             let kept = left
                 .into_iter()
-                .filter_map(|(labels, left)| Some((labels, of(left, right)?)));
+                .filter_map(|(labels, left)| Some((labels, apply(left, right)?)));
             kept.collect()
         }
         (Value::Number(left), Value::Vector(right)) => {
             let kept = right
                 .into_iter()
-                .filter_map(|(labels, right)| Some((labels, of(left, right)?)));
+                .filter_map(|(labels, right)| Some((labels, apply(left, right)?)));
             kept.collect()
         }
+        // A series that has no partner with the same labels is left out.
         (Value::Vector(left), Value::Vector(right)) => {
             let kept = left.into_iter().filter_map(|(labels, left)| {
-                let value = of(left, *right.get(&labels)?)?;
+                let value = apply(left, *right.get(&labels)?)?;
                 Some((labels, value))
             });
             kept.collect()

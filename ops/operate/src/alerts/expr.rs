@@ -192,6 +192,7 @@ impl fmt::Display for Expr {
             Self::Last(series) => write!(f, "{series}"),
             Self::Increase(series, range) => write!(f, "increase({series}[{}])", short(*range)),
             Self::Rate(series, range) => write!(f, "rate({series}[{}])", short(*range)),
+
             Self::By(fold, labels, inner) => {
                 let fold = match fold {
                     Fold::Sum => "sum",
@@ -208,6 +209,7 @@ impl fmt::Display for Expr {
             Self::Quantile(quantile, inner) => {
                 write!(f, "histogram_quantile({quantile}, {inner})")
             }
+
             Self::Pair(left, operator, right) => {
                 let operator = match operator {
                     Operator::Minus => "-",
@@ -221,6 +223,7 @@ impl fmt::Display for Expr {
                 };
                 write!(f, "{} {operator} {}", Side(left), Side(right))
             }
+
             Self::Number(number) => write!(f, "{number}"),
             Self::Time => f.write_str("time()"),
         }

@@ -91,9 +91,12 @@ impl Evaluator {
     /// Evaluates all rules, and returns the alerts that have fired or resolved since the last call.
     pub fn evaluate(&mut self, now: SystemTime) -> Vec<Notice> {
         self.history.forget(now, self.keep);
+
         let mut notices = Vec::new();
         for rule in &self.rules {
             let found = evaluate(&rule.expr, &self.history, now);
+
+            // An alert is pending until its condition has held for `rule.lasts`, and then fires.
             for (labels, value) in &found {
                 let key = (rule.name, labels.clone());
                 let active = self.active.entry(key).or_insert(Active {
@@ -110,6 +113,9 @@ impl Evaluator {
                     notices.push(notice(rule, labels, active, now, None));
                 }
             }
+
+            // Once its condition no longer holds, a pending alert is forgotten. A firing one is
+            // resolved only after `rule.stays`, so that it does not flap.
             self.active.retain(|(name, labels), active| {
                 if *name != rule.name || found.contains_key(labels) {
                     return true;
@@ -125,6 +131,7 @@ impl Evaluator {
                 false
             });
         }
+
         notices
     }
 

@@ -132,6 +132,7 @@ impl<'t> Reader<'t> {
         if self.trimmed().starts_with(|c: char| c.is_ascii_digit()) {
             return self.number().map(Expr::Number);
         }
+
         let before = self.left;
         let name = self.name();
         let fold = match name {
@@ -165,10 +166,16 @@ impl<'t> Reader<'t> {
             "min" => Fold::Min,
             "count" => Fold::Count,
             _ => {
+                // The name is not a function, so it is parsed again as the start of a selector.
                 self.left = before;
                 return self.series().map(Series::last);
             }
         };
+        self.aggregation(fold)
+    }
+
+    /// Parses the rest of an aggregation after its name: `by (labels)`, if any, and the operand.
+    fn aggregation(&mut self, fold: Fold) -> Result<Expr, ExprError> {
         let mut labels = Vec::new();
         if self.takes("by") {
             self.needs("(")?;
@@ -180,6 +187,7 @@ impl<'t> Reader<'t> {
                 self.takes(",");
             }
         }
+
         self.needs("(")?;
         let inner = self.operation(0)?;
         self.needs(")")?;
@@ -220,6 +228,7 @@ impl<'t> Reader<'t> {
         }
         let name = name.strip_prefix("treewarden_").unwrap_or(name);
         let mut series = super::series(name.to_owned());
+
         if !self.takes("{") {
             return Ok(series);
         }
@@ -228,6 +237,8 @@ impl<'t> Reader<'t> {
             if label.is_empty() {
                 return Err(self.wrong("expected a label"));
             }
+
+            // `=~` is tried first, because `=` is its prefix.
             let has_several = self.takes("=~");
             if !has_several {
                 self.needs("=")?;
@@ -240,6 +251,7 @@ impl<'t> Reader<'t> {
             } else {
                 vec![text.into()]
             };
+
             series.labels.push((label.to_owned().into(), values));
             self.takes(",");
         }

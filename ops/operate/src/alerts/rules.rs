@@ -114,23 +114,26 @@ impl Rule {
 pub fn rules() -> Vec<Rule> {
     use Severity::{Page, Ticket};
     let is = |name, label, value| series(name).with(label, &[value]).last();
-    let busy = series("requests_total")
+    let request_rate = series("requests_total")
         .rate(MINUTE)
         .by(Fold::Sum, &["service"]);
-    let lost = [
+    let overload_reasons = [
         "dropped_newest",
         "dropped_oldest",
         "expired",
         "over_share",
         "shed",
     ];
+
     vec![
         rule(
             "ErrorRate",
             Page,
             5 * MINUTE,
             // Without the second condition, one failed request at night would page.
-            failed(&["error"], MINUTE).above(0.05).and(busy.above(1.0)),
+            failed(&["error"], MINUTE)
+                .above(0.05)
+                .and(request_rate.above(1.0)),
             "More than 5% of the requests to a service are failing.",
         )
         .stays(5 * MINUTE),
@@ -197,7 +200,7 @@ pub fn rules() -> Vec<Rule> {
             2 * MINUTE,
             series("dead_letters_total")
                 .with("class", &["critical"])
-                .with("reason", &lost)
+                .with("reason", &overload_reasons)
                 .rate(5 * MINUTE)
                 .by(Fold::Sum, &["reason"])
                 .above(0.0),

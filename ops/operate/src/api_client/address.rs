@@ -36,21 +36,26 @@ impl FromStr for Address {
         if address.contains('@') {
             return Err(AddressError::Credentials);
         }
+
         let (is_tls, rest, default_port) = match address.split_once("://") {
             None => (false, address, PORT),
             Some((scheme, rest)) if scheme.eq_ignore_ascii_case("http") => (false, rest, 80),
             Some((scheme, rest)) if scheme.eq_ignore_ascii_case("https") => (true, rest, 443),
             Some(_) => return Err(AddressError::Syntax),
         };
+
         // The query and the fragment of a copied URL select a view of the dashboard.
         let rest = rest.split(['?', '#']).next().unwrap_or_default();
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+
+        // The colons inside `[::1]` do not start a port, and a number alone is a port.
         let (host, port) = match authority.rsplit_once(':') {
             Some((host, port)) if !authority.ends_with(']') => (host, port.parse()),
             None if authority.bytes().all(|byte| byte.is_ascii_digit()) => ("", authority.parse()),
             _ => (authority, Ok(default_port)),
         };
         let port: u16 = port.map_err(|_| AddressError::Syntax)?;
+
         // A service that listens on all interfaces logs the unspecified address.
         let host = match host {
             "" | "0.0.0.0" => "127.0.0.1",
@@ -61,6 +66,7 @@ impl FromStr for Address {
         if authority.parse::<Authority>().is_err() || path.contains(char::is_whitespace) {
             return Err(AddressError::Syntax);
         }
+
         let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
         let scheme = if is_tls { "https" } else { "http" };
         Ok(Self {

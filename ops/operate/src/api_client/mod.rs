@@ -109,6 +109,7 @@ impl Client {
         if let Some(token) = self.token() {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
+
         let response = match json {
             None => agent.run(request.body(()).map_err(io::Error::other)?),
             Some(json) => {
@@ -119,9 +120,11 @@ impl Client {
                 agent.run(request.body(json).map_err(io::Error::other)?)
             }
         };
+
         let (head, body) = response.map_err(|error| self.error(error))?.into_parts();
         let body = body.into_with_config().limit(self.bytes_max).read_to_vec();
         let body = body.map_err(|error| self.error(error))?;
+
         let location = head.headers.get(header::LOCATION);
         let hint = match location.and_then(|location| location.to_str().ok()) {
             Some(location) if head.status.is_redirection() => Some(format!(
@@ -131,6 +134,7 @@ impl Client {
             _ if head.status == StatusCode::UNAUTHORIZED => Some(self.token_hint().to_owned()),
             _ => None,
         };
+
         Ok(Response {
             status: head.status,
             body: String::from_utf8_lossy(&body).into_owned(),

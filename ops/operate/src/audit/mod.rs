@@ -6,8 +6,8 @@
 //!
 #![doc = include_str!("coverage.md")]
 
+mod inventory;
 mod load;
-mod picture;
 mod rules;
 #[cfg(test)]
 mod tests;
@@ -20,7 +20,7 @@ use treewarden_runtime::Setup;
 
 use crate::Operate;
 
-pub(crate) use picture::Picture;
+pub(crate) use inventory::Inventory;
 pub use rules::{Rule, rules};
 
 /// The maximum number of findings per rule.
@@ -75,11 +75,11 @@ pub struct Audit {
 
 impl Audit {
     /// Applies all rules to the description of a service.
-    pub(crate) fn of(picture: &Picture) -> Self {
+    pub(crate) fn of(inventory: &Inventory) -> Self {
         let mut findings = Vec::new();
         let mut left_out = 0;
         for rule in rules() {
-            let mut found = (rule.find)(picture);
+            let mut found = (rule.find)(inventory);
             sort::ascending(&mut found);
             found.dedup_by(|a, b| a.0 == b.0);
             left_out += found.len().saturating_sub(FINDINGS_MAX);
@@ -90,7 +90,7 @@ impl Audit {
             std::cmp::Reverse(finding.rule.risk)
         });
         Self {
-            at: picture.now,
+            at: inventory.now,
             findings,
             left_out,
         }
@@ -120,7 +120,7 @@ impl Operate {
             let figures = system.metrics().read();
             setups.extend(known);
             setups.extend(load::of(&operate));
-            Audit::of(&Picture::of(&setups, &figures, operate.core_children()))
+            Audit::of(&Inventory::of(&setups, &figures, operate.core_children()))
         };
         match task::spawn_blocking(look).await {
             Ok(audit) => audit,

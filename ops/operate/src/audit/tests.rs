@@ -3,8 +3,8 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use super::{
-    picture::{
-        Backup, Call, Child, Deployment, Group, Load, Member, Picture, Reports, Seeds, Singleton,
+    inventory::{
+        Backup, Call, Child, Deployment, Group, Inventory, Load, Member, Reports, Seeds, Singleton,
         Team,
     },
     *,
@@ -15,15 +15,15 @@ const HOUR: Duration = Duration::from_secs(3600);
 const SECOND: Duration = Duration::from_secs(1);
 
 /// Returns each finding as `Name path`.
-fn found(picture: &Picture) -> Vec<String> {
-    let findings = Audit::of(picture).findings.into_iter();
+fn found(inventory: &Inventory) -> Vec<String> {
+    let findings = Audit::of(inventory).findings.into_iter();
     findings
         .map(|finding| format!("{} {}", finding.rule.name, finding.path))
         .collect()
 }
 
-fn reason(picture: &Picture, name: &str) -> String {
-    let mut findings = Audit::of(picture).findings.into_iter();
+fn reason(inventory: &Inventory, name: &str) -> String {
+    let mut findings = Audit::of(inventory).findings.into_iter();
     let finding = findings.find(|finding| finding.rule.name == name);
     finding.map(|finding| finding.reason).unwrap_or_default()
 }
@@ -53,13 +53,13 @@ fn names(names: &[&str]) -> Vec<String> {
 }
 
 /// Returns a cluster in three zones that has no findings.
-fn clean() -> Picture {
+fn clean() -> Inventory {
     let now = UNIX_EPOCH + 20_000 * DAY;
     let ends = |member: Member, days: u32| Member {
         certificate_ends: Some(now + days * DAY),
         ..member
     };
-    Picture {
+    Inventory {
         now,
         core: vec!["/app/carts".into()],
         children: vec![Child {
@@ -123,121 +123,126 @@ fn clean() -> Picture {
 }
 
 /// Returns the `clean` cluster with one change.
-fn with(change: impl FnOnce(&mut Picture)) -> Picture {
-    let mut picture = clean();
-    change(&mut picture);
-    picture
+fn with(change: impl FnOnce(&mut Inventory)) -> Inventory {
+    let mut inventory = clean();
+    change(&mut inventory);
+    inventory
 }
 
 #[test]
 fn clean_or_empty_setup_has_no_findings() {
     assert_eq!(found(&clean()), Vec::<String>::new());
-    assert_eq!(found(&Picture::default()), Vec::<String>::new());
+    assert_eq!(found(&Inventory::default()), Vec::<String>::new());
 }
 
 #[test]
 fn each_risk_triggers_only_its_own_rule() {
-    type Change = fn(&mut Picture);
+    type Change = fn(&mut Inventory);
     let weak: [(&str, Change); 31] = [
-        ("LowIntensity /app", |picture| {
-            (picture.children[0].is_task, picture.children[0].crashes) = (true, Some(9));
+        ("LowIntensity /app", |inventory| {
+            inventory.children[0].is_task = true;
+            inventory.children[0].crashes = Some(9);
         }),
-        ("OpenDashboard dashboard", |picture| {
-            picture.public_dashboards.push("0.0.0.0:9465".into());
+        ("OpenDashboard dashboard", |inventory| {
+            inventory.public_dashboards.push("0.0.0.0:9465".into());
         }),
-        ("CrashesEndAll /app/carts", |picture| {
-            picture.children[0].crashes = Some(9);
+        ("CrashesEndAll /app/carts", |inventory| {
+            inventory.children[0].crashes = Some(9);
         }),
-        ("NoBound /app/carts", |picture| {
-            picture.children[0].is_unbounded = true
+        ("NoBound /app/carts", |inventory| {
+            inventory.children[0].is_unbounded = true
         }),
-        ("NoBudget /app/carts", |picture| {
-            picture.children[0].is_watched = false
+        ("NoBudget /app/carts", |inventory| {
+            inventory.children[0].is_watched = false
         }),
-        ("NoStartTimeout /app/carts", |picture| {
-            picture.children[0].start_timeout = None;
+        ("NoStartTimeout /app/carts", |inventory| {
+            inventory.children[0].start_timeout = None;
         }),
-        ("OneWorker /app/mail", |picture| {
-            picture.teams[0].workers = 1
+        ("OneWorker /app/mail", |inventory| {
+            inventory.teams[0].workers = 1
         }),
-        ("NoDeadline /edge", |picture| {
-            picture.calls[0].timeout = None
+        ("NoDeadline /edge", |inventory| {
+            inventory.calls[0].timeout = None
         }),
-        ("WaitsTooLong /app/carts/7", |picture| {
-            picture.calls[0].timeout = Some(9 * SECOND);
+        ("WaitsTooLong /app/carts/7", |inventory| {
+            inventory.calls[0].timeout = Some(9 * SECOND);
         }),
-        ("RetriesMultiply /app/carts/7", |picture| {
-            picture.calls[1].attempts = 2
+        ("RetriesMultiply /app/carts/7", |inventory| {
+            inventory.calls[1].attempts = 2
         }),
-        ("OneNode group/workers", |picture| {
-            picture.groups[0].nodes = names(&["a", "a"]);
+        ("OneNode group/workers", |inventory| {
+            inventory.groups[0].nodes = names(&["a", "a"]);
         }),
-        ("OneZone group/workers", |picture| {
-            picture.members[1].zone = "x".into()
+        ("OneZone group/workers", |inventory| {
+            inventory.members[1].zone = "x".into()
         }),
-        ("NoSuccessor singleton/cron", |picture| {
-            picture.members[1].roles.clear()
+        ("NoSuccessor singleton/cron", |inventory| {
+            inventory.members[1].roles.clear()
         }),
-        ("OneSeed node", |picture| {
-            picture.seeds = Some(Seeds {
+        ("OneSeed node", |inventory| {
+            inventory.seeds = Some(Seeds {
                 fixed: 1,
                 looks_up: false,
             });
         }),
-        ("CertificateEnds node", |picture| {
-            picture.members[0].certificate_ends = Some(picture.now + 30 * DAY);
+        ("CertificateEnds node", |inventory| {
+            inventory.members[0].certificate_ends = Some(inventory.now + 30 * DAY);
         }),
-        ("CertificateEnds node", |picture| {
-            picture.members[0].certificate_ends = Some(picture.now - DAY);
+        ("CertificateEnds node", |inventory| {
+            inventory.members[0].certificate_ends = Some(inventory.now - DAY);
         }),
-        ("CertificatesTogether certificates", |picture| {
-            picture.members[2].certificate_ends = Some(picture.now + 32 * DAY + 11 * HOUR);
+        ("CertificatesTogether certificates", |inventory| {
+            inventory.members[2].certificate_ends = Some(inventory.now + 32 * DAY + 11 * HOUR);
         }),
-        ("NoHeadroom node", |picture| picture.loads[0].percent = 54),
-        ("NoGameDay reports", |picture| {
-            picture.reports[0].game_day = None
+        ("NoHeadroom node", |inventory| {
+            inventory.loads[0].percent = 54
         }),
-        ("NoGameDay reports", |picture| {
-            picture.reports[0].game_day = Some(picture.now - 101 * DAY);
+        ("NoGameDay reports", |inventory| {
+            inventory.reports[0].game_day = None
         }),
-        ("FewVoters voters", |picture| picture.voters = names(&["a"])),
-        ("FewVoters voters", |picture| {
-            picture.voters = names(&["a", "b"])
+        ("NoGameDay reports", |inventory| {
+            inventory.reports[0].game_day = Some(inventory.now - 101 * DAY);
         }),
-        ("VotersTogether voters", |picture| {
-            picture
+        ("FewVoters voters", |inventory| {
+            inventory.voters = names(&["a"])
+        }),
+        ("FewVoters voters", |inventory| {
+            inventory.voters = names(&["a", "b"])
+        }),
+        ("VotersTogether voters", |inventory| {
+            inventory
                 .members
                 .iter_mut()
                 .for_each(|member| member.host = "1".into());
         }),
-        ("VotersTogether voters", |picture| {
-            picture.members.push(member("d", "w", "4", &[]));
-            picture.members[..3]
+        ("VotersTogether voters", |inventory| {
+            inventory.members.push(member("d", "w", "4", &[]));
+            inventory.members[..3]
                 .iter_mut()
                 .for_each(|member| member.zone = "x".into());
-            picture.groups.clear();
+            inventory.groups.clear();
         }),
-        ("BackupUnproven backup/orders", |picture| {
-            picture.backups[0].drilled = Some(picture.now - 31 * DAY);
+        ("BackupUnproven backup/orders", |inventory| {
+            inventory.backups[0].drilled = Some(inventory.now - 31 * DAY);
         }),
-        ("BackupUnproven backup/orders", |picture| {
-            picture.backups[0].drilled = None;
+        ("BackupUnproven backup/orders", |inventory| {
+            inventory.backups[0].drilled = None;
         }),
-        ("BackupOld backup/orders", |picture| {
-            picture.backups[0].newest = Some(picture.now - 3 * DAY);
+        ("BackupOld backup/orders", |inventory| {
+            inventory.backups[0].newest = Some(inventory.now - 3 * DAY);
         }),
-        ("BackupOld backup/orders", |picture| {
-            picture.backups[0].newest = None
+        ("BackupOld backup/orders", |inventory| {
+            inventory.backups[0].newest = None
         }),
-        ("ShortGrace /app/carts", |picture| {
-            picture.children[0].stop_time = Some(30 * SECOND);
+        ("ShortGrace /app/carts", |inventory| {
+            inventory.children[0].stop_time = Some(30 * SECOND);
         }),
-        ("StrictLiveness deployment", |picture| {
-            let deployment = picture.deployment.as_mut();
+        ("StrictLiveness deployment", |inventory| {
+            let deployment = inventory.deployment.as_mut();
             deployment.expect("it is known").killed_after = Some(10 * SECOND);
         }),
-        ("StrictLiveness deployment", |picture| {
-            let deployment = picture.deployment.as_mut();
+        ("StrictLiveness deployment", |inventory| {
+            let deployment = inventory.deployment.as_mut();
             deployment.expect("it is known").is_killed_unready = true;
         }),
     ];
@@ -252,7 +257,7 @@ fn each_risk_triggers_only_its_own_rule() {
 
 #[test]
 fn nested_retries_multiply_unless_they_have_a_budget() {
-    let mut picture = Picture {
+    let mut inventory = Inventory {
         calls: vec![
             call("/edge", "/api", 9, 3),
             call("/api", "/carts", 9, 1),
@@ -260,27 +265,27 @@ fn nested_retries_multiply_unless_they_have_a_budget() {
             // A cycle of calls must not cause an endless search.
             call("/db", "/api", 9, 1),
         ],
-        ..Picture::default()
+        ..Inventory::default()
     };
     assert_eq!(
-        reason(&picture, "RetriesMultiply"),
+        reason(&inventory, "RetriesMultiply"),
         "one request can become 12 calls of /db: /edge tries 3 times, /carts/7 tries 4 times"
     );
-    picture.calls[2].has_budget = true;
-    assert_eq!(found(&picture), [""; 0]);
+    inventory.calls[2].has_budget = true;
+    assert_eq!(found(&inventory), [""; 0]);
 }
 
 #[test]
 fn certificates_may_expire_together_if_a_majority_remains() {
     let five = |ends: [u32; 5]| {
-        with(|picture| {
-            let now = picture.now;
-            picture.groups.clear();
+        with(|inventory| {
+            let now = inventory.now;
+            inventory.groups.clear();
             let named = |(number, days): (usize, u32)| Member {
                 certificate_ends: Some(now + days * DAY),
                 ..member(&number.to_string(), "", "", &["jobs"])
             };
-            picture.members = ends.into_iter().enumerate().map(named).collect();
+            inventory.members = ends.into_iter().enumerate().map(named).collect();
         })
     };
     assert_eq!(found(&five([60, 60, 70, 80, 90])), [""; 0]);
@@ -297,9 +302,9 @@ fn certificates_may_expire_together_if_a_majority_remains() {
 
 #[test]
 fn headroom_accounts_for_the_load_of_a_lost_node() {
-    let two = with(|picture| {
-        picture.members.truncate(2);
-        picture.loads[0].percent = 45;
+    let two = with(|inventory| {
+        inventory.members.truncate(2);
+        inventory.loads[0].percent = 45;
     });
     assert_eq!(
         reason(&two, "NoHeadroom"),
@@ -309,19 +314,19 @@ fn headroom_accounts_for_the_load_of_a_lost_node() {
 
 #[test]
 fn single_node_and_unknown_zones_cause_no_findings() {
-    let alone = with(|picture| {
-        picture.members.truncate(1);
-        picture.voters.clear();
-        picture.singletons.clear();
-        picture.groups[0].nodes = names(&["a"]);
-        picture.seeds = Some(Seeds {
+    let alone = with(|inventory| {
+        inventory.members.truncate(1);
+        inventory.voters.clear();
+        inventory.singletons.clear();
+        inventory.groups[0].nodes = names(&["a"]);
+        inventory.seeds = Some(Seeds {
             fixed: 1,
             looks_up: false,
         });
     });
     assert_eq!(found(&alone), [""; 0]);
-    let without_zones = with(|picture| {
-        picture
+    let without_zones = with(|inventory| {
+        inventory
             .members
             .iter_mut()
             .for_each(|member| member.zone.clear())
@@ -331,9 +336,9 @@ fn single_node_and_unknown_zones_cause_no_findings() {
 
 #[test]
 fn findings_are_sorted_by_risk_and_the_excess_is_counted() {
-    let picture = with(|picture| {
-        picture.teams[0].workers = 1;
-        picture.children = (0..60)
+    let inventory = with(|inventory| {
+        inventory.teams[0].workers = 1;
+        inventory.children = (0..60)
             .map(|number| Child {
                 path: format!("/app/{number}"),
                 is_unbounded: true,
@@ -341,7 +346,7 @@ fn findings_are_sorted_by_risk_and_the_excess_is_counted() {
             })
             .collect();
     });
-    let audit = Audit::of(&picture);
+    let audit = Audit::of(&inventory);
     assert_eq!((audit.findings.len(), audit.left_out), (51, 10));
     assert_eq!(audit.findings[0].rule.risk, Risk::High);
     assert_eq!(audit.findings[50].rule.name, "OneWorker");

@@ -90,12 +90,14 @@ where
         request
             .extensions_mut()
             .insert(ShutdownSignal(self.shared.clone()));
+
         let id = NonZeroU64::new(REQUEST_IDS.next_u64()).unwrap_or(NonZeroU64::MAX);
         let arrived = request.headers().get(TRACE_PARENT);
         let arrived = arrived.and_then(|parent| parent.to_str().ok());
         let arrived = arrived.and_then(|parent| parent.parse::<TraceContext>().ok());
         let arrived = arrived.map(TraceContext::to_shared);
         let (span, own) = announced(|| span(&request, id, arrived.as_deref()));
+
         let mut context = MessageContext::new().with_request_id(id);
         // W3C Trace Context discards the state if the parent is missing or invalid.
         if arrived.is_some() {
@@ -106,6 +108,7 @@ where
         if let Some(parent) = own.or(arrived) {
             context = context.with_trace_parent(parent);
         }
+
         let answer = Answer {
             shared: self.shared.clone(),
             is_http_1: request.version() <= Version::HTTP_11,
@@ -116,6 +119,7 @@ where
                 note: self.shared.notes.locked().clone(),
             },
         };
+
         // The inner service is also called inside the span, because it may start work immediately.
         let handled = span.in_scope(|| self.inner.call(request));
         let handled = context.scope(handled).instrument(span);

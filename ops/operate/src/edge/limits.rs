@@ -136,24 +136,30 @@ impl Activity {
             }
             Event::Received => {}
             Event::Sent(..=CONTROL_BYTES_MAX) if self.is_http_1 != Some(true) => {
-                (self.header_since, self.blocked_since) = (None, None)
+                self.header_since = None;
+                self.blocked_since = None;
             }
             Event::Sent(_) => {
-                (self.idle_since, self.header_since, self.blocked_since) = (now, None, None)
+                self.idle_since = now;
+                self.header_since = None;
+                self.blocked_since = None;
             }
             Event::SendBlocked => {
                 self.blocked_since.get_or_insert(now);
             }
+
             Event::RequestStarted { is_http_1 } => {
                 self.requests += 1;
                 self.body_advanced_at = now;
-                (self.is_http_1, self.header_since) = (Some(is_http_1), None);
+                self.is_http_1 = Some(is_http_1);
+                self.header_since = None;
             }
             Event::AwaitsBody(is_waiting) => {
                 self.body_since = is_waiting.then(|| self.body_since.unwrap_or(now));
             }
             Event::BodyAdvanced if self.is_http_1 == Some(false) => self.idle_since = now,
             Event::BodyAdvanced => self.body_advanced_at = now,
+
             Event::StreamWaits { before, now: next } => {
                 let moved =
                     |count, wait| count + usize::from(next == wait) - usize::from(before == wait);
@@ -163,6 +169,7 @@ impl Activity {
                     self.idle_since = now;
                 }
             }
+
             Event::Upgraded => self.requests += 1,
             Event::Streaming(true) => self.event_streams += 1,
             Event::Streaming(false) => {

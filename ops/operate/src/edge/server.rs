@@ -207,6 +207,7 @@ fn serve_on<'a>(
             tracing::info!(path = %cx.path(), %address, "serves HTTP");
         }
         cx.ready();
+
         port.connections_max = edge.limits.connections_max.unwrap_or_else(descriptor_share);
         let service = Tracking {
             // Without a state, axum would build each route again for every request.
@@ -215,6 +216,8 @@ fn serve_on<'a>(
             idle_timeout: edge.limits.idle_timeout,
         };
         let server = axum::serve(port, service).with_graceful_shutdown(edge.left());
+
+        // These two futures never complete, so only the server ends the `select!`.
         let leaving = async {
             cx.cancelled().await;
             whole.tell_of_leaving();
@@ -225,6 +228,7 @@ fn serve_on<'a>(
             edge.shared.clone().reached(Stage::Closes).await;
             edge.shared.clients.close_stalled_events().await
         };
+
         tokio::select! {
             served = server.into_future() => served?,
             never = edge.shared.clients.enforce_timeouts(&edge.limits) => match never {},

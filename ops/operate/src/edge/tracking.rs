@@ -92,11 +92,13 @@ impl Service<Request> for Tracked {
                 self.idle_timeout,
             ))
         });
+        // The response body takes this guard over, so the request lasts until that body is dropped.
         let mut in_progress = InProgress {
             is_event_stream: false,
             client: self.client.clone(),
             stream: stream.clone(),
         };
+
         request.extensions_mut().insert(ConnectInfo(self.address));
         if !request.body().is_end_stream() {
             let client = self.client.clone();
@@ -109,32 +111,34 @@ impl Service<Request> for Tracked {
                 })
             });
         }
+
         let handling = self.routes.call(request);
         let shared = self.shared.clone();
         Box::pin(async move {
             let mut response = handling.await?;
             in_progress.awaits(Wait::Handler);
+
             let status = response.status();
             if status == StatusCode::SWITCHING_PROTOCOLS || (is_tunnel && status.is_success()) {
                 in_progress.client.record(Event::Upgraded);
             }
+
             let headers = response.headers_mut();
             let is_event_stream = (headers.get(header::CONTENT_TYPE))
                 .is_some_and(|value| value.as_bytes().starts_with(b"text/event-stream"));
-            // If a shutdown ends the stream, its client must reconnect to another node.
-            if is_event_stream && is_http_1 {
-                headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
-            }
-            // Without this header, NGINX holds events back until its buffer is full.
             if is_event_stream {
+                // If a shutdown ends the stream, its client must reconnect to another node.
+                if is_http_1 {
+                    headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+                }
+                // Without this header, NGINX holds events back until its buffer is full.
                 headers
                     .entry("x-accel-buffering")
                     .or_insert(HeaderValue::from_static("no"));
-            }
-            if is_event_stream {
                 in_progress.is_event_stream = true;
                 in_progress.client.record(Event::Streaming(true));
             }
+
             let is_stream = response.body().size_hint().exact().is_none();
             let end = is_stream.then(|| end_of_stream(shared, is_event_stream).boxed());
             Ok(response.map(|body| {
@@ -260,7 +264,8 @@ impl HttpBody for Download {
             return frame;
         };
         let error = std::task::ready!(end.poll_unpin(cx));
-        (self.body, self.end) = (Body::empty(), None);
+        self.body = Body::empty();
+        self.end = None;
         Poll::Ready(error.map(Err))
     }
 

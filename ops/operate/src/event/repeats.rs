@@ -52,8 +52,9 @@ struct Last {
 impl Repeats {
     pub(super) fn look(&mut self, occurrence: &SystemEvent, at: SystemTime) -> Seen {
         self.forget(at);
-        let is_by_hand = occurrence.kind.starts_with("action.");
-        let text = if occurrence.severity >= Severity::Warn || is_by_hand {
+
+        let is_operator_action = occurrence.kind.starts_with("action.");
+        let text = if occurrence.severity >= Severity::Warn || is_operator_action {
             &*occurrence.text
         } else {
             ""
@@ -62,19 +63,27 @@ impl Repeats {
         if let Some(number) = self.again(key, at) {
             return Seen::Again(number);
         }
-        let Some((above, _)) = occurrence.path.rsplit_once('/').filter(|_| !is_by_hand) else {
+
+        // The first few siblings in a window keep their own paths.
+        let Some((parent, _)) = occurrence
+            .path
+            .rsplit_once('/')
+            .filter(|_| !is_operator_action)
+        else {
             return Seen::New(key);
         };
-        let siblings = self.siblings.entry(key_of(above, occurrence, ""));
-        let (told, began) = siblings.or_insert((0, at));
+        let siblings = self.siblings.entry(key_of(parent, occurrence, ""));
+        let (sibling_count, began) = siblings.or_insert((0, at));
         if since(*began, at) > WINDOW {
-            (*told, *began) = (0, at);
+            *sibling_count = 0;
+            *began = at;
         }
-        *told = told.saturating_add(1);
-        if *told <= BY_NAME_MAX {
+        *sibling_count = sibling_count.saturating_add(1);
+        if *sibling_count <= BY_NAME_MAX {
             return Seen::New(key);
         }
-        let path = format!("{above}/*");
+
+        let path = format!("{parent}/*");
         let key = key_of(&path, occurrence, "");
         match self.again(key, at) {
             Some(number) => Seen::Again(number),

@@ -86,7 +86,9 @@ impl Readiness {
     }
 
     pub(crate) fn apply(&mut self, change: Change, now: Instant) {
+        // The time up to now is judged first, by the state that held during it.
         self.judge(now);
+
         match change {
             Change::TreeStarts(path) => {
                 self.trees.entry(path).or_insert(Part::Expected(now));
@@ -107,6 +109,7 @@ impl Readiness {
                     self.trees.insert(path, Part::AwaySince(now));
                 }
             }
+
             Change::CoreChild { path, runs } => {
                 let part = self.core.entry(path).or_insert(Part::Unknown);
                 // An event that arrived while the state was being read is newer, so it wins.
@@ -124,11 +127,13 @@ impl Readiness {
                 }
             }
             Change::ChildEnded(path) => self.leave(&path, now),
+
             Change::Cordoned(cordoned) => self.cordoned = cordoned,
             Change::Retires => self.retires = true,
             Change::EdgeLeaves(true) => self.edges_leaving += 1,
             Change::EdgeLeaves(false) => self.edges_leaving = self.edges_leaving.saturating_sub(1),
         }
+
         self.note_complete(now);
     }
 
@@ -199,6 +204,7 @@ impl Readiness {
     /// Reports whether the node should receive new work.
     pub(crate) fn ready(&mut self, now: Instant) -> HealthReport {
         self.judge(now);
+
         let mut why = Vec::new();
         if self.retires {
             why.push(HealthReason::new("node", None, "is shutting down"));
@@ -213,6 +219,7 @@ impl Readiness {
         if self.cordoned {
             why.push(HealthReason::new("node", None, "is cordoned"));
         }
+
         if !self.has_started {
             why.extend(self.startup(now).why);
         }
@@ -220,6 +227,8 @@ impl Readiness {
         if self.unwell || self.core.values().any(never_ran) {
             why.extend(self.missing(self.parts(), now));
         }
+
+        // Nothing is missing any more, but the recovery has not lasted long enough.
         if self.unwell && why.is_empty() {
             let since = self
                 .complete_since
@@ -230,6 +239,7 @@ impl Readiness {
                 "has recovered, and must stay up for 3 s",
             ));
         }
+
         if why.is_empty() {
             HealthReport::ok()
         } else {

@@ -124,6 +124,7 @@ impl Listener for Connections {
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         // Lets the previous connection read its request, and an evicted one close its socket.
         tokio::task::yield_now().await;
+
         let (stream, addr) = loop {
             match poll_fn(|cx| self.port.poll_accept(cx)).await {
                 Ok(accepted) => break accepted,
@@ -136,6 +137,8 @@ impl Listener for Connections {
                 }
             }
         };
+
+        // The eviction comes first, so that it cannot choose the new connection.
         self.evict_down_to(CONNECTIONS_MAX - 1);
         let slot = Arc::new(SlotState {
             used_at: Mutex::new(Instant::now()),
@@ -143,6 +146,7 @@ impl Listener for Connections {
             holds: Arc::default(),
         });
         self.slots.push(Arc::downgrade(&slot));
+
         let connection = Connection {
             stream: Wire::new(stream, self.acceptor.as_ref()),
             idle: Box::pin(sleep(IDLE_TIMEOUT)),

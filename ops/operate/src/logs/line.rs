@@ -58,10 +58,12 @@ impl Service {
         line.add("service.name", &self.name);
         line.add_some("service.version", self.version.as_ref());
         line.add_some("service.node.name", self.node.as_ref());
+
         if let Some(trace) = entry.trace {
             line.add("trace.id", &format!("{:032x}", trace.trace_id));
             line.add("span.id", &format!("{:016x}", trace.span_id));
         }
+
         // `error` and `failure` map to the same key, which must appear only once.
         let mut has_error = false;
         for (name, value) in entry.fields.iter() {
@@ -79,6 +81,7 @@ impl Service {
                 None => line.add(&format!("labels.{}", name.replace('.', "_")), value),
             }
         }
+
         line.end()
     }
 }

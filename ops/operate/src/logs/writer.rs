@@ -108,20 +108,23 @@ impl Shared {
         service: &Service,
         expire: &Expire,
     ) {
-        let mut told = 0;
-        let mut next = None;
+        let mut reported_drops = 0;
+        let mut next_expiry = None;
         loop {
-            let order = match next {
+            let order = match next_expiry {
                 None => orders.recv().map_err(|_| RecvTimeoutError::Disconnected),
                 Some(at) => orders.recv_deadline(at),
             };
+
             match order {
                 Ok(Order::Line(line)) => {
                     self.write(to, &line);
                     self.queued_bytes.fetch_sub(line.len(), Ordering::Relaxed);
-                    told = self.tell_dropped(to, service, told);
+                    reported_drops = self.tell_dropped(to, service, reported_drops);
                 }
-                Ok(Order::Look) | Err(RecvTimeoutError::Timeout) => next = expire(Instant::now()),
+                Ok(Order::Look) | Err(RecvTimeoutError::Timeout) => {
+                    next_expiry = expire(Instant::now())
+                }
                 Ok(Order::Flush(done)) => {
                     // The caller may have timed out.
                     let _ = to

@@ -221,6 +221,7 @@ fn sum(points: Vec<Value>) -> Value {
 }
 
 fn requests(services: &[RequestsReading], times: &[String; 2]) -> [Value; 2] {
+    let [start_time, time] = times;
     let mut counts = Vec::new();
     let mut histograms = Vec::new();
     for service in services {
@@ -228,21 +229,23 @@ fn requests(services: &[RequestsReading], times: &[String; 2]) -> [Value; 2] {
         for (outcome, count) in service.by_outcome() {
             counts.push(json!({
                 "attributes": [label, attribute("outcome", outcome)],
-                "startTimeUnixNano": times[0],
-                "timeUnixNano": times[1],
+                "startTimeUnixNano": start_time,
+                "timeUnixNano": time,
                 "asDouble": count as f64,
             }));
         }
+
         histograms.push(json!({
             "attributes": [label],
-            "startTimeUnixNano": times[0],
-            "timeUnixNano": times[1],
+            "startTimeUnixNano": start_time,
+            "timeUnixNano": time,
             "count": service.buckets.iter().sum::<u64>().to_string(),
             "sum": service.took.as_secs_f64(),
             "bucketCounts": service.buckets.map(|count| count.to_string()),
             "explicitBounds": BOUNDS,
         }));
     }
+
     [
         json!({ "name": "treewarden.requests", "description": "Requests that were answered, by outcome.", "sum": sum(counts) }),
         json!({

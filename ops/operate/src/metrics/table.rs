@@ -21,11 +21,13 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
         ),
         reading.handlers_hung as f64,
     ));
+
     families.push(single(
         MetricFamily::gauge("ready", "1 if /readyz returns 200."),
         f64::from(u8::from(reading.ready)),
     ));
     families.push(health_problems(reading));
+
     families.push(single(
         MetricFamily::counter(
             "events_total",
@@ -40,6 +42,7 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
         ),
         reading.events_forgotten as f64,
     ));
+
     families.extend(reading.workers.iter().flat_map(workers));
     families.extend(reading.process.iter().flat_map(process));
     families.extend(reading.parts.iter().cloned());
@@ -84,24 +87,26 @@ fn single(family: MetricFamily, value: f64) -> MetricFamily {
 
 fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
     let label = |group: &GroupReading| -> Label { ("group", group.name.to_string().into()) };
-    let of = |mut family: MetricFamily, value: &dyn Fn(&GroupReading) -> f64| {
+    let per_group = |mut family: MetricFamily, value: &dyn Fn(&GroupReading) -> f64| {
         for group in groups {
             family.push([label(group)], value(group));
         }
         family
     };
-    let by = |mut family: MetricFamily,
-              name: &'static str,
-              values: &dyn Fn(&GroupReading) -> Vec<(&'static str, u64)>| {
-        for group in groups {
-            for (value, count) in values(group) {
-                family.push([label(group), (name, value.into())], count as f64);
+    let per_group_and_label =
+        |mut family: MetricFamily,
+         name: &'static str,
+         values: &dyn Fn(&GroupReading) -> Vec<(&'static str, u64)>| {
+            for group in groups {
+                for (value, count) in values(group) {
+                    family.push([label(group), (name, value.into())], count as f64);
+                }
             }
-        }
-        family
-    };
+            family
+        };
+
     vec![
-        by(
+        per_group_and_label(
             MetricFamily::gauge("children", "Supervised children, by state."),
             "state",
             &|group| {
@@ -112,52 +117,52 @@ fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
                 ]
             },
         ),
-        of(
+        per_group(
             MetricFamily::counter("handled_total", "Messages passed to a handler."),
             &|group| group.totals.handled as f64,
         ),
-        of(
+        per_group(
             MetricFamily::counter("restarts_total", "Restarts of children."),
             &|group| group.totals.restarts as f64,
         ),
-        by(
+        per_group_and_label(
             MetricFamily::counter("exits_total", "Abnormal exits of children, by reason."),
             "reason",
             &|group| group.totals.exits.by_reason().to_vec(),
         ),
-        of(
+        per_group(
             MetricFamily::counter(
                 "escalations_total",
                 "Supervisors that exceeded their restart intensity.",
             ),
             &|group| group.totals.escalations as f64,
         ),
-        of(
+        per_group(
             MetricFamily::counter(
                 "overruns_total",
                 "Handlers that took longer than their budget.",
             ),
             &|group| group.totals.overruns as f64,
         ),
-        of(
+        per_group(
             MetricFamily::gauge("queued", "Messages queued in mailboxes."),
             &|group| group.queued as f64,
         ),
-        of(
+        per_group(
             MetricFamily::gauge(
                 "queue_fullness_ratio",
                 "Fill ratio of the fullest mailbox, where 1 is full.",
             ),
             &|group| group.queue_fullness,
         ),
-        of(
+        per_group(
             MetricFamily::gauge(
                 "oldest_wait_seconds",
                 "Age of the oldest message in mailboxes with load shedding.",
             ),
             &|group| group.oldest_wait.as_secs_f64(),
         ),
-        by(
+        per_group_and_label(
             MetricFamily::counter(
                 "given_up_total",
                 "Messages that a mailbox refused or shed, by class.",
@@ -265,12 +270,14 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
         let labels = [("name", Cow::from(name.to_owned()))];
         families.push(family.sample(labels, value));
     };
+
     for seen in protections {
         let state = MetricFamily::gauge(
             format!("{}_state", seen.kind),
             "0 if all calls pass, 1 if some do (half-open or at its limit), 2 if none do (open).",
         );
         add(state, &seen.name, f64::from(seen.passage as u8));
+
         for (figure, value) in &seen.figures {
             let name = format!("{}_{figure}", seen.kind);
             match value {
@@ -290,5 +297,6 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
             }
         }
     }
+
     families
 }

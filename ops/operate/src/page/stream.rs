@@ -72,15 +72,18 @@ pub(super) async fn stream(
         Ok(wanted) => wanted,
         Err(wrong) => return bad(wrong),
     };
-    let Some(place) = ViewerPermit::take() else {
+    let Some(permit) = ViewerPermit::take() else {
         let text = "32 dashboards are already open; close one\n";
         return (StatusCode::SERVICE_UNAVAILABLE, text).into_response();
     };
+
     // A browser that reconnects resumes from its last event.
     let last = head.get("last-event-id").and_then(|id| id.to_str().ok());
     let cursor = last.and_then(|id| id.parse().ok());
     let viewer = Viewer::new(operate, wanted, cursor);
-    let told = stream::unfold((viewer, place), async |(mut viewer, place)| {
+
+    // The stream owns the permit, which is therefore released when the browser disconnects.
+    let updates = stream::unfold((viewer, permit), async |(mut viewer, permit)| {
         let mut sections = viewer.next().await;
         while sections.is_empty() {
             sections = viewer.next().await;
@@ -88,10 +91,11 @@ pub(super) async fn stream(
         let event = axum::response::sse::Event::default()
             .id(viewer.cursor.to_string())
             .data(Value::from(sections).to_string());
-        Some((Ok::<_, Infallible>(event), (viewer, place)))
+        Some((Ok::<_, Infallible>(event), (viewer, permit)))
     });
+
     let comment = KeepAlive::new().interval(COMMENT_EVERY);
-    Sse::new(told).keep_alive(comment).into_response()
+    Sse::new(updates).keep_alive(comment).into_response()
 }
 
 /// The state of one open dashboard.

@@ -34,6 +34,7 @@ impl Collector {
     pub(crate) fn read(&mut self, system: &System, runtime: &Handle, lag: Duration) -> Reading {
         let at = SystemTime::now();
         let instant = Instant::now();
+
         let mut found = Found::default();
         let mut census = Census::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();
@@ -41,6 +42,7 @@ impl Collector {
             // A worker that was woken on this CPU would otherwise wait for the rest of the time
             // slice.
             std::thread::yield_now();
+
             // Nodes of a cluster are roots, with their members below them.
             match slice.path.strip_prefix(NODE) {
                 Some(name) => {
@@ -65,6 +67,7 @@ impl Collector {
                 }
             }
         }
+
         let classes = [
             Criticality::Sheddable,
             Criticality::Default,
@@ -74,6 +77,8 @@ impl Collector {
         let dead_letters = DeadLetterReason::ALL.into_iter().flat_map(|reason| {
             classes.map(|class| (reason, class, letters.count_of(reason, class)))
         });
+
+        // `Operate::read_now` fills in the requests, the health and the event counts.
         let mut reading = Reading {
             at,
             instant,

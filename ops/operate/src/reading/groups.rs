@@ -76,6 +76,8 @@ impl Groups {
             .iter()
             .map(|group| GroupReading::new(group.name.clone()))
             .collect();
+
+        // The largest groups go first, so they get the remaining series.
         let mut found: Vec<_> = found.0.into_values().collect();
         sort::by(&mut found, |a, b| {
             let key = |group: &GroupReading| Reverse(group.children());
@@ -94,6 +96,8 @@ impl Groups {
             });
             now[index].add(&group);
         }
+
+        // New groups were appended, so the earlier ones have the same positions in both lists.
         for (now, before) in now.iter_mut().zip(&self.shown) {
             now.totals = no_less(now.totals, &before.totals);
         }

@@ -35,7 +35,8 @@ impl Cache {
             let start = || spawn_blocking(move || read(&system));
             let reading = self.reading.get_or_insert_with(start);
             if let Ok(result) = tokio::time::timeout(TIMEOUT, reading).await {
-                (self.reading, self.read_at) = (None, Some(Instant::now()));
+                self.reading = None;
+                self.read_at = Some(Instant::now());
                 if let Ok(backups) = result {
                     self.backups = backups;
                 }

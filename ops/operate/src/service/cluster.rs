@@ -88,21 +88,27 @@ impl Map {
         }
         for local in &reading.nodes {
             let node = nodes.get(&local.name);
-            (node.state, node.is_local) = (local.state.clone(), true);
+            node.state = local.state.clone();
+            node.is_local = true;
         }
+
         for (_, text) in overviews.below("consensus") {
             for [name, role] in records(text) {
                 nodes.get(name).role = Some(role.to_owned());
             }
         }
+
         let volumes = overviews.below("volumes/");
         let volumes = volumes.map(|(name, text)| Volumes::of(name, text, &mut nodes));
         let volumes = volumes.collect();
+
         for (_, text) in overviews.below("sharding/") {
             for [owner, _] in records(text).filter(|[owner, _]| !owner.is_empty()) {
                 nodes.get(owner).ranges += 1;
             }
         }
+
+        // The shardings refer to the nodes, so they are built when that list is complete.
         let nodes: Vec<_> = nodes.0.into_values().collect();
         let shardings = overviews.below("sharding/");
         let shardings = shardings.map(|(name, text)| Sharding::of(name, text, &nodes, reading));

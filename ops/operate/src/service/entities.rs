@@ -56,6 +56,7 @@ impl Row for EntityType {
 
     /// Quantiles cannot be added, so the latency is that of the slowest node.
     fn add(&mut self, mut other: Self) {
+        // A key's percentage refers to the traffic of its own side, so it is scaled to the total.
         let (own, theirs) = match self.rate.zip(other.rate) {
             Some((own, theirs)) if own + theirs > 0.0 => (own, theirs),
             _ => (self.handled as f64, other.handled as f64),
@@ -65,6 +66,7 @@ impl Row for EntityType {
                 hot.percent = (f64::from(hot.percent) * weight / (own + theirs)).round() as u8;
             }
         }
+
         // Several nodes report a key whose range has moved.
         for hot in other.hot_keys {
             match self.hot_keys.iter_mut().find(|known| known.key == hot.key) {
@@ -75,6 +77,7 @@ impl Row for EntityType {
         self.hot_keys.retain(|hot| hot.percent > 0);
         sort::by_key(&mut self.hot_keys, |hot| std::cmp::Reverse(hot.percent));
         self.hot_keys.truncate(HOT_KEYS_MAX);
+
         self.active += other.active;
         self.queued += other.queued;
         self.handled += other.handled;
@@ -98,6 +101,7 @@ pub(super) fn types(
     let names = samples(reading, "entities_awake").map(|sample| label(sample, "kind"));
     let names: BTreeSet<_> = names.filter(|name| !name.starts_with('$')).collect();
     let before = before.filter(|(elapsed, _)| !elapsed.is_zero() && *elapsed < RATE_AGE_MAX);
+
     let entity_type = |name: &str| {
         let labels = [("kind", name)];
         let count = |metric| count(reading, metric, &labels);
@@ -105,12 +109,14 @@ pub(super) fn types(
             let measured = values(reading, metric, &labels).filter(|seconds| *seconds > 0.0);
             measured.reduce(f64::max)
         };
+
         let handled = count("entities_handled_total");
         let rate = before.and_then(|(elapsed, types)| {
             let earlier = types.iter().find(|other| other.name == name)?;
             let rate = handled.saturating_sub(earlier.handled) as f64 / elapsed.as_secs_f64();
             Some((10.0 * rate).round() / 10.0)
         });
+
         let overview = overviews.below("entities/").find(|(of, _)| *of == name);
         let hot_keys = records(overview.map_or("", |(_, text)| text));
         let hot_keys = hot_keys.filter_map(|[percent, key]| {
@@ -118,6 +124,7 @@ pub(super) fn types(
             let percent = percent.parse().ok()?;
             Some(HotKey { key, percent })
         });
+
         EntityType {
             name: name.to_owned(),
             active: count("entities_awake"),
@@ -135,6 +142,7 @@ pub(super) fn types(
             hot_keys: hot_keys.collect(),
         }
     };
+
     names.into_iter().take(ROWS_MAX).map(entity_type).collect()
 }
 

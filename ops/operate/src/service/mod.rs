@@ -73,18 +73,21 @@ struct Latest {
 
 impl Operate {
     pub(crate) async fn service(&self) -> Service {
+        // The lock is held throughout, so that concurrent callers share one result.
         let mut cache = self.shared.service.lock().await;
         if let Some(latest) = &cache.latest
             && latest.finished.elapsed() < SHARED_FOR
         {
             return latest.service.clone();
         }
+
         let (reading, overviews, replies, backups) = tokio::join!(
             self.reading(),
             Overviews::collect(self, ""),
             peers::collect(self),
             cache.backups.read(self.system())
         );
+
         let before = cache.latest.as_ref().map(|latest| {
             let elapsed = reading.instant.saturating_duration_since(latest.counted);
             (elapsed, &latest.service.entities[..])
@@ -99,6 +102,7 @@ impl Operate {
             whole: None,
         };
         service.whole = replies.and_then(|replies| whole::Whole::of(&service, &replies));
+
         cache.latest = Some(Latest {
             finished: Instant::now(),
             counted: reading.instant,

@@ -69,6 +69,7 @@ pub(crate) struct OwnReport {
 /// Returns the problems, warnings, entity types and background work of this node, as JSON.
 pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
     Box::pin(async move {
+        // The lock is held throughout, so that concurrent callers share one report.
         let mut latest = operate.shared.own_report.lock().await;
         if let Some(latest) = latest
             .as_ref()
@@ -76,11 +77,13 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
         {
             return latest.json.clone();
         }
+
         let (reading, verdict, overviews) = tokio::join!(
             operate.reading(),
             operate.verdict(),
             Overviews::collect(&operate, "entities/")
         );
+
         let before = latest.as_ref().map(|latest| {
             (
                 reading.instant.saturating_duration_since(latest.counted),
@@ -88,6 +91,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
             )
         });
         let entities = entities::types(&reading, &overviews, before);
+
         let events = operate.events(Cursor::default()).events;
         let events = events
             .iter()
@@ -101,6 +105,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
             "read_models": work::read_models(&reading),
         });
         clip(&mut report);
+
         let own = OwnReport {
             finished: Instant::now(),
             counted: reading.instant,

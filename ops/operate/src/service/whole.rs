@@ -73,13 +73,12 @@ impl Whole {
             read_models: local.read_models.clone(),
             ..Self::default()
         };
+
         for node in nodes.iter().filter(|node| !node.is_local) {
             let name = &node.name;
             let has_ranges = node.ranges > 0;
-            let (why, is_missed) = match (
-                replies.as_ref().map(|replies| replies.get(name)),
-                &*node.state,
-            ) {
+            let reply = replies.as_ref().map(|replies| replies.get(name));
+            let (why, is_missed) = match (reply, &*node.state) {
                 (Ok(Some(PeerReply::Report(json))), _) => match serde_json::from_str(json) {
                     Ok(report) => {
                         whole.add(name, report);
@@ -100,6 +99,7 @@ impl Whole {
                 is_missed,
             });
         }
+
         sort::by_key(&mut whole.events, |event| Reverse(event["at"].as_u64()));
         whole.events.truncate(ROWS_MAX);
         Some(whole)
@@ -112,11 +112,13 @@ impl Whole {
         add_rows(&mut self.read_models, report.read_models);
         // The number of an event has no meaning on another node.
         for mut event in report.events.into_iter().map(Value::Object) {
-            (event["node"], event["cause"]) = (node.into(), Value::Null);
+            event["node"] = node.into();
+            event["cause"] = Value::Null;
             self.events.push(event);
         }
         for mut finding in report.findings.into_iter().map(Value::Object) {
-            (finding["is_remote"], finding["event"]) = (true.into(), Value::Null);
+            finding["is_remote"] = true.into();
+            finding["event"] = Value::Null;
             self.findings.push((node.into(), finding));
         }
     }
@@ -206,8 +208,10 @@ mod tests {
         let mut local = Service::default();
         for &(name, state, ranges) in [("a", "alive", 1)].iter().chain(others) {
             let mut node = Node::default();
-            (node.name, node.state) = (name.into(), state.into());
-            (node.ranges, node.is_local) = (ranges, name == "a");
+            node.name = name.into();
+            node.state = state.into();
+            node.ranges = ranges;
+            node.is_local = name == "a";
             local.cluster.nodes.push(node);
         }
         Whole::of(&local, replies).unwrap()

@@ -64,7 +64,8 @@ impl Row for ReadModel {
     /// The state is that of a failing node, or else of one that is further behind.
     fn add(&mut self, other: Self) {
         if (other.is_failing, other.backlog) > (self.is_failing, self.backlog) {
-            (self.state, self.is_failing) = (other.state, other.is_failing);
+            self.state = other.state;
+            self.is_failing = other.is_failing;
         }
         self.backlog += other.backlog;
         for (index, queries) in other.indexes {
@@ -91,6 +92,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
             dead_letters: count(reading, "app_queue_dead_letters", &labels),
         }
     });
+
     let types = samples(reading, "entities_reminders").map(|sample| label(sample, "kind"));
     let reminders = types
         .collect::<BTreeSet<_>>()
@@ -104,6 +106,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
             failing: 0,
             dead_letters: count(reading, "entities_reminders_dead", &[("kind", name)]),
         });
+
     of_apps.chain(reminders).take(ROWS_MAX).collect()
 }
 

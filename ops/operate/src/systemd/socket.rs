@@ -65,6 +65,7 @@ pub(super) fn start(operate: &Operate) -> io::Result<()> {
     let Some(path) = env::var_os("NOTIFY_SOCKET").filter(|path| !path.is_empty()) else {
         return Ok(());
     };
+
     let watchdog = watchdog_timeout()?;
     let systemd = Systemd {
         socket: UnixDatagram::unbound()?,
@@ -74,9 +75,12 @@ pub(super) fn start(operate: &Operate) -> io::Result<()> {
         is_failing: AtomicBool::new(false),
     };
     systemd.socket.set_nonblocking(true)?;
+
+    // If an earlier call has set the socket, a second thread must not start.
     if operate.shared.systemd.set(systemd).is_err() {
         return Ok(());
     }
+
     let interval = watchdog.map_or(POLL_INTERVAL, |timeout| POLL_INTERVAL.min(timeout / 2));
     let operate = operate.clone();
     let thread = thread::Builder::new().name("operate-systemd".into());

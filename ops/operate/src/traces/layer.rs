@@ -159,6 +159,7 @@ where
         let Some(span) = cx.span(id) else { return };
         let mut origin = Origin::default();
         attributes.record(&mut origin);
+
         let outer = around(attributes, &cx).and_then(|outer| trace_of(&outer));
         let is_consumer = origin.kind == SpanKind::Consumer;
         let (context, parent, follows) = match (outer, origin.trace_parent) {
@@ -174,6 +175,9 @@ where
             (None, None) => return,
         };
         announce(|| context.to_shared());
+
+        // Every span of a trace gets a context for its children to inherit. Its data is recorded
+        // only if it will be exported.
         let recording = (context.is_sampled && self.keep.is_some()).then(|| {
             let mut kept = Attributes::default();
             attributes.record(&mut kept);
@@ -237,6 +241,7 @@ where
         else {
             return;
         };
+
         let mut recording = *recording;
         let metadata = span.metadata();
         let (name, kind) = describe(
@@ -245,6 +250,7 @@ where
             &mut recording.attributes,
         );
         let status = recording.attributes.take_text("otel.status_code");
+
         keep(FinishedSpan {
             context,
             parent: recording.parent,

@@ -25,6 +25,8 @@ pub(super) fn describe(
     if target != "treewarden::handle" {
         return (given.map_or(name.into(), Into::into), kind);
     }
+
+    // Only the spans of actors' handlers remain.
     let actor = attributes.take_text("actor").unwrap_or_default();
     let label = attributes.take_text("label").unwrap_or_default();
     attributes.take("message");
@@ -33,6 +35,7 @@ pub(super) fn describe(
             attributes.set(known, value);
         }
     }
+
     let actor = without_modules(&actor);
     let name = if kind == SpanKind::Consumer {
         attributes.set("messaging.system", "treewarden");

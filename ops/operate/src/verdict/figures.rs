@@ -17,6 +17,7 @@ const GROUPS_TOLD: usize = 3;
 
 pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
     let mut findings = Vec::new();
+
     if let Some(workers) = &reading.workers
         && workers.lag >= LAG_MAX
     {
@@ -27,6 +28,7 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
             "Look for handlers that block. With a handler_budget, the log names the message.",
         ));
     }
+
     if reading.handlers_hung > 0 {
         findings.push(Finding::new(
             "runtime",
@@ -37,6 +39,7 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
             "The events name the messages. Restart this process before there are 8.",
         ));
     }
+
     let blocked = reading
         .protections
         .iter()
@@ -49,6 +52,7 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
         finding.since = seen.since.and_then(|since| now.checked_sub(since));
         finding
     }));
+
     let mut full: Vec<_> = reading
         .groups
         .iter()
@@ -66,5 +70,6 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
             "Add workers or shed less important messages; see docs/concepts/overload.md.",
         )
     }));
+
     findings
 }

@@ -130,6 +130,7 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
             pattern(error, &finding.path)
         };
         let what = pattern(&finding.what, &finding.path);
+
         let first = match positions.entry((layer(&finding), finding.remedy, what, error)) {
             Entry::Occupied(entry) => &mut merged[*entry.get()],
             Entry::Vacant(entry) => {
@@ -138,6 +139,7 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
                 continue;
             }
         };
+
         first.since = first.since.into_iter().chain(finding.since).min();
         first.drags.extend(finding.drags);
         if finding.path != first.path && !first.alike.contains(&finding.path) {
@@ -147,6 +149,7 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
             }
         }
     }
+
     merged
 }
 

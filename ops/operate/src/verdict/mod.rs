@@ -80,6 +80,7 @@ impl Diagnosis {
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
         let mut findings = health_problems(ready, true, now);
         let mut others = trouble::findings(events, reading, now);
+
         // A health check of the same component gives a more specific reason.
         let has_problem = |path: &str| {
             ready
@@ -92,10 +93,12 @@ impl Diagnosis {
         if ready.status == HealthStatus::Down {
             others.extend(not_ready(ready, &others, now));
         }
+
         findings.extend(others);
         findings.extend(health_problems(ready, false, now));
         let mut findings = grouping::grouped(findings, reading);
         findings.truncate(FINDINGS_MAX);
+
         let last = if findings.is_empty() {
             events
                 .iter()

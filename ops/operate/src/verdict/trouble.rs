@@ -75,12 +75,14 @@ impl<'e> Course<'e> {
     /// Events alone can be misleading: a recovery may have been evicted from the log or merged with
     /// other events, and a child that is removed after a crash never starts again.
     fn check_against(&mut self, reading: &Reading) {
+        // A reading that is older than the failure cannot show that it is over.
         let Some((_, latest)) = self
             .trouble
             .filter(|(_, latest)| latest.last_at < reading.at)
         else {
             return;
         };
+
         let path = &*latest.path;
         let members = || reading.nodes.iter().flat_map(|node| &node.members);
         let is_over = match latest.kind {
@@ -107,6 +109,7 @@ impl<'e> Course<'e> {
             }
             _ => false,
         };
+
         if is_over {
             *self = Self::default();
         }
@@ -148,6 +151,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
     for course in courses.values_mut() {
         course.check_against(reading);
     }
+
     let by_number: HashMap<u64, &Event> =
         events.iter().map(|event| (event.number, event)).collect();
     let mut roots = BTreeMap::new();
@@ -156,6 +160,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
             roots.insert(*path, root_of(first, &by_number));
         }
     }
+
     // A failure that another listed failure caused is reported with that one.
     let is_dragged =
         |path: &Arc<str>, root: &Event| *path != root.path && roots.contains_key(&root.path);
@@ -168,6 +173,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
         if is_dragged(path, root) {
             continue;
         }
+
         let mut finding = finding(course, first, latest, root, events);
         let with_it = roots
             .iter()
@@ -175,6 +181,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
         finding.drags = with_it.map(|(other, _)| (*other).clone()).collect();
         findings.push((first.number, finding));
     }
+
     sort::by_key(&mut findings, |(first, _)| *first);
     findings.into_iter().map(|(_, finding)| finding).collect()
 }
@@ -225,6 +232,7 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
         1 => "crashed once".into(),
         crashes => format!("crashed {crashes} times"),
     };
+
     match latest.kind {
         "tree.ended" if course.is_down => (
             "has stopped, and nothing restarts it".into(),
@@ -242,6 +250,7 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
             "did not start or stop within its timeout".into(),
             "Find out what it waits for, or raise the timeout.",
         ),
+
         "member.unreachable" => (
             "is unreachable".into(),
             "Check its process, host and network. It rejoins automatically if it is still running.",
@@ -254,6 +263,7 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
             "was declared down by the cluster".into(),
             "It rejoins automatically unless that is disabled; see docs/concepts/partitions.md.",
         ),
+
         _ if course.is_down => (
             format!("is down: {crashes}"),
             "It restarts after its backoff. Fix the cause in the error.",

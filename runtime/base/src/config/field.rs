@@ -162,6 +162,7 @@ fn convert(
     place_of: &dyn Fn(usize) -> Place,
 ) -> Result<Field, Error> {
     let too_large = || Error::at(place.clone(), "the number is too large");
+
     let (value, text) = match value {
         DeValue::String(text) => (Value::String(text.to_string()), Some(text.to_string())),
         DeValue::Integer(number) => {
@@ -170,6 +171,7 @@ fn convert(
             (Value::Integer(parsed), Some(number.to_string()))
         }
         DeValue::Float(number) => {
+            // A number that overflows parses as infinity, which is valid only if written as `inf`.
             let parsed = number.as_str().parse::<f64>().ok();
             let parsed =
                 parsed.filter(|value| !value.is_infinite() || number.as_str().contains("inf"));
@@ -193,6 +195,7 @@ fn convert(
             (Value::Table(fields.collect::<Result<_, _>>()?), None)
         }
     };
+
     Ok(Field {
         name: name.to_owned(),
         place,

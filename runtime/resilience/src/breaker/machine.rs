@@ -185,6 +185,7 @@ impl Breaker {
                 State::Closed => return Ok(self.permit(word, Role::Counted, &now)),
                 State::ForcedClosed => return Ok(self.permit(word, Role::Uncounted, &now)),
                 State::ForcedOpen => return Err(rejected(word, None)),
+
                 State::Open => {
                     let now = now();
                     let until_ms = word.time_ms();
@@ -194,6 +195,7 @@ impl Breaker {
                     }
                     self.begin_round(word, Cause::WaitOver, now);
                 }
+
                 State::HalfOpen if word.permits() > 0 => {
                     let taken = word.take_permit().0;
                     // Acquire: a probe sees the writes of the thread that started the round.
@@ -207,6 +209,8 @@ impl Breaker {
                         return Ok(self.permit(word, Role::Probe, &now));
                     }
                 }
+
+                // All probe permits are taken. If their results are overdue, a new round begins.
                 State::HalfOpen => {
                     let now = now();
                     if self.ms(now) < word.time_ms() {
@@ -215,6 +219,8 @@ impl Breaker {
                     self.begin_round(word, Cause::ProbesLost, now);
                 }
             }
+
+            // This thread or another one has changed the word, so the decision starts over.
             word = self.load();
         }
     }
@@ -348,11 +354,14 @@ impl Breaker {
             let Some((after, cause)) = change(before, &mut round) else {
                 return;
             };
+
+            // The window is cleared first, so that new calls are not added to old counts.
             if after.state() == State::Closed {
                 self.window.clear();
             }
             // A swap instead of a store, so that it is totally ordered with the updates of permits.
             self.word.swap(after.0, Ordering::AcqRel);
+
             round.transitions += 1;
             if before.state() != after.state() {
                 round.changed_at = Some(now);
@@ -365,6 +374,8 @@ impl Breaker {
                 at: now,
             }
         };
+
+        // The lock is released, so the listener can use the breaker.
         if let Some(listener) = &self.config.listener {
             listener(transition);
         }

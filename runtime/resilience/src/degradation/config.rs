@@ -78,6 +78,7 @@ impl DegradationConfig {
     pub fn build(self) -> Result<Degradation, ConfigError> {
         let bounds = Bounds("degradation");
         bounds.within("number of levels", self.levels.len(), 1..=16)?;
+
         let mut enter_below = 0.0;
         let mut leave_below = 0.0;
         for Level { enter, leave } in &self.levels {
@@ -87,11 +88,14 @@ impl DegradationConfig {
                 return Err(bounds.refuse("level(enter)", enter, bound));
             }
             bounds.within("level(leave)", *leave, leave_below..=*enter)?;
-            (enter_below, leave_below) = (*enter, *leave);
+            enter_below = *enter;
+            leave_below = *leave;
         }
+
         let hour = Duration::from_secs(3600);
         bounds.within("hold_up", self.hold_up, Duration::ZERO..=hour)?;
         bounds.within("hold_down", self.hold_down, Duration::ZERO..=hour)?;
+
         for (index, (name, importance)) in self.features.iter().enumerate() {
             if self.features[..index]
                 .iter()
@@ -104,6 +108,7 @@ impl DegradationConfig {
                 bounds.within("feature(off_at)", *off_at, levels)?;
             }
         }
+
         Ok(Degradation::new(self))
     }
 }

@@ -92,8 +92,10 @@ impl Degradation {
         if pressure.is_nan() {
             return None;
         }
+
         let config = &self.0.config;
         let mut observed = self.0.observed.locked();
+        // High pressure is tracked even at a fixed level, so these times are current afterwards.
         for (since, level) in observed.high_since.iter_mut().zip(&config.levels) {
             *since = match *since {
                 _ if pressure < level.enter => None,
@@ -104,10 +106,13 @@ impl Degradation {
         if observed.fixed {
             return None;
         }
+
         let held = |since: Option<Instant>, hold| {
             since.is_some_and(|since| now.saturating_duration_since(since) >= hold)
         };
         let from = self.level();
+
+        // The level rises directly to the highest one whose pressure has lasted long enough.
         let highest = observed
             .high_since
             .iter()
@@ -117,6 +122,8 @@ impl Degradation {
             observed.low_since = None;
             return Some(self.change(from, highest));
         }
+
+        // It falls by only one level at a time.
         let below = from.checked_sub(1)?;
         if pressure >= config.levels[usize::from(below)].leave {
             observed.low_since = None;
@@ -126,6 +133,7 @@ impl Degradation {
         if !held(Some(low_since), config.hold_down) {
             return None;
         }
+
         // The next level down waits for its own hold.
         observed.low_since = None;
         Some(self.change(from, below))

@@ -33,15 +33,15 @@ pub struct NoAnswer<E> {
 
 /// The failure of one attempt.
 enum Fault<E> {
-    Late,
-    Said(E, Class),
+    TimedOut,
+    Returned(E, Class),
 }
 
 impl<E> Fault<E> {
     fn class(&self) -> Class {
         match self {
-            Self::Late => Class::MaybeHandled,
-            Self::Said(_, class) => *class,
+            Self::TimedOut => Class::MaybeHandled,
+            Self::Returned(_, class) => *class,
         }
     }
 }
@@ -69,6 +69,7 @@ impl Dependency {
         let maybe_handled = AtomicBool::new(false);
         let classify = &classify;
         let maybe_handled = &maybe_handled;
+
         let attempt = |_| {
             let call = call();
             let answer = async move {
@@ -78,31 +79,37 @@ impl Dependency {
                     Ok(Ok(answer)) => return Ok(answer),
                     Ok(Err(error)) => {
                         let class = classify(&error);
-                        Fault::Said(error, class)
+                        Fault::Returned(error, class)
                     }
-                    Err(_elapsed) => Fault::Late,
+                    Err(_elapsed) => Fault::TimedOut,
                 };
-                let now = before || fault.class() == Class::MaybeHandled;
-                maybe_handled.store(now, Ordering::Relaxed);
+                let after = before || fault.class() == Class::MaybeHandled;
+                maybe_handled.store(after, Ordering::Relaxed);
                 Err(fault)
             };
-            let is_to_blame = |outcome: &Result<T, Fault<E>>| match outcome {
+
+            let counts_as_failure = |outcome: &Result<T, Fault<E>>| match outcome {
                 Ok(_) => false,
                 Err(fault) => fault.class() != Class::Permanent,
             };
-            self.breaker.call_with(is_to_blame, answer)
+            self.breaker.call_with(counts_as_failure, answer)
         };
-        let repeats = |error: &CallError<Fault<E>>| -> Failed {
+
+        let classify_for_retry = |error: &CallError<Fault<E>>| -> Failed {
             match error {
                 CallError::Rejected(rejected) => (*rejected).into(),
                 CallError::Failed(fault) => fault.class().into(),
             }
         };
-        let called = self.retry.run(idempotency, repeats, attempt).await;
+        let called = self
+            .retry
+            .run(idempotency, classify_for_retry, attempt)
+            .await;
+
         called.map_err(|failed| NoAnswer {
             maybe_handled: maybe_handled.load(Ordering::Relaxed),
             error: match failed.last {
-                Some(CallError::Failed(Fault::Said(error, _))) => Some(error),
+                Some(CallError::Failed(Fault::Returned(error, _))) => Some(error),
                 _ => None,
             },
         })

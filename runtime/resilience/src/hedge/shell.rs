@@ -31,6 +31,7 @@ impl Hedge {
     {
         let mut race = self.begin(idempotency, Instant::now().into_std());
         let mut running: Vec<(u32, Pin<Box<F>>)> = vec![(1, Box::pin(attempt(1)))];
+
         loop {
             let hedge_at = race.hedge_at().map(Instant::from_std);
             let mut hedge_due = pin!(async move {
@@ -39,6 +40,7 @@ impl Hedge {
                     None => std::future::pending().await,
                 }
             });
+
             // Poll the attempts first, because a ready response needs no hedge.
             let event = poll_fn(|context| {
                 for (index, (_, future)) in running.iter_mut().enumerate() {
@@ -48,6 +50,7 @@ impl Hedge {
                 }
                 hedge_due.as_mut().poll(context).map(|()| Event::HedgeDue)
             });
+
             match event.await {
                 Event::HedgeDue => {
                     if let Some(number) = race.hedge(Instant::now().into_std()) {

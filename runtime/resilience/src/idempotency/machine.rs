@@ -81,10 +81,13 @@ impl<A: Clone> IdempotencyStore<A> {
     ///
     /// `request` distinguishes requests. It should be a hash of all their relevant content.
     pub fn begin(&self, key: IdempotencyKey, request: u64, now: Instant) -> Begin<A> {
+        // This is declared outside the lock's scope, so that the expired results are dropped after
+        // the lock is released, on the early returns too.
         let expired;
         let answer = {
             let mut memory = self.0.memory.locked();
             expired = memory.expire(&self.0.config, now);
+
             match memory.entries.get(&key) {
                 Some(entry) if entry.request != request => return Begin::Mismatch,
                 Some(entry) => match &entry.state {
@@ -115,6 +118,8 @@ impl<A: Clone> IdempotencyStore<A> {
             }
         };
         drop(expired);
+
+        // The result's `Clone` is the user's code, so it also runs without the lock.
         Begin::Done(A::clone(&answer))
     }
 

@@ -124,6 +124,7 @@ impl Algorithm {
             Algorithm::Aimd { decrease, .. } if sample.overloaded > 0 => limit * decrease,
             Algorithm::Aimd { increase, .. } if sample.uses_half_of(limit) => limit + increase,
             Algorithm::Aimd { .. } => limit,
+
             Algorithm::Gradient {
                 tolerance,
                 baseline_every,
@@ -132,11 +133,14 @@ impl Algorithm {
                     // The latency of rejections is not the service's latency, so keep measuring.
                     return limit;
                 }
+
+                // This window has measured the baseline, so the earlier limit applies again.
                 if let Some(before) = baseline.limit_before.take() {
                     baseline.latency_s = Some(sample.latency_mean_s());
                     baseline.measured_at = Some(now);
                     return before;
                 }
+
                 let due = baseline.measured_at.is_none_or(|measured_at| {
                     now.saturating_duration_since(measured_at) >= baseline_every
                 });
@@ -145,6 +149,7 @@ impl Algorithm {
                     *baseline = measuring;
                     return limit;
                 }
+
                 gradient(limit, tolerance, sample, baseline.latency_s)
             }
         }

@@ -57,7 +57,8 @@ impl LimiterConfig {
     /// Bounds the limit between `lowest` (at least 1) and `highest` (at most a million).
     #[must_use]
     pub fn limits(mut self, lowest: u32, highest: u32) -> Self {
-        (self.lowest, self.highest) = (lowest, highest);
+        self.lowest = lowest;
+        self.highest = highest;
         self
     }
 

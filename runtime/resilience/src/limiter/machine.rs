@@ -205,21 +205,26 @@ impl Limiter {
             } => latency > after,
             _ => false,
         };
+
+        // A call that began before this window was admitted under an earlier limit.
         let mut learning = self.0.learning.locked();
         let window_began = *learning.window_began.get_or_insert(call.began);
         if call.began < window_began {
             return;
         }
+
         learning.unanswered_since = None;
         let sample = &mut learning.sample;
         sample.completed += 1;
         sample.latency_sum = sample.latency_sum.saturating_add(latency);
         sample.overloaded += u32::from(overloaded || too_slow);
         sample.in_flight_max = sample.in_flight_max.max(in_flight);
+
         let long_enough = now.saturating_duration_since(window_began) >= config.window;
         if !long_enough || sample.completed < config.window_calls_min {
             return;
         }
+
         let Learning {
             highest,
             limit,
@@ -234,6 +239,7 @@ impl Limiter {
             .next(*limit, lowest, *sample, baseline, now);
         *limit = next.clamp(lowest, highest);
         self.publish(&learning);
+
         learning.sample = Sample::default();
         learning.window_began = Some(now);
     }

@@ -225,13 +225,16 @@ impl Rate {
         if weight > burst {
             return Err(Limited::TooHeavy { weight, burst });
         }
+
         let now_ns = self.ns(now);
         let wait_max_ns = self.pace().own_length(saturating_ns(wait_max));
         // The builder limits this to a million hours, which is a fifth of `u64::MAX` nanoseconds.
         let burst_ns = self.permit_ns * u64::from(burst);
         let weight_ns = self.permit_ns * u64::from(weight);
+
         let mut full_at_ns = self.full_at_ns.load(Ordering::Relaxed);
         loop {
+            // An idle rate saves up at most one burst, so a full time in the past counts as now.
             let taken_ns = full_at_ns.max(now_ns).saturating_add(weight_ns);
             let wait_ns = taken_ns.saturating_sub(now_ns).saturating_sub(burst_ns);
             if wait_ns > wait_max_ns {
@@ -239,6 +242,7 @@ impl Rate {
                 let retry_after = Duration::from_nanos(retry_after);
                 return Err(Limited::NotYet { retry_after });
             }
+
             // Relaxed: the word protects no other data.
             match self.full_at_ns.compare_exchange_weak(
                 full_at_ns,

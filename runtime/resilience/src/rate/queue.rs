@@ -138,6 +138,7 @@ impl WaitQueue {
         now_ns: u64,
         waker: &mut Option<Waker>,
     ) -> Progress {
+        // Each turn's time follows from the one before it, so the search starts at the front.
         let mut full_ns = self.settled_ns;
         for turn in &mut self.turns {
             let before_ns = full_ns;
@@ -148,6 +149,7 @@ impl WaitQueue {
             let Some(timer) = &mut turn.timer else {
                 continue;
             };
+
             if is_asked && is_due {
                 // The permits count as taken no earlier than the caller's timer allowed. A late
                 // poll must not delay later turns.
@@ -159,6 +161,7 @@ impl WaitQueue {
                 self.settle();
                 return Progress::Served;
             }
+
             if is_asked {
                 timer.at_ns = due_ns;
             }
@@ -166,6 +169,7 @@ impl WaitQueue {
                 break;
             }
         }
+
         let position = self.position(ticket);
         let timer = position.and_then(|position| self.turns[position].timer.as_mut());
         // A caller that polls is normally in the queue and not yet served.

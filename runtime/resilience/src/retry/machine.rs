@@ -180,9 +180,11 @@ impl Operation {
             }
             Class::MaybeHandled | Class::NotHandled => {}
         }
+
         if self.attempts >= self.retry.attempts_max {
             return Decision::GiveUp(GiveUp::AttemptsExhausted);
         }
+
         let asked = retry_after.unwrap_or(Duration::ZERO);
         let wait = asked.saturating_add(self.delays.next(random));
         if self.retry.wait_max.is_some_and(|wait_max| wait > wait_max) {
@@ -192,6 +194,7 @@ impl Operation {
         let Some(at) = now.checked_add(wait).filter(|at| *at < self.deadline) else {
             return Decision::GiveUp(GiveUp::Deadline);
         };
+
         if let Some((budget, _)) = &self.retry.budget {
             if budget.withdraw(now).is_err() {
                 return Decision::GiveUp(GiveUp::BudgetExhausted);
@@ -201,6 +204,7 @@ impl Operation {
                 at: now,
             });
         }
+
         Decision::Retry { at }
     }
 }

@@ -43,8 +43,8 @@ impl Retry {
         let mut last = None;
         loop {
             let now = Instant::now().into_std();
-            let this = match operation.next_attempt(now) {
-                Ok(this) => this,
+            let current = match operation.next_attempt(now) {
+                Ok(current) => current,
                 Err(reason) => {
                     let attempts = operation.attempts();
                     return Err(RetryError {
@@ -54,7 +54,8 @@ impl Retry {
                     });
                 }
             };
-            let failed = match timeout(this.time_left, attempt(this)).await {
+
+            let failed = match timeout(current.time_left, attempt(current)).await {
                 Ok(Ok(value)) => return Ok(value),
                 Ok(Err(error)) => {
                     let failed = classify(&error);
@@ -62,10 +63,13 @@ impl Retry {
                     failed
                 }
                 Err(_elapsed) => {
+                    // The attempt was dropped midway, so its effect is unknown. An earlier error no
+                    // longer describes the last attempt.
                     last = None;
                     Class::MaybeHandled.into()
                 }
             };
+
             match operation.fail(failed, Instant::now().into_std(), self.dice.roll()) {
                 Decision::Retry { at } => sleep_until(Instant::from_std(at)).await,
                 Decision::GiveUp(reason) => {

@@ -67,10 +67,13 @@ impl<A: Actor> Actor for Faulty<A> {
                 incarnation: cx.incarnation(),
             });
         };
+
         if let Some(time) = faults.delay {
             record(Fault::Delayed(time));
             tokio::time::sleep(time).await;
         }
+
+        // Each of these faults keeps the message from the actor, so only the first one applies.
         if let Some(crash) = faults.crash {
             record(Fault::Crashed(crash));
             return self.crash(nth, crash);
@@ -84,11 +87,13 @@ impl<A: Actor> Actor for Faulty<A> {
             record(Fault::Dropped);
             return Ok(());
         }
+
         if let Some(copy) = faults.duplicate {
             record(Fault::Duplicated);
             self.deliver(copy, cx).await?;
         }
         self.deliver(message, cx).await?;
+
         if let Some(crash) = faults.crash_after {
             record(Fault::CrashedAfter(crash));
             return self.crash(nth, crash);

@@ -308,16 +308,19 @@ impl<M: Send + 'static> FaultPlan<M> {
             duplicate: None,
             crash_after: None,
         };
+
         for (number, rule) in (1..).zip(&mut shared.rules) {
             if !rule.when.fits(message) {
                 continue;
             }
             rule.fitted += 1;
+
             // Each rule has an independent random sequence.
             let seed = mix(shared.seed ^ mix(number));
             if !rule.when.selects(rule.fitted, seed) {
                 continue;
             }
+
             match rule.kind {
                 FaultKind::Delay(time) => *faults.delay.get_or_insert_default() += time,
                 FaultKind::Jitter(time_max) => {
@@ -331,6 +334,7 @@ impl<M: Send + 'static> FaultPlan<M> {
                 FaultKind::CrashAfter(crash) => faults.crash_after = Some(crash),
             }
         }
+
         faults
     }
 

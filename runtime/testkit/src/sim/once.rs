@@ -83,13 +83,16 @@ where
         .event_interval(1)
         .build()
         .expect("failed to create a tokio runtime");
+
     let scheduler = Scheduler::new(seed, limits.turns);
     let env = Env::new(seed, scheduler.clone());
     let failed = runtime.block_on(async {
+        // The closure itself can panic, before it has returned a future for a task.
         let body = match catch_unwind(AssertUnwindSafe(|| body(env.clone()))) {
             Ok(future) => future,
             Err(payload) => return Some(Failed::Panicked(text_of(&*payload))),
         };
+
         let runner = tokio::spawn(scheduler.clone().run());
         let body = tokio::spawn(scheduler.wrap(body));
         tokio::select! {
@@ -104,6 +107,9 @@ where
             () = tokio::time::sleep(limits.time) => Some(Failed::OutOfTime(limits.time)),
         }
     });
+
+    // The result is taken first, because dropping the runtime runs the destructors of the remaining
+    // tasks, which are not part of the run.
     let run = Run {
         seed,
         turns: scheduler.given(),

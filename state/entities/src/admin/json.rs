@@ -22,11 +22,13 @@ fn convert(value: Cbor) -> Json {
     match value {
         Cbor::Bool(value) => value.into(),
         Cbor::Text(text) => text.into(),
+
         Cbor::Bytes(bytes) if bytes.len() == 16 => {
             let groups = [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| hex(&bytes[group]));
             groups.join("-").into()
         }
         Cbor::Bytes(bytes) => hex(&bytes).into(),
+
         Cbor::Integer(integer) => {
             let integer = i128::from(integer);
             Number::from_i128(integer).map_or_else(|| integer.to_string().into(), Json::Number)
@@ -34,6 +36,7 @@ fn convert(value: Cbor) -> Json {
         Cbor::Float(float) => {
             Number::from_f64(float).map_or_else(|| float.to_string().into(), Json::Number)
         }
+
         Cbor::Tag(tag, inner) => match (tag, *inner) {
             (BIG_UNSIGNED, Cbor::Bytes(digits)) if digits.len() <= 16 => {
                 let number = digits
@@ -41,9 +44,11 @@ fn convert(value: Cbor) -> Json {
                     .fold(0, |n, digit| n << 8 | u128::from(*digit));
                 number.to_string().into()
             }
+            // Tagged bytes are not shown as a UUID, even if there are 16 of them.
             (_, Cbor::Bytes(bytes)) => hex(&bytes).into(),
             (_, inner) => convert(inner),
         },
+
         Cbor::Array(items) => Json::Array(items.into_iter().map(convert).collect()),
         Cbor::Map(entries) => {
             let entries = entries.into_iter().map(|(key, value)| match convert(key) {
@@ -52,6 +57,7 @@ fn convert(value: Cbor) -> Json {
             });
             Json::Object(entries.collect())
         }
+
         _ => Json::Null,
     }
 }

@@ -122,6 +122,7 @@ pub async fn stored_events(
     let last = journal.load().await?;
     let first = journal.first_sequence();
     let from = from.max(first);
+
     let mut replay = journal.replay(from..from.saturating_add(limit as u64));
     let mut events = Vec::new();
     if let Some(batch) = replay.next().await? {
@@ -134,6 +135,7 @@ pub async fn stored_events(
     }
     let next = events.last().map(|event| event.sequence + 1);
     let next = next.filter(|next| *next <= last);
+
     if events.is_empty() && from <= last {
         // The journal has revisions and no events, so it holds a state.
         let state = journal.snapshot(u64::MAX).await?;
@@ -144,5 +146,6 @@ pub async fn stored_events(
             payload: state.payload.into(),
         }));
     }
+
     Ok(EventPage { events, next })
 }

@@ -139,6 +139,7 @@ impl Wait {
                 ((scope, sender), receiver)
             })
             .unzip();
+
         let since = Instant::now();
         let id = {
             let graph = GRAPH.get();
@@ -153,6 +154,9 @@ impl Wait {
             });
             id
         };
+
+        // The edge is added before the search, so that of two asks that close a cycle at the same
+        // time, at least one finds it.
         let mut wait = Self {
             waiter,
             target,

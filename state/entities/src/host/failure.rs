@@ -29,15 +29,19 @@ where
         let was_starting = work == Work::Starting;
         let path = self.entities().path_of(&resident.key);
         let is_outage = is_outage(&reason);
+
         let extra = resident.extra();
-        let verdict = match work {
+        let recovery = match work {
             _ if is_outage => extra.failures.note_outage(was_starting),
             // A reminder has its own limit, and must not make the entity unavailable.
             Work::Reminding(_) => Recovery::Restart,
             _ => extra.failures.note(now, limit, was_starting, is_permanent),
         };
         self.metrics().failed.add(u64::from(!is_outage));
-        let rest = match verdict {
+
+        // After `rest`, a timer calls `end_rest`. An entity that can restart at once needs that
+        // call too, so that its old failures are forgotten.
+        let rest = match recovery {
             Recovery::Restart => {
                 resident.stage = Stage::Passivated;
                 limit.within
@@ -54,7 +58,8 @@ where
                 time
             }
         };
-        report_failure(&self.system, path, work, reason, verdict);
+        report_failure(&self.system, path, work, reason, recovery);
+
         let key = HeldKey::new(resident.key.clone());
         let rest_timer = Deferred::RestFor(rest, resident.hash, key);
         self.deferred.push(rest_timer);
@@ -115,14 +120,14 @@ fn report_failure(
     path: Arc<str>,
     work: Work,
     reason: ExitReason,
-    verdict: Recovery,
+    recovery: Recovery,
 ) {
-    let (while_, label) = match work {
+    let (phase, label) = match work {
         Work::Starting => ("while it started", None),
         Work::Handling(label) | Work::Reminding(label) => ("in a handler", Some(label)),
         Work::Ending => ("while it stopped", None),
     };
-    let follows = match verdict {
+    let consequence = match recovery {
         Recovery::Restart => "its next message restarts it".into(),
         Recovery::RetryAfter(pause) => format!("it is retried in {pause:?}"),
         Recovery::Down(time) if is_outage(&reason) => {
@@ -132,14 +137,16 @@ fn report_failure(
             format!("it failed too often and rejects messages for {time:?}")
         }
     };
+
     let kind = reason.kind();
     // The error is a value of the user, whose `Display` and destructor may panic.
     let described = contain::attempt(|| reason.to_string());
     contain::drop_value(&|| path.clone(), reason);
     let reason = described.unwrap_or_else(|panic| format!("its error's text panicked: {panic}"));
-    tracing::warn!(%path, %reason, handling = label, "an entity failed {while_}; {follows}");
+
+    tracing::warn!(%path, %reason, handling = label, "an entity failed {phase}; {consequence}");
     system.emit_event(|| {
-        let text = format!("{reason}; {follows}");
+        let text = format!("{reason}; {consequence}");
         let mut occurrence = SystemEvent::new(path, "entity.failed", text)
             .severity(Severity::Warn)
             .reason(kind);

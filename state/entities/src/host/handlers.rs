@@ -134,9 +134,11 @@ pub(crate) fn run<E: Entity>(
     task: Task<E::Msg>,
 ) -> impl Future<Output = Done<E>> + Send + 'static {
     const LENT: &str = "the task takes its values only when it ends";
+    // The guard is created outside the future, so it also covers a future that is never polled.
     let mut lent = Lent {
         parts: Some((entity, cx)),
     };
+
     async move {
         let (entity, cx) = lent.parts.as_mut().expect(LENT);
         let task = match task {
@@ -158,6 +160,7 @@ pub(crate) fn run<E: Entity>(
                 DoneTask::Ended(ending.reason.take().expect(LENT))
             }
         };
+
         let (entity, cx) = lent.parts.take().expect(LENT);
         Done { entity, cx, task }
     }

@@ -88,6 +88,8 @@ where
         let Some(token) = shard.token.filter(|_| shard.is_open()) else {
             return reply.send(ShardClosed::default());
         };
+
+        // Each queue is emptied before its entity stops, because its messages go to the next owner.
         let mut envelopes = Vec::new();
         for resident in shard.table.iter_mut() {
             if let Some(extra) = &mut resident.extra {
@@ -103,9 +105,11 @@ where
                 self.lifecycle.note_dequeued(queued);
                 self.lifecycle.gates().open(resident.hash);
             }
+
             self.lifecycle.end(resident, token, EndReason::Moved);
             self.lifecycle.forget_failures(resident);
         }
+
         let entities = shard.table.len();
         shard.remove_all_gone();
         shard.closing = Some(Closing {
@@ -118,6 +122,8 @@ where
             },
         });
         self.hand_over(id, envelopes);
+
+        // The deadline matters only if an entity is still busy or stopping.
         self.finish_closing(id);
         if self.shards.get_mut(id).closing.is_some() {
             cx.send_at(deadline, HostMessage::control(Control::CutOff(id)));

@@ -191,12 +191,15 @@ where
     ) -> Self {
         let system = myself.system().clone();
         let remote = entities.inner.remote.as_ref();
+        let session = remote.and_then(|remote| remote.session());
+        let has_limits = config.active_max.is_some()
+            || config.memory_max.is_some()
+            || callbacks.protection.is_some();
+
         Self {
-            session: remote.and_then(|remote| remote.session()),
+            session,
             handlers: Handlers::new(run, myself),
-            has_limits: config.active_max.is_some()
-                || config.memory_max.is_some()
-                || callbacks.protection.is_some(),
+            has_limits,
             protection: callbacks.protection,
             overload: Overload::default(),
             turn_began: None,
@@ -233,6 +236,8 @@ where
         {
             self.enqueue(resident, envelope);
         }
+
+        // Any handler may have to wait, so none starts while the limit on those is reached.
         if !self.is_crowded() {
             // An activation counts as a separate turn.
             let mut left = if self.takes_turns {
@@ -247,9 +252,12 @@ where
                 }
             }
         }
+
+        // If no step has taken the new message, it waits in the queue.
         if let Some(envelope) = next {
             self.enqueue(resident, envelope);
         }
+
         if resident.extra.is_some() {
             if self.is_runnable(resident) {
                 self.schedule(resident);
@@ -304,6 +312,8 @@ where
             }
             Stage::Idle(_) => {}
         }
+
+        // A pending stop comes before the next message.
         if let Some(extra) = &mut resident.extra
             && let Some(reason) = extra.take_end()
         {
@@ -315,17 +325,20 @@ where
             }
             return self.end(resident, token, reason);
         }
+
         if (next.is_some() || resident.has_queue())
             && let Stage::Idle(entity) = &mut resident.stage
             && entity.needs_reactivation()
         {
             return self.end(resident, token, EndReason::Stopped);
         }
+
         // The messages stay queued until the shard is closed, and then move to its next owner.
         if self.session.is_some() && (next.is_some() || resident.has_queue()) && self.has_expired()
         {
             return false;
         }
+
         let envelope = match next.take() {
             Some(envelope) => envelope,
             None => match self.dequeue(resident) {
@@ -337,12 +350,14 @@ where
             self.discard(envelope, DeadLetterReason::Expired);
             return true;
         }
+
         // The ticket of a forwarded message is claimed when the actor receives it.
         let ticket = Ticket::of(envelope.travelling.get()).filter(|_| !E::FORWARDS);
         if ticket.as_ref().is_some_and(|ticket| !ticket.start()) {
             self.discard(envelope, DeadLetterReason::Stale);
             return true;
         }
+
         let Envelope {
             key,
             message,
@@ -352,6 +367,7 @@ where
         if let Some(session) = &self.session {
             guard.bind(session);
         }
+
         let Stage::Idle(entity) = mem::replace(&mut resident.stage, Stage::Waiting) else {
             unreachable!("the stage was checked above");
         };
@@ -361,7 +377,9 @@ where
             None => Task::Handle(message),
             Some(_) => Task::Remind(message),
         };
+
         let is_done = self.begin(resident, entity, token, (key, travelling), task);
+        // While the handler waits, `admit` recognizes repetitions of its request by this ID.
         if !is_done && id.is_some() {
             resident.extra().running = id;
         }
@@ -455,6 +473,7 @@ where
             requests: None,
             background: None,
         };
+
         let work = task.work(&cx);
         let handler = (resident.hash, &resident.key, work);
         match self.handlers.begin(handler, guest, entity, cx, task) {
@@ -484,12 +503,14 @@ where
         } = match done {
             Ok(done) => done,
             Err(panic) => {
+                // An entity that was starting has not been counted as active yet.
                 if work != Work::Starting {
                     self.forget_state(resident);
                 }
                 return self.failed(resident, work, ExitReason::Panicked(panic));
             }
         };
+
         let EntityContext {
             key,
             entities,
@@ -503,6 +524,7 @@ where
         if let Some(work) = background {
             self.handlers.add_background(resident.hash, work);
         }
+
         match task {
             DoneTask::Handled(Ok(())) => {
                 travelling.handled();
@@ -512,12 +534,14 @@ where
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Handled(Err(failure)) => {
+                // The state is kept for the `stopped` hook. The failure policy applies after that
+                // hook, under `DoneTask::Ended`.
                 self.end_later(resident, EndReason::Failed(failure));
                 resident.extra().failed_at = Some(work);
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Started(Ok(())) => {
-                self.has_started(resident);
+                self.note_started(resident);
                 if requests.as_ref().is_some_and(|requests| requests.stops) {
                     resident.extra().stopped_at_start = true;
                 }
@@ -547,17 +571,19 @@ where
                 };
             }
         }
+
         if let Some(requests) = requests {
             self.apply_requests(resident, *requests);
         }
     }
 
-    fn has_started(&mut self, resident: &mut Resident<E>) {
+    fn note_started(&mut self, resident: &mut Resident<E>) {
         let metrics = self.metrics();
         metrics.started.add(1);
         metrics.awake.add(1);
         let is_first = metrics.awake.get() == 1;
-        (resident.used_at, resident.uses) = (self.now, 0);
+        resident.used_at = self.now;
+        resident.uses = 0;
         if let Some(extra) = &mut resident.extra {
             extra.failures.has_started();
         }

@@ -195,16 +195,15 @@ where
                 guard,
             } => {
                 let travelling = Travelling::take(cx);
-                self.receive(
-                    hash,
-                    Envelope {
-                        key,
-                        message,
-                        travelling,
-                        guard,
-                    },
-                );
+                let envelope = Envelope {
+                    key,
+                    message,
+                    travelling,
+                    guard,
+                };
+                self.receive(hash, envelope);
             }
+
             Control::Tick => self.tick(cx),
             Control::Sweep => self.sweep_on(cx),
             Control::CheckBacklogs => {
@@ -216,6 +215,7 @@ where
             Control::HasWork(reply) => {
                 reply.send(self.lifecycle.queued + self.lifecycle.handlers.waiting() > 0)
             }
+
             Control::Timer {
                 timer,
                 is_last,
@@ -228,6 +228,7 @@ where
             Control::TimerPanicked(hash, key, timer, panic) => {
                 self.fail_timer(hash, &HeldKey::new(key), timer, &panic);
             }
+
             Control::Wake(hash, key, reply) => {
                 let key = HeldKey::new(key);
                 if self.shards.of(hash).is_open() {
@@ -239,6 +240,7 @@ where
             }
             Control::ActorStopped(hash, key) => {
                 let key = HeldKey::new(key);
+                // The entity may have received more work since its actor sent this notice.
                 if let Some((resident, token)) = self.shards.find(hash, &key)
                     && resident.is_at_rest()
                     && matches!(&resident.stage, Stage::Idle(entity) if entity.has_stopped())
@@ -254,6 +256,7 @@ where
                     self.after(hash);
                 }
             }
+
             Control::Busiest(counted, reply) => {
                 let (messages, counts) = self.busiest.counts();
                 counted.locked().extend(counts);
@@ -262,6 +265,7 @@ where
             Control::Inspect(hash, key, reply) => {
                 reply.send(self.inspect(hash, &HeldKey::new(key)))
             }
+
             Control::Suspend(hash, key, id, reply) => {
                 reply.send(self.suspend(hash, &HeldKey::new(key), id))
             }
@@ -271,9 +275,11 @@ where
                     reply.send(was_suspended);
                 }
             }
+
             Control::Open(shard, token, reply) => reply.send(self.open(shard, token)),
             Control::Close(shard, deadline, reply) => self.close(shard, deadline, reply, cx),
             Control::CutOff(shard) => self.cut_off(shard),
+
             Control::Mark(hash, mark, reply) => {
                 let shared_host = self.lifecycle.entities().inner.shared_host(hash);
                 shared_host.stragglers.pass(mark);
@@ -386,34 +392,43 @@ where
 
     fn take_turn(&mut self) {
         self.lifecycle.begin_turn();
+        // The alarm is lowered before polling, so that a wake during this turn raises it again.
         self.lifecycle.handlers.lower_alarm();
-        let mut left = RESUME_MAX;
-        while left > 0
+
+        let mut background_left = RESUME_MAX;
+        while background_left > 0
             && let Some(hash) = self.lifecycle.handlers.next_background()
         {
             self.background_ended(hash);
-            left -= 1;
+            background_left -= 1;
         }
-        if left == 0 {
+        if background_left == 0 {
             self.lifecycle.handlers.raise_alarm();
         }
-        left = RESUME_MAX;
-        while left > 0
+
+        let mut handlers_left = RESUME_MAX;
+        while handlers_left > 0
             && let Some((handler, done)) = self.lifecycle.handlers.next()
         {
             self.resume(handler, done);
-            left = if self.lifecycle.is_turn_over() {
+            handlers_left = if self.lifecycle.is_turn_over() {
                 0
             } else {
-                left - 1
+                handlers_left - 1
             };
         }
+
         // A handler that has started cannot be refused, so those that compute finish first.
-        if left > 0 || !(E::FORWARDS && self.pace.is_computing()) {
+        if handlers_left > 0 || !(E::FORWARDS && self.pace.is_computing()) {
             self.serve_run_queue();
         }
         self.end_turn();
-        if left == 0 || (!self.lifecycle.run_queue.is_empty() && !self.lifecycle.is_crowded()) {
+
+        // Leftover work needs another turn. A crowded host cannot serve its run queue until a
+        // handler completes, and that handler raises the alarm itself.
+        if handlers_left == 0
+            || (!self.lifecycle.run_queue.is_empty() && !self.lifecycle.is_crowded())
+        {
             self.lifecycle.handlers.raise_alarm();
         }
     }
@@ -427,6 +442,7 @@ where
         if handler.work == Work::Ending {
             self.lifecycle.leaving = self.lifecycle.leaving.saturating_sub(1);
         }
+
         let is_closing = self.shards.of(handler.hash).closing.is_some();
         let found = self.shards.find(handler.hash, &handler.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
@@ -434,6 +450,7 @@ where
             extra.running = None;
         }
         self.lifecycle.settle(resident, handler.work, done);
+
         // If the next command ran here, the other woken entities would wait for it outside the run
         // queue, where their calls are neither measured nor refused.
         if E::FORWARDS && self.pace.is_computing() && self.lifecycle.is_runnable(resident) {
@@ -446,6 +463,7 @@ where
         } else {
             self.lifecycle.serve(resident, token, None);
         }
+
         if is_closing && !resident.has_queue() {
             self.lifecycle.forget_failures(resident);
         }
@@ -522,6 +540,7 @@ where
         let Some((_, place)) = place else {
             return contain::drop_value(&|| self.lifecycle.entities().path_of(key), new);
         };
+
         *place = Some(match new.due {
             Due::Once(at, message) => {
                 let due = Control::Timer {
@@ -576,6 +595,9 @@ where
                 // Lets other tasks run.
                 tokio::task::yield_now().await;
             }
+
+            // An entity whose handler completes here may still have to be stopped, so the loop ends
+            // only after a pass in which nothing was waiting.
             let mut has_waited = false;
             while let Some(ended) = self.lifecycle.handlers.finish_one().await {
                 has_waited = true;

@@ -63,6 +63,9 @@ where
         let hash = resident.hash;
         let extra = resident.extra();
         let id = (protection.id_of)(&envelope.message);
+
+        // A repetition of the running request skips the backlog, if the ordinary queue has capacity
+        // for it once the expired repetitions at its front are gone.
         if id.is_some() && id == extra.running {
             while extra
                 .queue
@@ -78,6 +81,7 @@ where
                 return extra.queue.push_back(envelope);
             }
         }
+
         let now = Instant::now().into_std();
         let context = envelope.travelling.get();
         let criticality = context.map(MessageContext::criticality).unwrap_or_default();
@@ -89,13 +93,16 @@ where
             id,
             bytes: (protection.bytes_of)(&envelope.message),
         };
+
         let backlog = extra.backlog.get_or_insert_with(|| {
+            // If another entity is listed, the periodic check is already running.
             if self.overload.waiting.is_empty() {
                 self.deferred.push(Deferred::CheckBacklogs);
             }
             self.overload.waiting.push(hash);
             Box::new(Backlog::new(now, self.config.queue))
         });
+
         let mut shed = Vec::new();
         backlog.push(now, envelope, terms, &mut shed);
         self.refuse(extra, shed);
@@ -144,6 +151,7 @@ where
     pub(super) fn check_backlogs(&mut self, cx: &mut Context<Self>) {
         let now = Instant::now().into_std();
         let is_overloaded = self.lifecycle.overload.congestion.is_overloaded();
+
         // These cover the entities that wait for the host, and not for their own handlers.
         let mut longest = None;
         let mut calls = 0;
@@ -157,12 +165,14 @@ where
             let Some(backlog) = &mut extra.backlog else {
                 continue;
             };
+
             backlog.shed(now, is_overloaded && extra.is_scheduled, &mut shed);
             if extra.is_scheduled {
                 longest = longest.max(backlog.note_runnable(now));
                 calls += backlog.calls();
                 refused += shed.len();
             }
+
             self.lifecycle.refuse(extra, shed);
             if extra.backlog.is_some() {
                 self.lifecycle.overload.waiting.push(hash);
@@ -171,6 +181,7 @@ where
                 self.after(hash);
             }
         }
+
         let overload = &mut self.lifecycle.overload;
         match longest {
             None => overload.congestion = Congestion::default(),
@@ -180,6 +191,7 @@ where
                 overload.congestion.measure(now, calls);
             }
         }
+
         if !overload.waiting.is_empty() {
             self.check_backlogs_later(cx);
         }

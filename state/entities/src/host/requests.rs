@@ -29,15 +29,18 @@ where
         if requests.stops && extra.ends.is_none() {
             extra.ends = Some(EndReason::Stopped);
         }
+
         for cancelled in requests.cancelled {
             let path = || self.entities().path_of(key);
             take_timer(&path, &mut extra.timers, cancelled);
         }
         for new in requests.timers {
+            // `Host::set_timer` fills in the handle, because that needs the host's context.
             extra.timers.push((new.timer, None));
             self.deferred
                 .push(Deferred::SetTimer(hash, HeldKey::new(key.clone()), new));
         }
+
         let replayed = requests.unstash.map_or(0, |own| extra.stash.len() + own);
         for (message, travelling) in requests.stashed {
             extra.stash.push_back(Envelope {
@@ -48,6 +51,7 @@ where
                 guard: ReplyGuard::default(),
             });
         }
+
         // The messages that were stashed after the call of `unstash` move to the front, and stay.
         extra.stash.rotate_left(replayed);
         self.queued += replayed;

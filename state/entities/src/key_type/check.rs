@@ -59,13 +59,18 @@ impl KeyCheck {
     /// A permanent failure with a [`KeyTypeError`], or a failure to read the store.
     pub async fn run<K: Key, E: Stored>(&self, store: &Store, key: &K) -> Result<(), Failure> {
         self.check_nested(store, &key.text())?;
+
         let checked = self
             .checked
             .locked()
             .entry(store.history())
             .or_default()
             .clone();
+
+        // Only `Ok` ends the checks of this store. `Err(None)` allows this activation, and leaves
+        // the record to a later one.
         let check = async || {
+            // The last verdict holds until the record changes, which saves scanning the keys again.
             let revision = store.journal(journal_of(&self.kind)).last_sequence();
             let known = checked.verdict.locked().clone();
             let verdict = match known {
@@ -78,6 +83,7 @@ impl KeyCheck {
             };
             *checked.verdict.locked() = Some((revision, verdict.clone()));
             verdict.map_err(Some)?;
+
             // Reads must keep working on a full disk. The next activation tries again.
             let written = Record::new(Some(key)).write(store, &self.kind).await;
             written.map_err(|error| {
@@ -85,6 +91,7 @@ impl KeyCheck {
                 None
             })
         };
+
         match checked.recorded.get_or_try_init(check).await {
             Err(Some(failure)) => Err(failure),
             Ok(()) | Err(None) => Ok(()),
@@ -121,10 +128,12 @@ impl KeyCheck {
             }
             return Ok(false);
         };
+
         let record = Record::decode(&self.kind, &stored).map_err(Failure::permanent)?;
         let Err(error) = record.check::<K>(&self.kind, self.by_shard) else {
             return Ok(true);
         };
+
         // In a single store only the texts matter, so `u32` can become `u64`, for example.
         let mut is_reachable = !self.by_shard;
         if is_reachable {
@@ -157,11 +166,13 @@ impl KeyCheck {
             }
         };
         self.for_each_key(store, &mut count).await?;
+
         for text in samples {
             let journal = store.journal(format!("{}/{text}", self.kind));
             if !holds::<E>(&journal).await? {
                 continue;
             }
+
             let evidence = format!("no such key selects the journal {:?}", journal.name());
             if unreachable >= reachable {
                 return Err(Failure::permanent(KeyTypeError::hidden::<K>(
@@ -171,6 +182,7 @@ impl KeyCheck {
             tracing::warn!(kind = %self.kind, "the key type may have changed: {evidence}");
             break;
         }
+
         Ok(())
     }
 

@@ -8,7 +8,8 @@ use treewarden_persistence::{AppendError, Expected, NewEvent, Snapshot, Store};
 use super::KeyTypeError;
 use crate::key::{Key, ShardId};
 
-const FORMAT: (&str, u32) = ("entity-type", 1);
+const FORMAT_NAME: &str = "entity-type";
+const FORMAT_VERSION: u32 = 1;
 
 /// Returns the name of the journal that holds the record of an entity type.
 pub(super) fn journal_of(kind: &str) -> String {
@@ -59,7 +60,7 @@ impl Record {
     pub(super) async fn write(&self, store: &Store, kind: &str) -> Result<(), AppendError> {
         let journal = store.journal(journal_of(kind));
         let payload = self.encode();
-        let state = NewEvent::new(FORMAT.0, FORMAT.1, payload.as_bytes());
+        let state = NewEvent::new(FORMAT_NAME, FORMAT_VERSION, payload.as_bytes());
         journal.put(Expected::Any, state).await.map(drop)
     }
 
@@ -73,7 +74,7 @@ impl Record {
 
     pub(super) fn decode(kind: &str, stored: &Snapshot) -> Result<Self, KeyTypeError> {
         let decode = || {
-            if (&*stored.name, stored.version) != FORMAT {
+            if (&*stored.name, stored.version) != (FORMAT_NAME, FORMAT_VERSION) {
                 return None;
             }
             let mut fields = std::str::from_utf8(&stored.payload).ok()?.splitn(3, '\0');

@@ -15,7 +15,9 @@ pub(super) async fn recover(
 ) -> Result<(), Failure> {
     // Waits for the appends of earlier incarnations.
     journal.store().transaction().commit().await?;
-    let mut replay = journal.replay(restore(journal, machine, now).await + 1..);
+
+    let snapshot_sequence = restore(journal, machine, now).await;
+    let mut replay = journal.replay(snapshot_sequence + 1..);
     while let Some(events) = replay
         .next()
         .await
@@ -35,8 +37,11 @@ pub(super) async fn recover(
             machine.replay(decoded, now);
             machine.log.recovered(event.sequence, event.payload.len());
         }
+
+        // A long journal must not keep other tasks from running.
         tokio::task::yield_now().await;
     }
+
     Ok(())
 }
 

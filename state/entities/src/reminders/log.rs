@@ -127,6 +127,7 @@ impl Log {
             Some(compaction) => compaction,
             None if !has_garbage && !self.is_purge_due => return,
             None => {
+                // Only the events from here on remain after the compaction.
                 self.bytes = 0;
                 Compaction {
                     sequence: self.sequence + self.unwritten.len() as u64,
@@ -136,6 +137,9 @@ impl Log {
                 }
             }
         };
+
+        // The reminders are copied first and the remembered keys last, so `next_truncation` can
+        // take `keys == None` as the end of the copying.
         let limit = self.bytes + self.step_bytes;
         while self.bytes < limit {
             if let Some(slot) = compaction.slots.next() {

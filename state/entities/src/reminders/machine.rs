@@ -203,7 +203,8 @@ impl Machine {
         let ids = self.dead_ids();
         for id in &ids {
             if let Some(mut record) = self.remove(*id) {
-                (record.failures, record.is_dead) = (0, false);
+                record.failures = 0;
+                record.is_dead = false;
                 self.schedule(record, Duration::ZERO, now);
             }
         }
@@ -256,6 +257,7 @@ impl Machine {
             _ => drop(self.in_flight_per_entity.remove(&entity)),
         }
         self.unblock(entity);
+
         let (first_pause, longest_pause) = self.limits.backoff;
         // The reminder may have been cancelled or replaced in the meantime.
         let entry = self.table.get_mut(id)?;
@@ -277,6 +279,7 @@ impl Machine {
                 self.schedule(record, pause, now);
             }
         }
+
         let record = &self.table.get(id)?.record;
         record.is_dead.then_some(record)
     }

@@ -53,7 +53,8 @@ impl Outcomes {
     /// Disconnects the scheduler, and appends the handled reminders that it has not recorded.
     pub(super) fn detach(&self, in_flight: InFlight) -> Option<Appending> {
         let mut state = self.state.locked();
-        (state.scheduler, state.taken) = (None, 0);
+        state.scheduler = None;
+        state.taken = 0;
         state.orphans.extend(in_flight);
         let reported = std::mem::take(&mut state.reported);
         self.record(&mut state, &reported)

@@ -178,6 +178,8 @@ where
             }
             Err(error) => return Err(error.into()),
         }
+
+        // Dispatching follows the commit, so that every delivered ID is durable.
         let now = self.now();
         while let Some(envelope) = self.next_delivery(now) {
             // A rejected message drops its receipt, which reports the failure.
@@ -186,6 +188,8 @@ where
                 envelope.withdraw();
             }
         }
+
+        // A compaction advances by one step per call, so it needs the next call at once.
         if self.machine.log.is_compacting() {
             self.wake_by(Instant::now(), cx);
         } else if let Some(due) = self.machine.next_due() {
@@ -279,6 +283,7 @@ where
 
     async fn handle(&mut self, command: Command, cx: &mut Context<Self>) -> Result<(), Failure> {
         self.settle(cx.system());
+
         let may_wait = !matches!(command, Command::Timer | Command::Settle);
         match command {
             Command::Set(record, delay, reply) => {
@@ -305,12 +310,15 @@ where
             Command::Timer => self.timer = None,
             Command::Settle => {}
         }
+
+        // While more commands are queued, the commit waits, so that they share one append.
         let has_capacity = self.replies.len() < BATCH_MAX && !self.machine.log.is_full();
         if may_wait && has_capacity && cx.myself().queue_depth() > 0 {
             // The queued commands may expire, so they cannot be relied on to end the batch.
             self.wake_by(Instant::now() + BATCH_DELAY, cx);
             return Ok(());
         }
+
         self.advance(cx).await
     }
 

@@ -160,7 +160,8 @@ impl World {
         let mut retried = 0;
         for (serial, failures) in self.model.reminders.values_mut() {
             if *failures == LIMITS.attempts {
-                (*failures, self.not_before[*serial as usize]) = (0, 0);
+                *failures = 0;
+                self.not_before[*serial as usize] = 0;
                 retried += 1;
             }
         }

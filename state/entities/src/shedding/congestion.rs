@@ -63,7 +63,9 @@ impl Congestion {
         if self.standing.stands() {
             self.congested_since.get_or_insert(now);
         } else if self.overloaded_at.is_none_or(|at| now - at > self.patience) {
-            (self.congested_since, self.trend, self.overloaded_at) = (None, None, None);
+            self.congested_since = None;
+            self.trend = None;
+            self.overloaded_at = None;
         }
     }
 
@@ -82,14 +84,17 @@ impl Congestion {
         let elapsed = now - trend.stepped_at.unwrap_or(trend.since);
         if trend.stepped_at.is_some() && elapsed < self.patience / 4 {
             // This growth still belongs to the last step.
-            (trend.len, trend.refused) = (len, 0);
+            trend.len = len;
+            trend.refused = 0;
         }
         // The margin allows for callers that are between a reply and their next call.
         if elapsed >= self.patience / 2 && len + trend.refused > trend.len + trend.len / 16 + 2 {
             if trend.stepped_at.is_some() && elapsed <= STEPS_WITHIN {
                 self.overloaded_at.get_or_insert(now);
             }
-            (trend.stepped_at, trend.len, trend.refused) = (Some(now), len, 0);
+            trend.stepped_at = Some(now);
+            trend.len = len;
+            trend.refused = 0;
         }
         now - trend.since >= self.patience
     }

@@ -170,7 +170,8 @@ impl Lanes {
             self.congestion[entry.lane] = Congestion::default();
         }
         self.arrivals += 1;
-        (entry.number, entry.since) = (self.arrivals, now);
+        entry.number = self.arrivals;
+        entry.since = now;
         self.next_refusal = self.next_refusal.into_iter().chain(entry.refuse_at).min();
         let lane = &mut self.lanes[entry.lane];
         if lane.capacity() == 0 {
@@ -207,12 +208,13 @@ impl Lanes {
         if self.next_refusal.is_some_and(|at| at <= now) {
             let mut late = VecDeque::new();
             for lane in &mut self.lanes {
-                let parts = std::mem::take(lane)
+                let (late_in_lane, on_time) = std::mem::take(lane)
                     .into_iter()
                     .partition(|entry| entry.is_late(now));
-                *lane = parts.1;
-                late.extend(parts.0);
+                *lane = on_time;
+                late.extend(late_in_lane);
             }
+
             self.next_refusal = self
                 .lanes
                 .iter()
@@ -222,6 +224,8 @@ impl Lanes {
             late.into_iter()
                 .for_each(|entry| self.refuse(now, entry, shed));
         }
+
+        // On an overloaded host, a call may wait for this many quarters of its patience.
         for (lane, quarters) in [3, 4, 8].into_iter().enumerate() {
             let is_overloaded = self.is_overloaded_from(lane);
             // The last call stays, so that a slow entity does not run out of work.
@@ -238,6 +242,9 @@ impl Lanes {
     /// Returns the next request, and the attempts that have joined it.
     fn pop(&mut self, now: Instant, shed: &mut Vec<Slot>) -> Option<(Slot, Vec<Slot>)> {
         self.shed(now, false, shed);
+
+        // The most critical call and the oldest delivery go in the order of their arrival. Once
+        // either is delayed, calls and deliveries alternate, so that neither starves.
         let call = self.lanes[..DELIVERIES]
             .iter()
             .rev()
@@ -254,6 +261,7 @@ impl Lanes {
             }
             (call, delivery) => call.or(delivery)?.lane,
         };
+
         let waiting = &mut self.lanes[lane];
         let oldest = waiting.front()?;
         let newest = waiting.back()?;
@@ -266,10 +274,13 @@ impl Lanes {
         } else {
             waiting.pop_front()?
         };
+
         let joined = self.take_joined(entry.id);
         self.len -= 1 + joined.len();
-        (self.served_at, self.runnable_since) = (now, None);
+        self.served_at = now;
+        self.runnable_since = None;
         self.was_delivery = lane == DELIVERIES;
+
         Some((
             entry.request,
             joined.into_iter().map(|entry| entry.request).collect(),

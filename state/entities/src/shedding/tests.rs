@@ -167,7 +167,8 @@ fn hung_entity_bounds_its_queue_and_refuses_before_the_deadline() {
 fn pause_refuses_only_calls_that_would_take_too_much_memory() {
     for (bytes, refused) in [(100, 0), (1 << 20, 1000 - 256)] {
         let mut model = Model::new(1, 30_000);
-        (model.busy_until, model.bytes) = (10_000, bytes);
+        model.busy_until = 10_000;
+        model.bytes = bytes;
         model.run(10_000, &[(CALL, 10)]);
         model.run(2000, &[]);
         assert_eq!(

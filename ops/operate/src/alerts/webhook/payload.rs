@@ -51,12 +51,14 @@ pub(super) fn payload(service: &str, notice: &Notice) -> Vec<u8> {
         ("value", notice.value.to_string()),
         ("runbook_url", runbook_url(notice.rule)),
     ]);
+
     let status = match notice.over {
         None => "firing",
         Some(_) => "resolved",
     };
     let at = |time| humantime::format_rfc3339_millis(time).to_string();
     let fingerprint = fingerprint(&labels);
+
     let payload = Payload {
         version: "4",
         status,
@@ -77,6 +79,7 @@ pub(super) fn payload(service: &str, notice: &Notice) -> Vec<u8> {
             fingerprint,
         }],
     };
+
     // Serialization cannot fail, because JSON can represent every field.
     serde_json::to_vec(&payload).unwrap_or_default()
 }

@@ -192,6 +192,7 @@ impl Sending {
                 }
                 Err(error) => (Answer::None, describe(&error)),
             };
+
             let next = next(answer, attempt, began.elapsed());
             self.log.record((next != Next::Done).then_some(&error));
             match next {
@@ -201,6 +202,7 @@ impl Sending {
                 }
                 Next::Again(pause) => {
                     self.counts.repeated.fetch_add(1, Ordering::Relaxed);
+                    // Unlike a sleep, this wait ends as soon as the webhook is dropped.
                     if self.dropped.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
                         return ControlFlow::Break(());
                     }

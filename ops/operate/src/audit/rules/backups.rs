@@ -1,16 +1,16 @@
 //! Rules about the backups that a service has registered.
 
 use super::{DAY, Found, age, in_words};
-use crate::audit::picture::Picture;
+use crate::audit::inventory::Inventory;
 
-pub(super) fn unproven(picture: &Picture) -> Found {
+pub(super) fn unproven(inventory: &Inventory) -> Found {
     // A missing backup is reported by another rule.
-    let backups = picture
+    let backups = inventory
         .backups
         .iter()
         .filter(|backup| backup.newest.is_some());
     let unproven = backups.filter_map(|backup| {
-        let reason = match age(picture, backup.drilled) {
+        let reason = match age(inventory, backup.drilled) {
             None => format!("no backup in {} has ever been restored", backup.place),
             Some(age) if age > 30 * DAY => {
                 format!("the last restore drill was {} ago", in_words(age))
@@ -22,9 +22,9 @@ pub(super) fn unproven(picture: &Picture) -> Found {
     unproven.collect()
 }
 
-pub(super) fn old(picture: &Picture) -> Found {
-    let old = picture.backups.iter().filter_map(|backup| {
-        let reason = match age(picture, backup.newest) {
+pub(super) fn old(inventory: &Inventory) -> Found {
+    let old = inventory.backups.iter().filter_map(|backup| {
+        let reason = match age(inventory, backup.newest) {
             None => format!("there is no backup in {}", backup.place),
             Some(age) if age > 2 * DAY => format!("the newest backup is {} old", in_words(age)),
             Some(_) => return None,

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use treewarden_base::sort;
 
 use super::{Found, in_words};
-use crate::audit::picture::{Call, Picture};
+use crate::audit::inventory::{Call, Inventory};
 
 impl Call {
     /// Returns whether `other` is made by this call's callee or one of its descendants.
@@ -19,8 +19,8 @@ impl Call {
     }
 }
 
-pub(super) fn no_deadline(picture: &Picture) -> Found {
-    let endless = picture.calls.iter().filter(|call| call.timeout.is_none());
+pub(super) fn no_deadline(inventory: &Inventory) -> Found {
+    let endless = inventory.calls.iter().filter(|call| call.timeout.is_none());
     endless
         .map(|call| {
             (
@@ -31,10 +31,10 @@ pub(super) fn no_deadline(picture: &Picture) -> Found {
         .collect()
 }
 
-pub(super) fn waits_too_long(picture: &Picture) -> Found {
+pub(super) fn waits_too_long(inventory: &Inventory) -> Found {
     let mut found = Vec::new();
-    for outer in &picture.calls {
-        for inner in picture.calls.iter().filter(|inner| outer.leads_to(inner)) {
+    for outer in &inventory.calls {
+        for inner in inventory.calls.iter().filter(|inner| outer.leads_to(inner)) {
             if let (Some(patience), Some(waits)) = (outer.timeout, inner.timeout)
                 && waits > patience
             {
@@ -52,10 +52,10 @@ pub(super) fn waits_too_long(picture: &Picture) -> Found {
     found
 }
 
-pub(super) fn retries_multiply(picture: &Picture) -> Found {
+pub(super) fn retries_multiply(inventory: &Inventory) -> Found {
     let mut found: Vec<(u64, String, String)> = Vec::new();
-    for first in picture.calls.iter().filter(|call| call.retries()) {
-        for chain in chains(&picture.calls, first) {
+    for first in inventory.calls.iter().filter(|call| call.retries()) {
+        for chain in chains(&inventory.calls, first) {
             let layers = chain.iter().filter(|call| call.retries());
             let attempts: u64 = layers.clone().map(|call| call.attempts).product();
             let each: Vec<_> = layers

@@ -8,14 +8,14 @@ use std::{
 use treewarden_base::sort;
 
 use super::{DAY, Found, in_words};
-use crate::audit::picture::{Member, Picture};
+use crate::audit::inventory::{Inventory, Member};
 
-pub(super) fn one_node(picture: &Picture) -> Found {
+pub(super) fn one_node(inventory: &Inventory) -> Found {
     // A single node cannot spread its work, and may be about to find its peers.
-    if picture.members.len() < 2 {
+    if inventory.members.len() < 2 {
         return Found::new();
     }
-    let groups = picture.groups.iter().filter_map(|group| {
+    let groups = inventory.groups.iter().filter_map(|group| {
         let nodes: BTreeSet<_> = group.nodes.iter().collect();
         let [node] = nodes.into_iter().collect::<Vec<_>>()[..] else {
             return None;
@@ -29,14 +29,14 @@ pub(super) fn one_node(picture: &Picture) -> Found {
     groups.collect()
 }
 
-pub(super) fn one_zone(picture: &Picture) -> Found {
-    let all = picture.zones();
+pub(super) fn one_zone(inventory: &Inventory) -> Found {
+    let all = inventory.zones();
     if all.len() < 2 {
         return Found::new();
     }
-    let groups = picture.groups.iter().filter_map(|group| {
+    let groups = inventory.groups.iter().filter_map(|group| {
         let nodes: BTreeSet<_> = group.nodes.iter().collect();
-        let zone = one_of(picture, &group.nodes, |member| &member.zone)?;
+        let zone = one_of(inventory, &group.nodes, |member| &member.zone)?;
         // A group on one node is reported by another rule.
         let reason = format!("all its actors are in zone {zone}");
         (nodes.len() > 1).then(|| (group.path.clone(), reason))
@@ -46,24 +46,24 @@ pub(super) fn one_zone(picture: &Picture) -> Found {
 
 /// Returns the value of `of` if it is known and equal for all these nodes.
 fn one_of<'p>(
-    picture: &'p Picture,
+    inventory: &'p Inventory,
     nodes: &[String],
     of: impl Fn(&'p Member) -> &'p String,
 ) -> Option<&'p str> {
-    let mut values = nodes.iter().map(|name| picture.member(name).map(&of));
+    let mut values = nodes.iter().map(|name| inventory.member(name).map(&of));
     let first = values.next()??;
     let is_same = values.all(|value| value == Some(first));
     (is_same && !first.is_empty()).then_some(&**first)
 }
 
-pub(super) fn no_successor(picture: &Picture) -> Found {
-    if picture.members.is_empty() {
+pub(super) fn no_successor(inventory: &Inventory) -> Found {
+    if inventory.members.is_empty() {
         return Found::new();
     }
-    let alone = picture.singletons.iter().filter_map(|singleton| {
+    let alone = inventory.singletons.iter().filter_map(|singleton| {
         let role = &singleton.role;
         let may = |member: &&Member| role.is_empty() || member.roles.contains(role);
-        let candidates: Vec<_> = picture.members.iter().filter(may).collect();
+        let candidates: Vec<_> = inventory.members.iter().filter(may).collect();
         let with_role = match &**role {
             "" => String::new(),
             role => format!(" with the role {role}"),
@@ -78,26 +78,26 @@ pub(super) fn no_successor(picture: &Picture) -> Found {
     alone.collect()
 }
 
-pub(super) fn one_seed(picture: &Picture) -> Found {
-    let has_one = picture
+pub(super) fn one_seed(inventory: &Inventory) -> Found {
+    let has_one = inventory
         .seeds
         .is_some_and(|seeds| seeds.fixed == 1 && !seeds.looks_up);
     // In a cluster of two nodes, the other node is the only possible seed.
     let reason = "it has only one seed address";
-    if has_one && picture.members.len() > 2 {
+    if has_one && inventory.members.len() > 2 {
         vec![("node".into(), reason.into())]
     } else {
         Found::new()
     }
 }
 
-pub(super) fn certificate_ends(picture: &Picture) -> Found {
+pub(super) fn certificate_ends(inventory: &Inventory) -> Found {
     // Each node reports its own certificate.
-    let this = picture.members.first();
+    let this = inventory.members.first();
     let Some(ends) = this.and_then(|this| this.certificate_ends) else {
         return Found::new();
     };
-    let reason = match ends.duration_since(picture.now) {
+    let reason = match ends.duration_since(inventory.now) {
         Ok(left) if left > 30 * DAY => return Found::new(),
         Ok(left) => format!("its certificate expires in {}", in_words(left)),
         Err(_) => "its certificate has expired".into(),
@@ -108,11 +108,11 @@ pub(super) fn certificate_ends(picture: &Picture) -> Found {
 /// Expiry dates that are further apart leave an operator time to act.
 const TOGETHER: Duration = Duration::from_secs(12 * 3600);
 
-pub(super) fn certificates_together(picture: &Picture) -> Found {
+pub(super) fn certificates_together(inventory: &Inventory) -> Found {
     let of_member = |member: &Member| member.certificate_ends;
-    let mut ends: Vec<_> = picture.members.iter().filter_map(of_member).collect();
+    let mut ends: Vec<_> = inventory.members.iter().filter_map(of_member).collect();
     sort::ascending(&mut ends);
-    let all = picture.members.len();
+    let all = inventory.members.len();
     // If fewer certificates expire together, a majority of the nodes keeps running.
     let at_once = all.div_ceil(2).max(2);
     let is_near = |group: &&[SystemTime]| {
@@ -125,7 +125,7 @@ pub(super) fn certificates_together(picture: &Picture) -> Found {
     let first = group[0];
     let until = first + TOGETHER;
     let count = ends.iter().filter(|end| (first..until).contains(end));
-    let when = match first.duration_since(picture.now) {
+    let when = match first.duration_since(inventory.now) {
         Ok(left) => format!("in {}", in_words(left)),
         Err(_) => "and the first has expired".into(),
     };
@@ -139,12 +139,12 @@ pub(super) fn certificates_together(picture: &Picture) -> Found {
 /// Above this utilization, queueing delays become noticeable.
 const BUSY_PERCENT: u64 = 80;
 
-pub(super) fn no_headroom(picture: &Picture) -> Found {
-    let all = picture.members.len() as u64;
+pub(super) fn no_headroom(inventory: &Inventory) -> Found {
+    let all = inventory.members.len() as u64;
     if all < 2 {
         return Found::new();
     }
-    let full = picture.loads.iter().filter_map(|load| {
+    let full = inventory.loads.iter().filter_map(|load| {
         // This assumes that the remaining nodes share the lost node's load equally.
         let then = load.percent * all / (all - 1);
         let reason = format!(
@@ -156,8 +156,8 @@ pub(super) fn no_headroom(picture: &Picture) -> Found {
     full.collect()
 }
 
-pub(super) fn few_voters(picture: &Picture) -> Found {
-    let reason = match picture.voters.len() {
+pub(super) fn few_voters(inventory: &Inventory) -> Found {
+    let reason = match inventory.voters.len() {
         0 => return Found::new(),
         1 => "there is only one voter".to_owned(),
         count if count % 2 == 0 => format!("there are {count} voters, an even number"),
@@ -166,15 +166,15 @@ pub(super) fn few_voters(picture: &Picture) -> Found {
     vec![("voters".into(), reason)]
 }
 
-pub(super) fn voters_together(picture: &Picture) -> Found {
-    let voters = &picture.voters;
+pub(super) fn voters_together(inventory: &Inventory) -> Found {
+    let voters = &inventory.voters;
     if voters.len() < 2 {
         return Found::new();
     }
-    let reason = if let Some(host) = one_of(picture, voters, |member| &member.host) {
+    let reason = if let Some(host) = one_of(inventory, voters, |member| &member.host) {
         format!("all voters are on the host {host}")
-    } else if let Some(zone) = one_of(picture, voters, |member| &member.zone)
-        && picture.zones().len() > 1
+    } else if let Some(zone) = one_of(inventory, voters, |member| &member.zone)
+        && inventory.zones().len() > 1
     {
         format!("all voters are in zone {zone}")
     } else {

@@ -1,10 +1,10 @@
 //! Rules about the deployment: the dashboard's address, and the manifest if one was given.
 
 use super::{Found, in_words};
-use crate::audit::picture::Picture;
+use crate::audit::inventory::Inventory;
 
-pub(super) fn strict_liveness(picture: &Picture) -> Found {
-    let Some(deployment) = picture.deployment else {
+pub(super) fn strict_liveness(inventory: &Inventory) -> Found {
+    let Some(deployment) = inventory.deployment else {
         return Found::new();
     };
     let times = (deployment.killed_after, deployment.left_alone_after);
@@ -20,11 +20,11 @@ pub(super) fn strict_liveness(picture: &Picture) -> Found {
     vec![("deployment".into(), reason)]
 }
 
-pub(super) fn short_grace(picture: &Picture) -> Found {
-    let Some(grace) = picture.deployment.and_then(|deployment| deployment.grace) else {
+pub(super) fn short_grace(inventory: &Inventory) -> Found {
+    let Some(grace) = inventory.deployment.and_then(|deployment| deployment.grace) else {
         return Found::new();
     };
-    let late = picture.children.iter().filter_map(|child| {
+    let late = inventory.children.iter().filter_map(|child| {
         let time = child.stop_time.filter(|time| *time >= grace)?;
         let reason = format!(
             "it has {} to stop, and the process is killed after {}",
@@ -36,8 +36,8 @@ pub(super) fn short_grace(picture: &Picture) -> Found {
     late.collect()
 }
 
-pub(super) fn open_dashboard(picture: &Picture) -> Found {
-    let found = picture.public_dashboards.iter().map(|address| {
+pub(super) fn open_dashboard(inventory: &Inventory) -> Found {
+    let found = inventory.public_dashboards.iter().map(|address| {
         let reason = format!("it listens on {address} and requires no token for reads");
         ("dashboard".into(), reason)
     });

@@ -12,7 +12,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use super::{Picture, Risk};
+use super::{Inventory, Risk};
 use crate::alerts::runbook_url;
 
 /// The violations of a rule, each as the component's path and the reason.
@@ -31,7 +31,7 @@ pub struct Rule {
     pub then: &'static str,
     /// How to fix a violation.
     pub remedy: &'static str,
-    pub(super) find: fn(&Picture) -> Found,
+    pub(super) find: fn(&Inventory) -> Found,
 }
 
 impl Rule {
@@ -226,9 +226,9 @@ const RULES: &[Rule] = &[
 ];
 
 /// Returns the time since `at`, or `None` if `at` is `None`.
-fn age(picture: &Picture, at: Option<SystemTime>) -> Option<Duration> {
+fn age(inventory: &Inventory, at: Option<SystemTime>) -> Option<Duration> {
     // A time in the future has an age of zero.
-    at.map(|at| picture.now.duration_since(at).unwrap_or_default())
+    at.map(|at| inventory.now.duration_since(at).unwrap_or_default())
 }
 
 /// Formats a duration for display, such as `90 s`, `5 min` or `3 days`.

@@ -3,21 +3,21 @@
 use treewarden_base::sort;
 
 use super::Found;
-use crate::audit::picture::{Child, Picture};
+use crate::audit::inventory::{Child, Inventory};
 
 /// Fewer crashes than this are a finding, because a few retries of one message can cause them.
 const CRASHES_MIN: u64 = 10;
 
 /// Returns the children that can stop their tree, with the tree and the number of crashes.
-fn fragile(picture: &Picture) -> impl Iterator<Item = (&Child, &str, u64)> {
-    picture.children.iter().filter_map(|child| {
+fn fragile(inventory: &Inventory) -> impl Iterator<Item = (&Child, &str, u64)> {
+    inventory.children.iter().filter_map(|child| {
         let crashes = child.crashes.filter(|crashes| *crashes < CRASHES_MIN)?;
         Some((child, child.path.split('/').nth(1)?, crashes))
     })
 }
 
-pub(super) fn crashes_end_all(picture: &Picture) -> Found {
-    let actors = fragile(picture).filter(|(child, ..)| !child.is_task);
+pub(super) fn crashes_end_all(inventory: &Inventory) -> Found {
+    let actors = fragile(inventory).filter(|(child, ..)| !child.is_task);
     let found = actors.map(|(child, tree, crashes)| {
         let reason = match crashes {
             1 => format!("its first crash ends the tree /{tree}"),
@@ -29,8 +29,8 @@ pub(super) fn crashes_end_all(picture: &Picture) -> Found {
 }
 
 /// Reports each tree once, with its most fragile task, because one setting fixes all of them.
-pub(super) fn low_intensity(picture: &Picture) -> Found {
-    let mut tasks: Vec<_> = fragile(picture)
+pub(super) fn low_intensity(inventory: &Inventory) -> Found {
+    let mut tasks: Vec<_> = fragile(inventory)
         .filter(|(child, ..)| child.is_task)
         .collect();
     sort::by_key(&mut tasks, |(child, tree, crashes)| {
@@ -50,44 +50,44 @@ pub(super) fn low_intensity(picture: &Picture) -> Found {
     found.collect()
 }
 
-pub(super) fn no_bound(picture: &Picture) -> Found {
-    let unbounded = picture.children.iter().filter(|child| child.is_unbounded);
+pub(super) fn no_bound(inventory: &Inventory) -> Found {
+    let unbounded = inventory.children.iter().filter(|child| child.is_unbounded);
     let reason = "its mailbox is unbounded";
     unbounded
         .map(|child| (child.path.clone(), reason.into()))
         .collect()
 }
 
-pub(super) fn one_worker(picture: &Picture) -> Found {
-    let alone = picture.teams.iter().filter(|team| team.workers == 1);
+pub(super) fn one_worker(inventory: &Inventory) -> Found {
+    let alone = inventory.teams.iter().filter(|team| team.workers == 1);
     alone
         .map(|team| (team.path.clone(), "it has one worker".into()))
         .collect()
 }
 
 /// Returns the core children and their descendants. For other children, the limits are optional.
-fn core(picture: &Picture) -> impl Iterator<Item = &Child> {
+fn core(inventory: &Inventory) -> impl Iterator<Item = &Child> {
     let is_core = |child: &&Child| {
-        let mut core = picture.core.iter();
+        let mut core = inventory.core.iter();
         core.any(|core| match child.path.strip_prefix(&**core) {
             Some(below) => below.is_empty() || below.starts_with('/'),
             None => false,
         })
     };
-    picture.children.iter().filter(is_core)
+    inventory.children.iter().filter(is_core)
 }
 
-pub(super) fn no_budget(picture: &Picture) -> Found {
+pub(super) fn no_budget(inventory: &Inventory) -> Found {
     let reason = "it is a core child and has no handler budget";
-    core(picture)
+    core(inventory)
         .filter(|child| !child.is_watched)
         .map(|child| (child.path.clone(), reason.into()))
         .collect()
 }
 
-pub(super) fn no_start_timeout(picture: &Picture) -> Found {
+pub(super) fn no_start_timeout(inventory: &Inventory) -> Found {
     let reason = "it is a core child and has no start timeout";
-    core(picture)
+    core(inventory)
         .filter(|child| child.start_timeout.is_none())
         .map(|child| (child.path.clone(), reason.into()))
         .collect()

@@ -42,12 +42,14 @@ pub(super) fn span(span: FinishedSpan, scope: InstrumentationScope) -> SpanData 
         .follows
         .map(|followed| Link::new(context(followed, true), Vec::new(), 0));
     links.links.extend(follows);
+
     let mut events = SpanEvents::default();
     events.dropped_count = span.events_dropped;
     events.events.extend(span.events.into_iter().map(|event| {
         let dropped = event.attributes.dropped();
         Event::new(event.name, event.at, attributes(&event.attributes), dropped)
     }));
+
     SpanData {
         span_context: context(span.context, false),
         parent_span_id: span.parent.map_or(SpanId::INVALID, SpanId::from),

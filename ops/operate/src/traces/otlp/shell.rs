@@ -152,12 +152,14 @@ impl OtlpBuilder {
             None | Some(Protocol::Protobuf) => opentelemetry_otlp::Protocol::HttpBinary,
             Some(Protocol::Json) => opentelemetry_otlp::Protocol::HttpJson,
         };
+
         let attributes = resolved.resource.iter().cloned();
         let attributes = attributes.map(|(name, value)| KeyValue::new(name, value));
         let resource = Resource::builder_empty()
             .with_detector(Box::new(TelemetryResourceDetector))
             .with_attributes(attributes)
             .build();
+
         let log = FailureLog::new("spans", resolved.url.clone());
         let last_error = LastError::default();
         let client = Client {
@@ -173,6 +175,7 @@ impl OtlpBuilder {
             .build();
         let mut exporter = exporter.map_err(|error| OtlpError(error.to_string()))?;
         exporter.set_resource(&resource);
+
         let shared = Arc::new(Shared {
             queue_max: self.queue_max,
             state: Mutex::default(),

@@ -56,7 +56,9 @@ impl Model {
                 _ => false,
             };
         if round_over {
-            (self.probes_left, self.probes_passed, self.probes_failed) = (self.probes, 0, 0);
+            self.probes_left = self.probes;
+            self.probes_passed = 0;
+            self.probes_failed = 0;
             self.until_ms = now_ms + PATIENCE_MS;
             self.enter(State::HalfOpen);
         }

@@ -10,7 +10,7 @@ use treewarden_runtime::{MetricFamily, Setup};
 
 /// Everything that the audit knows about a service. Unknown values are empty or `None`.
 #[derive(Clone, Debug)]
-pub(crate) struct Picture {
+pub(crate) struct Inventory {
     pub(super) now: SystemTime,
     /// Children that have to run for the node to be ready.
     pub(super) core: Vec<Arc<str>>,
@@ -135,22 +135,22 @@ pub(super) struct Reports {
     pub(super) game_day: Option<SystemTime>,
 }
 
-impl Picture {
+impl Inventory {
     pub(crate) fn of(setups: &[Setup], figures: &[MetricFamily], core: Vec<Arc<str>>) -> Self {
-        let mut picture = Self {
+        let mut inventory = Self {
             now: SystemTime::now(),
             core,
             ..Self::default()
         };
         for setup in setups {
-            picture.add(setup);
+            inventory.add(setup);
         }
         for router in routers(figures) {
-            if !picture.teams.iter().any(|team| team.path == router.path) {
-                picture.teams.push(router);
+            if !inventory.teams.iter().any(|team| team.path == router.path) {
+                inventory.teams.push(router);
             }
         }
-        picture
+        inventory
     }
 
     fn add(&mut self, setup: &Setup) {
@@ -176,6 +176,7 @@ impl Picture {
                 attempts: setup.count("attempts").unwrap_or(1),
                 has_budget: setup.is("budget"),
             }),
+
             "node" => {
                 self.seeds = setup.count("seeds").map(|fixed| Seeds {
                     fixed,
@@ -194,6 +195,7 @@ impl Picture {
                 path,
                 role: setup.text("role").into(),
             }),
+
             "backup" => self.backups.push(Backup {
                 path,
                 place: setup.text("place").into(),
@@ -235,7 +237,7 @@ impl Picture {
     }
 }
 
-impl Default for Picture {
+impl Default for Inventory {
     fn default() -> Self {
         Self {
             now: SystemTime::UNIX_EPOCH,
