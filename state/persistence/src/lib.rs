@@ -58,16 +58,21 @@ mod abbreviated;
 #[cfg(feature = "actors")]
 pub mod actor;
 pub mod backup;
+mod common;
 #[cfg(feature = "conformance")]
 pub mod conformance;
+mod convert;
 pub mod follow;
 #[cfg(feature = "actors")]
 mod group;
 mod log;
 mod log_limit;
+mod outage;
 #[cfg(feature = "actors")]
 pub mod outbox;
 mod pool;
+#[cfg(feature = "postgres")]
+mod postgres;
 #[doc(hidden)]
 pub mod rows;
 #[doc(hidden)]
@@ -78,17 +83,22 @@ mod store;
 #[cfg(feature = "actors")]
 pub mod timers;
 
+pub use common::error::{AppendError, Damage, DamageKind, OpenError, ReadError};
+pub use common::identity::{History, StoreId};
+pub use common::results::{Snapshot, SnapshotError};
+pub use log::Hold;
 #[doc(hidden)]
 pub use log::index::IndexCache;
-pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadError, StoreId};
+#[doc(hidden)]
+pub use storage::scan::Scan;
+#[doc(hidden)]
+pub use store::CompactionBudget;
 #[doc(hidden)]
 pub use store::gathering::Gathering;
 pub use store::{
     Appended, Appending, Event, Events, Expected, FollowerRetention, Journal, NewEvent, PurgeError,
-    Replay, Snapshot, SnapshotError, Stats, Store, StoreOptions, Transaction,
+    Replay, Stats, Store, StoreOptions, Transaction,
 };
-#[doc(hidden)]
-pub use store::{CompactionBudget, Scan};
 
 /// The earlier name of [`FollowerRetention`].
 #[deprecated(since = "0.1.0", note = "renamed to `FollowerRetention`")]

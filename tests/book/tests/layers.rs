@@ -1,4 +1,4 @@
-//! Checks the imports of the crate `app` against its layers on the architecture page.
+//! Checks the imports of `app` and `persistence` against the layers on their architecture pages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -12,30 +12,37 @@ type Path = Vec<String>;
 /// The tokens of each file, by its module.
 type Sources = BTreeMap<Path, Vec<String>>;
 
-/// Returns the layers, the lowest first.
-fn layers() -> Vec<String> {
-    let page = read(root().join("docs/internals/architecture.md"));
-    let section = page.split_once("\n## app\n").unwrap().1;
+/// Returns the modules in each row of the table below a heading, the lowest layer first.
+fn layer_table(page: &str, heading: &str) -> Vec<Vec<String>> {
+    let page = read(root().join(page));
+    let section = page.split_once(&format!("\n## {heading}\n")).unwrap().1;
     let rows = section.split("\n#").next().unwrap().lines();
     let cells = rows.filter_map(|row| row.strip_prefix("| ")?.split('|').next());
-    let names = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
-    names
-        .map(|name| name.trim_end_matches('/').into())
-        .collect()
+    let modules_in = |cell: &str| {
+        let names = cell.split('`').skip(1).step_by(2);
+        names
+            .map(|name| name.trim_end_matches('/').into())
+            .collect()
+    };
+    cells.map(modules_in).collect()
 }
 
 fn sources() -> Sources {
+    sources_in("app/src")
+}
+
+fn sources_in(directory: &str) -> Sources {
     let mut sources = Sources::new();
     let mut modules = vec![Path::new()];
     while let Some(parent) = modules.pop() {
-        for entry in fs::read_dir(root().join("app/src").join(parent.join("/"))).unwrap() {
+        for entry in fs::read_dir(root().join(directory).join(parent.join("/"))).unwrap() {
             let file = entry.unwrap().path();
             let mut module = parent.clone();
             let name = file.file_stem().unwrap().to_str().unwrap();
             module.extend((!["lib", "mod"].contains(&name)).then(|| name.into()));
             if file.is_dir() {
                 modules.push(module);
-            } else {
+            } else if file.extension().is_some_and(|extension| extension == "rs") {
                 sources.insert(module, tokens(&read(file)));
             }
         }
@@ -181,7 +188,7 @@ fn imports(sources: &Sources) -> BTreeMap<&Path, BTreeSet<&Path>> {
 }
 
 fn upward_imports(sources: &Sources) -> Vec<String> {
-    let layers = layers();
+    let layers = layer_table("docs/internals/architecture.md", "app").concat();
     let rank = |module: &Path| {
         layers
             .iter()
@@ -313,4 +320,79 @@ fn cycle_of_eleven_files_is_found() {
         large_cycles(&(0..files).map(file).collect()).len()
     };
     assert_eq!([10, 11].map(ring), [0, 1]);
+}
+
+/// Returns the sources of `persistence` without their tests and their public re-exports.
+fn persistence_sources() -> Sources {
+    let mut sources = sources_in("state/persistence/src");
+    sources.retain(|module, _| module.last().is_some_and(|name| name != "tests"));
+    for tokens in sources.values_mut() {
+        // Clippy ensures that no item follows the tests.
+        if let Some(start) = tokens
+            .windows(3)
+            .position(|words| words == ["mod", "tests", "{"])
+        {
+            tokens.truncate(start);
+        }
+        while let Some(start) = tokens.windows(2).position(|words| words == ["pub", "use"]) {
+            let length = tokens[start..]
+                .iter()
+                .position(|token| token == ";")
+                .unwrap();
+            tokens.drain(start..=start + length);
+        }
+    }
+    sources
+}
+
+fn forbidden_persistence_imports(sources: &Sources) -> BTreeSet<String> {
+    let layers = layer_table("state/persistence/ARCHITECTURE.md", "Modules");
+    let rank = |name: &str| {
+        layers
+            .iter()
+            .position(|layer| layer.iter().any(|module| module == name))
+    };
+
+    let mut found = BTreeSet::new();
+    for file in sources.keys() {
+        let own = rank(&file[0]).unwrap_or_else(|| panic!("{file:?} is in no layer"));
+        for path in paths_in(sources, file) {
+            let used = match &*path[0] {
+                "log_limited" | "LogLimit" => "log_limit",
+                module if rank(module).is_some() => module,
+                // The other items of the root are the API of the store.
+                _ => "store",
+            };
+            // The order of the layers already forbids the opposite direction.
+            let joins_engines = file[0] == "rows" && used == "log";
+            if joins_engines || rank(used) > Some(own) {
+                found.insert(format!(
+                    "{} uses crate::{}",
+                    file.join("::"),
+                    path.join("::")
+                ));
+            }
+        }
+    }
+    found
+}
+
+#[test]
+fn persistence_keeps_its_layers_and_its_engines_apart() {
+    let found = forbidden_persistence_imports(&persistence_sources());
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn forbidden_imports_in_persistence_are_found() {
+    let planted = [
+        ("log", "use crate::rows::Table;"),
+        ("rows", "use crate::log::Shared;"),
+        ("common", "use crate::Store;"),
+        ("storage", "use super::super::postgres::Postgres;"),
+    ];
+    for (layer, code) in planted {
+        let sources = Sources::from([(vec![layer.into(), "planted".into()], tokens(code))]);
+        assert_eq!(forbidden_persistence_imports(&sources).len(), 1, "{code}");
+    }
 }

@@ -19,7 +19,7 @@ use super::rejection::Rejection;
 use super::snapshots::Since;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
-use crate::log::Series;
+use crate::common::transaction::Series;
 use crate::{Expected, Journal, NewEvent, Store, Transaction};
 
 /// A state above this size is logged when it is written again.

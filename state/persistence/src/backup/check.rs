@@ -1,8 +1,10 @@
 //! Reads a whole backup, and compares it with its checksums.
 
 use super::reading::Reading;
-use super::{Backup, BackupError, Checked, Progress, guard, place};
-use crate::log::{Damage, DamageKind, file_of};
+use super::{Backup, BackupError, Progress, guard, place};
+use crate::common::error::{Damage, DamageKind};
+use crate::common::files::file_of;
+use crate::common::results::Checked;
 
 impl Backup {
     /// Verifies the checksums of every file. Damage is reported in the result, not as an error.

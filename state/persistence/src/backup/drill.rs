@@ -11,7 +11,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::files::{journals_of, newest_snapshot, read};
 use super::{Backup, BackupError, JournalInfo, Moment, Restored, StoreFiles};
-use crate::log::{Damage, ReadError, Shared};
+use crate::common::error::{Damage, ReadError};
+use crate::log::Shared;
 use crate::storage::{Files, Storage, StorageError, StorageErrorKind};
 use crate::{Snapshot, StoreOptions};
 use treewarden_base::clock;

@@ -1,7 +1,8 @@
 //! The errors of backups and restores.
 
 use super::Moment;
-use crate::log::{Damage, OpenError, StoreId};
+use crate::common::error::{Damage, OpenError};
+use crate::common::identity::StoreId;
 use crate::storage::{FileName, StorageError, StorageErrorKind};
 
 /// The reason why a backup or a restore failed.

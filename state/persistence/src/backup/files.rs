@@ -6,18 +6,19 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use treewarden_base::lease::Token;
-use treewarden_base::sort;
 
 use super::place::list;
 use super::{Backup, BackupError, BackupReport, Progress, copy, guard};
+use crate::common::error::{Damage, DamageKind, OpenError, ReadError};
+use crate::common::files::{RESTORING, file_of};
+use crate::common::identity::{History, StoreId};
+use crate::common::results::Checked;
+use crate::log::Shared;
 use crate::log::format::header::Header;
 use crate::log::index::Journal;
 use crate::log::read::{Batch, Cursor, read_snapshot};
 use crate::log::verify::{VerifyError, verify};
 use crate::log::view::View;
-use crate::log::{
-    Damage, DamageKind, History, OpenError, RESTORING, ReadError, Shared, StoreId, file_of,
-};
 use crate::pool::block_on;
 use crate::storage::{FileName, Files, Storage, StorageErrorKind};
 use crate::{Event, Snapshot};
@@ -65,23 +66,6 @@ pub struct JournalInfo {
     pub is_state: bool,
 }
 
-/// The result of verifying a store or a backup.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Checked {
-    /// The number of files that were read.
-    pub files: usize,
-    /// The number of bytes that were verified.
-    pub bytes: u64,
-    /// Whether the store can be opened. Damage in a finished file does not prevent that; it only
-    /// fails the reads of the affected events.
-    pub opens: bool,
-    /// The damage that was found.
-    pub damages: Vec<Damage>,
-    /// The size of an append that was interrupted or is still in progress. This is not damage.
-    pub torn: u64,
-}
-
 impl StoreFiles {
     /// Refers to the store in `directory`.
     pub fn at(directory: impl Into<PathBuf>) -> Self {
@@ -105,7 +89,7 @@ impl StoreFiles {
     pub fn view(&mut self) -> Result<StoreView, BackupError> {
         let view = View::new(&mut *self.storage)?;
         let view = view.ok_or(BackupError::NoStore)?;
-        let histories = crate::log::history::without_openings(&view.shared.histories);
+        let histories = crate::common::history::without_openings(&view.shared.histories);
         Ok(StoreView { view, histories })
     }
 
@@ -131,11 +115,11 @@ impl StoreFiles {
     pub fn last_token(&mut self) -> Result<Option<Token>, BackupError> {
         let files = list(&mut *self.storage).map_err(BackupError::Store)?;
         let is_data = |file: &crate::storage::FileInfo| {
-            crate::log::segment_of(&file.name).is_some()
-                || file.name.as_str() == crate::rows::MARKER
+            crate::common::files::segment_of(&file.name).is_some()
+                || file.name.as_str() == crate::common::files::MARKER
         };
         if files.iter().any(is_data) {
-            Ok(crate::log::token::seen(&files).max())
+            Ok(crate::common::token::seen(&files).max())
         } else {
             Err(BackupError::NoStore)
         }
@@ -324,7 +308,7 @@ pub(super) fn journals_of(shared: &Shared) -> Vec<JournalInfo> {
     // A last sequence number of 0 means that the journal has a name but was never written to.
     let written = index.journals().filter(|journal| journal.last > 0);
     let mut journals: Vec<JournalInfo> = written.map(JournalInfo::of).collect();
-    sort::by(&mut journals, |a, b| a.name.cmp(&b.name));
+    journals.sort_by(|a, b| a.name.cmp(&b.name));
     journals
 }
 

@@ -8,11 +8,14 @@ use super::BackupError;
 use super::copy::SourceEnd;
 use super::manifest::Manifest;
 use super::reading::{Reading, listed_but_missing};
-use crate::log::format::entry::{Entry, Kind};
+use crate::common::error::{Damage, DamageKind};
+use crate::common::files::file_of;
+use crate::common::record::Kind;
+use crate::common::varint;
+use crate::log::Shared;
+use crate::log::format::entry::Entry;
 use crate::log::format::header::Header;
-use crate::log::format::varint;
 use crate::log::scan::Found;
-use crate::log::{Damage, DamageKind, Shared, file_of};
 use crate::storage::FileInfo;
 
 /// The number of frames at the end of a backup that a healthy store may replace. A backup can copy

@@ -14,9 +14,10 @@
 
 use std::fmt::Write;
 
+use crate::common::files::{file_of, segment_of};
+use crate::common::identity::{History, StoreId};
 use crate::log::format::header::Header;
 use crate::log::scan::Expected;
-use crate::log::{History, StoreId, file_of, segment_of};
 use crate::storage::FileName;
 
 const FIRST_LINE: &str = "treewarden backup, format ";

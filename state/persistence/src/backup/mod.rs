@@ -44,7 +44,7 @@ use std::time::{Duration, Instant};
 
 pub use self::drill::{Drill, Live};
 pub use self::error::BackupError;
-pub use self::files::{Checked, JournalInfo, SegmentInfo, StoreFiles, StoreView};
+pub use self::files::{JournalInfo, SegmentInfo, StoreFiles, StoreView};
 pub use self::manifest::Cut;
 pub use self::moment::{Moment, MomentError, Utc};
 #[cfg(feature = "actors")]
@@ -52,7 +52,8 @@ pub use self::shown::register;
 #[cfg(feature = "actors")]
 #[expect(deprecated, reason = "the earlier name stays available")]
 pub use self::shown::show;
-use crate::log::{History, StoreId};
+use crate::common::identity::{History, StoreId};
+pub use crate::common::results::Checked;
 use crate::pool::block_on;
 use crate::storage::{FileName, Files, Mode, Storage, StorageError};
 use crate::{Hold, Store};
@@ -175,7 +176,7 @@ impl Backup {
             store: manifest.store,
             files: manifest.segments.len(),
             bytes: manifest.bytes(),
-            histories: crate::log::history::without_openings(&manifest.histories),
+            histories: crate::common::history::without_openings(&manifest.histories),
             cuts: manifest.cuts,
             broken: found.broken,
         })

@@ -5,7 +5,8 @@
 
 use super::BackupError;
 use super::manifest::{Manifest, Unreadable, VERSION};
-use crate::log::{is_own, manifest_file, manifest_of, segment_of};
+use crate::common::files::{manifest_file, manifest_of, segment_of};
+use crate::log::is_own;
 use crate::storage::{FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
 /// The maximum size of a manifest, which is enough for more than a hundred TiB of log.

@@ -2,8 +2,9 @@
 //! Sans-I/O.
 
 use super::manifest::{Kept, Manifest};
+use crate::common::history;
+use crate::common::history::{is_same, without_openings};
 use crate::log::format::header::Header;
-use crate::log::history::{self, is_same, without_openings};
 use crate::log::scan::Expected;
 use crate::log::survey::start_of;
 
@@ -125,7 +126,7 @@ pub(super) fn merge(backup: &Manifest, copied: &[Kept]) -> Vec<Kept> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::{History, StoreId};
+    use crate::common::identity::{History, StoreId};
 
     const fn history(id: u64, first: u64) -> History {
         History { id, first }

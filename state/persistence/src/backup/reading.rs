@@ -4,13 +4,15 @@ use std::sync::Arc;
 
 use super::manifest::{Kept, Manifest};
 use super::{BackupError, Moment, Utc};
-use crate::log::format::entry::{Entry, Kind};
+use crate::common::error::{Damage, DamageKind};
+use crate::common::files::file_of;
+use crate::common::record::Kind;
+use crate::log::format::entry::Entry;
 use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{ChecksumSeed, VERSION};
 use crate::log::scan::{Expected, Found, ScanError, frame_at, scan};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::survey::{PIECE, start_of};
-use crate::log::{Damage, DamageKind, file_of};
 use crate::pool::block_on;
 use crate::storage::{Reader, StorageError, StorageErrorKind};
 

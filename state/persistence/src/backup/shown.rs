@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use treewarden_runtime::{Setup, System};
+use treewarden_runtime::{Setup, System, keys};
 
 use super::Backup;
 
@@ -27,10 +27,10 @@ pub fn register(system: &System, store: impl Into<Arc<str>>, place: impl Into<Pa
     let place = place.into();
     system.setups().add(move || {
         let found = Found::look(&place);
-        let setup = Setup::new("backup", path.clone())
-            .with("place", place.display().to_string())
-            .with_some("newest", found.newest)
-            .with_some("drilled", found.drilled);
+        let setup = Setup::new(keys::backup::KIND, path.clone())
+            .with(keys::backup::PLACE, place.display().to_string())
+            .with_some(keys::backup::NEWEST, found.newest)
+            .with_some(keys::backup::DRILLED, found.drilled);
         Some(vec![setup])
     });
 }

@@ -8,8 +8,8 @@ use super::cursor::Cursor;
 use super::cursor::Stage;
 use super::selection::Filter;
 use crate::Event;
-use crate::log::Shared;
-use crate::log::format::entry::Record;
+use crate::common::record::Record;
+use crate::store::shared::Shared;
 
 /// A sequence of events, and the cursor after them.
 ///

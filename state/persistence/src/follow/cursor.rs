@@ -5,7 +5,8 @@ use std::str::FromStr;
 
 use crate::Store;
 use crate::abbreviated::Abbreviated;
-use crate::log::{History, history};
+use crate::common::history;
+use crate::common::identity::History;
 
 /// The position of a reader. It converts to and from a short text, which is all that a reader needs
 /// to save.

@@ -12,12 +12,12 @@ use super::selection::Filter;
 use super::tail::{Tail, Visit};
 use super::{BATCH_BYTES, BATCH_EVENTS, Follow, FollowError};
 use crate::ReadError;
-use crate::log::Shared;
-use crate::log::format::entry::{Kind, Record};
+use crate::common::record::{Kind, Record};
 use crate::log::index::{Journal, Located};
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{self, Cursor};
 use crate::log::written::FrameTimes;
+use crate::store::shared::Shared;
 
 /// A state counts as this many events in a batch, because each state takes a separate read.
 const STATE_WEIGHT: usize = 8;

@@ -9,11 +9,11 @@ use std::sync::Arc;
 use super::tail::{Tail, Visit};
 use super::{Follow, FollowError};
 use crate::ReadError;
-use crate::log::Shared;
-use crate::log::format::entry::Kind;
+use crate::common::record::Kind;
 use crate::log::index::OnMiss;
 use crate::pool::block_on;
 use crate::shortcuts;
+use crate::store::shared::Shared;
 
 /// The number of existing journals whose names are kept from one batch to the next.
 const CACHED_MAX: usize = 4096;

@@ -7,9 +7,10 @@ use super::rows::{self, ExistingRows};
 use super::selection::{Filter, Follow};
 use super::tail::{Frame, Tail, Visit};
 use super::{BATCH_BYTES, BATCH_EVENTS, FollowError};
-use crate::log::Shared;
-use crate::log::format::entry::{Entry, Kind, Record};
+use crate::common::record::{Kind, Record};
+use crate::log::format::entry::Entry;
 use crate::rows::Table;
+use crate::store::shared::Shared;
 
 /// The number of log bytes after which a batch ends, even if few of their events are selected.
 const READ_MAX: usize = 4 << 20;

@@ -9,10 +9,10 @@ use super::selection::Filter;
 use super::tail::{gone, segment_at};
 use super::{BATCH_BYTES, BATCH_EVENTS, FollowError};
 use crate::ReadError;
-use crate::log::Shared;
 use crate::rows::read::{PAGE, ReadAhead, heads, missing};
 use crate::rows::{END, EntryKind, Query, Request, Select, Span, Table};
 use crate::shortcuts;
+use crate::store::shared::Shared;
 
 /// Returns the segment of a position, unless the sweep may have deleted entries that a reader at
 /// that position needs.

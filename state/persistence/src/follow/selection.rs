@@ -6,8 +6,9 @@ use std::sync::Arc;
 use super::names::{Names, Unknown};
 use super::{Cursor, FollowError, Follower};
 use crate::Store;
-use crate::log::{Shared, index};
+use crate::log::index;
 use crate::rows::head::Head;
+use crate::store::shared::Shared;
 
 /// The prefix of internal journals, such as those of outboxes, timers and bookmarks.
 const INTERNAL: char = '$';

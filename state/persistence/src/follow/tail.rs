@@ -1,11 +1,13 @@
 //! Reads the frames of the log in write order, up to the last durable one.
 
 use super::FollowError;
+use crate::common::error::{Damage, ReadError};
+use crate::common::files::file_of;
+use crate::log::Shared;
 use crate::log::format::ChecksumSeed;
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::{FrameHead, HEADER, Holds};
 use crate::log::format::header;
-use crate::log::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
 
 /// The size of the first read. Each further read is four times as large, up to `PIECE_MAX`.

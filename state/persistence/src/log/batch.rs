@@ -7,13 +7,14 @@
 //!
 //! The note has the segment (u64), the offset (u64) and a checksum (u32).
 
+use super::STANDBY;
 use super::format::frame::Holds;
 use super::format::header::{self, Header};
 use super::format::{u32_at, u64_at};
 use super::scan::frame_at;
 use super::source::{Buffered, Source as _};
 use super::survey::PIECE;
-use super::{STANDBY, file_of};
+use crate::common::files::file_of;
 use crate::storage::{FileName, Storage, StorageError};
 
 const NOTE: usize = 20;

@@ -64,8 +64,8 @@ pub(super) fn follow(found: &BTreeMap<u64, Candidate>) -> Result<Chain, HeaderDa
 
 #[cfg(test)]
 mod tests {
-    use super::super::StoreId;
     use super::*;
+    use crate::common::identity::StoreId;
 
     fn segment(number: u64, previous: u64, is_used: bool) -> (u64, Candidate) {
         let header = Header {

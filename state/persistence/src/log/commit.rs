@@ -1,82 +1,23 @@
 //! Group commit, which writes many transactions as one frame with one sync.
 
 use std::borrow::Borrow;
-use std::sync::{Arc, OnceLock};
 
 use treewarden_base::sync::MutexExt;
 
-use super::compose::{Composer, Kept};
+use super::Log;
+use super::compose::Composer;
 use super::format::ERASING_VERSION;
-use super::format::entry::{Entry, HEAD_MAX, Kind};
+use super::format::entry::Entry;
 use super::format::frame::{FrameHead, HEADER, Holds};
-use super::index::{Mark, Step};
-use super::{AppendError, Binding, Ended, Log};
+use super::index::Mark;
+use crate::common::error::AppendError;
+use crate::common::record::Kind;
+use crate::common::transaction::Ended;
+use crate::common::transaction::Kept;
+use crate::common::transaction::{Committed, Outcome, Target, Transaction, Write};
 use crate::storage::{StorageError, StorageErrorKind};
 
-/// The maximum size of a transaction, in bytes.
-pub(crate) const TRANSACTION_MAX: usize = 16 << 20;
-
-/// Writes that become durable atomically.
-#[derive(Debug)]
-pub(crate) enum Transaction {
-    One(Write),
-    Several(Vec<Write>),
-    /// Written only if all earlier transactions of its series were written.
-    #[cfg_attr(
-        not(any(test, feature = "actors")),
-        expect(dead_code, reason = "only actors write series")
-    )]
-    InSeries(Vec<Write>, Series),
-    /// Written to a new segment.
-    InNewSegment(Write),
-    /// Changes only the index files.
-    Index(Box<Step>),
-}
-
-/// A sequence of pipelined transactions, each of which depends on the previous one. Once one is
-/// refused, all later ones are refused with the same error.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Series(Arc<OnceLock<AppendError>>);
-
-impl Series {
-    /// Creates a series that has already failed with `error`.
-    #[cfg(feature = "actors")]
-    pub(crate) fn ended(error: AppendError) -> Self {
-        Self(Arc::new(error.into()))
-    }
-}
-
-/// What a write refers to.
-#[derive(Debug)]
-pub(crate) enum Target {
-    /// The journal that has this name when the write takes effect.
-    Named(Arc<Binding>),
-    /// The journal with this number, which has the same data in a segment that is being retired.
-    Copy { journal: u64, segment: u32 },
-    /// The log itself.
-    Log,
-}
-
-/// What one transaction writes to one journal.
-#[derive(Debug)]
-pub(crate) struct Write {
-    pub(crate) target: Target,
-    pub(crate) kind: Kind,
-    /// The expected last sequence number of the journal, or `None` for an unconditional write.
-    pub(crate) expected: Option<u64>,
-    /// For a snapshot or a deletion, the last sequence number that it covers. For a compaction
-    /// copy, the original sequence number. Other writes derive theirs from the journal.
-    pub(crate) sequence: u64,
-    pub(crate) count: u32,
-    pub(crate) records: Vec<u8>,
-}
-
 impl Write {
-    /// Returns the number of bytes that count toward [`TRANSACTION_MAX`].
-    pub(crate) fn size(&self) -> usize {
-        self.records.len() + HEAD_MAX
-    }
-
     pub(super) fn entry(&self, subject: u64, sequence: u64, is_more: bool) -> Entry<'_> {
         Entry {
             kind: self.kind,
@@ -87,82 +28,6 @@ impl Write {
             count: self.count,
             records: &self.records,
         }
-    }
-
-    /// Creates a write that applies to the log itself instead of a journal.
-    pub(crate) fn of_log(kind: Kind, sequence: u64) -> Self {
-        Self {
-            target: Target::Log,
-            kind,
-            expected: None,
-            sequence,
-            count: 0,
-            records: Vec::new(),
-        }
-    }
-}
-
-/// A transaction that is durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Committed {
-    /// The log position of its first entry.
-    pub(crate) position: u64,
-    /// The last sequence number of the journal that it wrote to last.
-    pub(crate) sequence: u64,
-}
-
-impl Committed {
-    /// The result of a transaction without writes.
-    pub(crate) const NOTHING: Self = Self {
-        position: 0,
-        sequence: 0,
-    };
-}
-
-pub(crate) type Outcome = Result<Committed, AppendError>;
-
-impl Transaction {
-    /// Finishes the current segment. The next one gets an entry without effect, because followers
-    /// and replicas move on only when there is something to read.
-    pub(crate) fn new_segment() -> Self {
-        Self::InNewSegment(Write::of_log(Kind::Retired, 0))
-    }
-
-    pub(crate) fn writes(&self) -> &[Write] {
-        match self {
-            Self::One(write) | Self::InNewSegment(write) => std::slice::from_ref(write),
-            Self::Several(writes) | Self::InSeries(writes, _) => writes,
-            Self::Index(_) => &[],
-        }
-    }
-
-    /// Fails if an earlier transaction of its series was not written, or if it is too large.
-    pub(crate) fn check(&self) -> Result<(), AppendError> {
-        if let Self::InSeries(_, series) = self
-            && let Some(error) = series.0.get()
-        {
-            return Err(error.clone());
-        }
-        let bytes = self.size();
-        let bytes_max = TRANSACTION_MAX;
-        if bytes > bytes_max {
-            Err(AppendError::TooLarge { bytes, bytes_max })
-        } else {
-            Ok(())
-        }
-    }
-
-    /// Fails the transaction with `error`, and with it the rest of its series.
-    pub(crate) fn refuse(&self, error: &AppendError) -> Outcome {
-        if let Self::InSeries(_, series) = self {
-            series.0.get_or_init(|| error.clone());
-        }
-        Err(error.clone())
-    }
-
-    /// Returns its approximate size on disk, in bytes.
-    pub(crate) fn size(&self) -> usize {
-        self.writes().iter().map(Write::size).sum()
     }
 }
 

@@ -4,17 +4,17 @@
 //! `Journal::is_erasing` and the composer itself.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use super::format::entry::{Entry, Kind};
+use super::format::entry::Entry;
 use super::format::frame::FrameBuilder;
-use super::format::varint;
 use super::index::{Index, Journal, Mark};
-use super::recent::Recent;
-use super::{AppendError, Binding, Committed, Outcome, Target, Transaction, Write};
-
-/// Events that are kept in memory once their frame is durable, with their last sequence number.
-pub(crate) type Kept<'t> = (&'t Mutex<Recent>, &'t Write, u64);
+use crate::common::binding::Binding;
+use crate::common::error::AppendError;
+use crate::common::record::Kind;
+use crate::common::transaction::{Committed, Outcome, Target, Transaction, Write};
+use crate::common::transaction::{Kept, check_expected};
+use crate::common::varint;
 
 pub(super) struct Composer<'l> {
     segment: u32,
@@ -181,42 +181,6 @@ impl<'l> Composer<'l> {
     pub(super) fn push(&mut self, entry: &Entry<'_>) {
         let offset = self.frame.push(entry);
         self.marks.push(Mark::new(entry, self.segment, offset));
-    }
-}
-
-/// Checks the condition of a write. `found` is the number and the last sequence of its journal.
-pub(crate) fn check_expected(
-    found: Option<(u64, u64)>,
-    binding: &Binding,
-    write: &Write,
-) -> Result<(), AppendError> {
-    let is_relative = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
-    let expected = write.expected.unwrap_or(write.sequence);
-    let mut tail = found.map_or(0, |(_, tail)| tail);
-    if let Some((number, _)) = found {
-        // The sequence refers to a deleted journal, even if its successor has the same one.
-        if expected > 0 && binding.seen().is_some_and(|seen| seen < number) {
-            tail = 0;
-        }
-        // A caller that ignores a rejected snapshot must still get the conflict of its append.
-        if !is_relative {
-            binding.see(number);
-        }
-    }
-    let is_as_expected = if is_relative {
-        // A snapshot or a deletion cannot cover events that were never written.
-        write.sequence <= tail
-    } else {
-        write.expected.is_none_or(|expected| expected == tail)
-    };
-    if is_as_expected {
-        Ok(())
-    } else {
-        Err(AppendError::Conflict {
-            journal: binding.name.clone(),
-            expected,
-            found: tail,
-        })
     }
 }
 

@@ -2,8 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
-use super::error::REPLICA_REMEDY;
-use super::{Damage, ReadError, Shared, file_of, segment_of};
+use super::Shared;
+use crate::common::error::REPLICA_REMEDY;
+use crate::common::error::{Damage, ReadError};
+use crate::common::files::{file_of, segment_of};
 use treewarden_base::sync::MutexExt;
 
 impl Shared {
@@ -45,13 +47,6 @@ impl Shared {
 
     /// Returns the damage in the files that the log still has, oldest first.
     pub(crate) fn damages(&self) -> Vec<Damage> {
-        if let Some(table) = &self.rows {
-            let summary = table.integrity.findings.borrow().summary();
-            return summary
-                .map(|summary| crate::rows::findings::damage(0, &summary))
-                .into_iter()
-                .collect();
-        }
         let mut known: Vec<_> = self.damaged.locked().values().cloned().collect();
         let index = self.index();
         known.retain(|damage| {

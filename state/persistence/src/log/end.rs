@@ -5,7 +5,9 @@
 //! A log that ends before its mark has therefore lost durable data, whatever crashes came between.
 
 use super::format::header::{self, Header};
-use super::{Damage, DamageKind, StoreId, file_of, segment_of};
+use crate::common::error::{Damage, DamageKind};
+use crate::common::files::{file_of, segment_of};
+use crate::common::identity::StoreId;
 use crate::storage::{DurableEnd, Epoch, FileInfo, FileName, Storage};
 
 /// Records marks. A failure only weakens the detection of later losses, so it is logged once and

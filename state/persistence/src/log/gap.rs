@@ -10,7 +10,8 @@
 //! [`settle`] the gap in the same way.
 
 use super::survey::{OnDamage, Survey};
-use super::{OpenError, file_of, segment_of};
+use crate::common::error::OpenError;
+use crate::common::files::{file_of, segment_of};
 use crate::storage::{FileInfo, FileName, Storage, StorageError};
 
 /// Returns the name of the marker for a gap before the segment `behind`.

@@ -10,15 +10,12 @@
 //! | `opening` | opens a log for writing |
 //! | `batch` | lets a replica write many frames with one sync |
 //! | `gap` | which files of a replica are valid while it lacks retired segments |
-//! | `token` | refuses an open with a stale fencing token |
 //! | `commit` | writes a group of appends as one frame |
 //! | `compose` | checks appends, and turns them into entries |
 //! | `segment` | starts and finishes segments |
 //! | `index/` | where the entries of each journal are |
 //! | `sparse` | the map that holds the journals of the index |
-//! | `binding` | resolves the name of a handle to a journal number |
 //! | `read` | reads the events of one journal |
-//! | `recent` | the latest events of a handle, in memory |
 //! | `prefetch` | fetches scattered entries in batches |
 //! | `retention` | which segment to retire next (pure) |
 //! | `tidy` | compaction: copies the live data of a segment, and retires it |
@@ -38,22 +35,18 @@
 //!   where the old one ends.
 
 pub(crate) mod batch;
-mod binding;
 mod chain;
 mod commit;
 pub(crate) mod compose;
 mod damages;
 pub(crate) mod end;
-mod error;
 pub(crate) mod format;
 pub(crate) mod gap;
-pub(crate) mod history;
 mod hold;
 pub(crate) mod index;
 mod opening;
 pub(crate) mod prefetch;
 pub(crate) mod read;
-pub(crate) mod recent;
 mod retention;
 pub(crate) mod scan;
 pub(crate) mod scrub;
@@ -65,8 +58,6 @@ mod takeover;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tidy;
-pub(crate) mod token;
-pub(crate) mod types;
 pub(crate) mod verify;
 pub(crate) mod view;
 pub(crate) mod written;
@@ -78,23 +69,18 @@ use std::sync::{
 };
 use std::time::Instant;
 
-pub(crate) use self::binding::Binding;
-#[cfg(any(test, feature = "actors"))]
-pub(crate) use self::commit::Series;
-pub(crate) use self::commit::{Committed, Outcome, TRANSACTION_MAX, Target, Transaction, Write};
-pub use self::error::{AppendError, Damage, DamageKind, OpenError, ReadError};
-pub use self::format::StoreId;
 use self::format::frame::FrameBuilder;
-pub use self::format::header::History;
 pub use self::hold::Hold;
 use self::index::{Disk, Index, IndexWriter};
-pub(crate) use self::opening::{
-    INTERNAL, Opening, RESTORING, STANDBY, check, epoch_floor, is_own, manifest_file, manifest_of,
-    new_store_id, random,
-};
+pub(crate) use self::opening::{INTERNAL, Opening, STANDBY, is_own};
 use self::segment::Segment;
 pub(crate) use self::survey::OnDamage;
-use self::types::Types;
+use crate::common::binding::JournalCache;
+use crate::common::error::Damage;
+use crate::common::files::file_of;
+use crate::common::identity::{History, StoreId};
+use crate::common::transaction::Ended;
+use crate::common::types::Types;
 use crate::storage::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
 
@@ -105,8 +91,6 @@ pub(crate) struct Shared {
     index: Mutex<Index>,
     /// It is set if the index may have files.
     pub(crate) disk: Option<Arc<Disk>>,
-    /// It is set if the store has rows. The index then has no journals.
-    pub(crate) rows: Option<Arc<crate::rows::Table>>,
     types: RwLock<Types>,
     /// The holds of the readers of the log's files.
     holds: Mutex<Vec<Weak<hold::Held>>>,
@@ -121,7 +105,7 @@ pub(crate) struct Shared {
     pub(crate) is_converted: AtomicBool,
     /// The error of the last compaction, if it has failed.
     pub(crate) compaction_error: Mutex<Option<String>>,
-    /// The histories and their [openings](history), oldest first. The last one is current.
+    /// The histories and their [openings](crate::common::history), oldest first. The last one is current.
     pub(crate) histories: Vec<History>,
     /// See [`Storage::is_replicated`].
     pub(crate) is_replicated: bool,
@@ -137,7 +121,6 @@ impl Shared {
             reader,
             index: Mutex::default(),
             disk: None,
-            rows: None,
             types: RwLock::default(),
             holds: Mutex::default(),
             unheld_at: Mutex::default(),
@@ -152,7 +135,7 @@ impl Shared {
         }
     }
 
-    /// Returns the ID of this [opening](history), which readers remember with their positions.
+    /// Returns the ID of this [opening](crate::common::history), which readers remember with their positions.
     pub(crate) fn opening(&self) -> u64 {
         self.histories.last().map_or(0, |last| last.id)
     }
@@ -184,6 +167,12 @@ impl Shared {
 
     pub(crate) fn types_mut(&self) -> RwLockWriteGuard<'_, Types> {
         self.types.write().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl JournalCache for Shared {
+    fn release(&self, name: &str) {
+        self.index().release(name);
     }
 }
 
@@ -253,46 +242,4 @@ impl Log {
             });
         }
     }
-}
-
-/// The reason why a log has stopped writing.
-#[derive(Clone, Debug)]
-pub(crate) enum Ended {
-    Closed,
-    Fenced(StorageError),
-    Failed(StorageError),
-}
-
-impl Ended {
-    pub(crate) fn new(error: StorageError) -> Self {
-        crate::log_limited!(error, %error, "the store has stopped writing; open it again");
-        match error.kind {
-            StorageErrorKind::Fenced => Self::Fenced(error),
-            _ => Self::Failed(error),
-        }
-    }
-
-    /// Returns the error for appends that arrive after the log has stopped.
-    pub(crate) fn refusal(&self) -> AppendError {
-        match self {
-            Self::Closed => AppendError::Closed,
-            Self::Fenced(error) => AppendError::Fenced(error.clone()),
-            Self::Failed(error) => AppendError::Failed(error.clone()),
-        }
-    }
-}
-
-/// Returns the file name of a segment.
-pub(crate) fn file_of(segment: u64) -> FileName {
-    FileName::new(&format!("log-{segment:010}")).expect("only letters and digits")
-}
-
-/// Returns the number of a segment, if `file` is one.
-pub(crate) fn segment_of(file: &FileName) -> Option<u64> {
-    let segment = file.as_str().strip_prefix("log-")?.parse().ok()?;
-    (file_of(segment) == *file).then_some(segment)
-}
-
-pub(crate) fn now_ms() -> u64 {
-    treewarden_base::clock::wall_clock().as_millis() as u64
 }

@@ -15,23 +15,29 @@
 
 use std::sync::{Arc, Mutex, RwLock};
 
-use treewarden_base::env;
 use treewarden_base::lease::Token;
 
 use super::end::Recorder;
+use super::format::FIRST_VERSION;
 use super::format::entry::Entry;
 use super::format::frame::FrameBuilder;
 use super::format::header::{self, Header};
-use super::format::{FIRST_VERSION, StoreId};
 use super::index::IndexCache;
 use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
-use super::{Log, OpenError, Shared, batch, gap, history, now_ms, segment, segment_of, token};
+use super::{Log, Shared, batch, gap, segment};
+use crate::common::error::OpenError;
+use crate::common::files::refuse_as_log;
+use crate::common::files::segment_of;
+use crate::common::files::{RESTORING, check, manifest_of};
+use crate::common::identity::new_store_id;
+use crate::common::token::epoch_floor;
+use crate::common::transaction::now_ms;
+use crate::common::{history, token};
 use crate::pool::block_on;
-use crate::rows::refuse_as_log;
 use crate::storage::closing::{Cancellation, claim_unless};
-use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
+use crate::storage::{Epoch, FileName, Storage, StorageError, StorageErrorKind};
 
 /// The options for opening a log.
 #[derive(Clone, Debug)]
@@ -52,27 +58,10 @@ pub(crate) struct Opening {
     pub(crate) index_cache: Option<IndexCache>,
 }
 
-/// The highest epoch that a token can demand. PostgreSQL stores epochs as signed 64-bit integers,
-/// and every claim adds one. Fencing compares the tokens themselves, so it is not affected.
-const EPOCH_FLOOR_MAX: u64 = (1 << 63) - (1 << 32);
-
-/// The name of the marker file that exists until a restore has finished.
-pub(crate) const RESTORING: &str = "restoring";
 /// The name of the marker file of a standby replica that has not taken over yet.
 pub(crate) const STANDBY: &str = "standby";
 /// The name of an empty file that labels a store as [internal](crate::StoreOptions::internal).
 pub(crate) const INTERNAL: &str = "internal";
-
-/// Returns the name of a backup's manifest.
-pub(crate) fn manifest_file(number: u64) -> FileName {
-    FileName::new(&format!("backup-{number:010}")).expect("only letters and digits")
-}
-
-/// Returns the number of a backup's manifest, if `file` is one.
-pub(crate) fn manifest_of(file: &FileName) -> Option<u64> {
-    let number = file.as_str().strip_prefix("backup-")?.parse().ok()?;
-    (manifest_file(number) == *file).then_some(number)
-}
 
 /// Returns whether a store, a standby or a backup could have created `file`. All other files are
 /// ignored and left alone.
@@ -82,34 +71,7 @@ pub(crate) fn is_own(file: &FileName) -> bool {
         || file.is_index()
         || token::of_file(file).is_some()
         || gap::of_marker(file).is_some()
-        || [RESTORING, STANDBY, INTERNAL, crate::rows::MARKER].contains(&file.as_str())
-}
-
-/// Refuses files that resemble a log but must not be written to.
-pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
-    refuse_as_log(files)?;
-    for FileInfo { name, .. } in files {
-        if name.as_str() == RESTORING {
-            return Err(OpenError::Unfinished { file: name.clone() });
-        }
-        if manifest_of(name).is_some() {
-            return Err(OpenError::Backup { file: name.clone() });
-        }
-    }
-    Ok(())
-}
-
-/// Returns the floor of a claim whose epoch is at least the number of the token.
-pub(crate) fn epoch_floor(token: Option<Token>) -> Epoch {
-    Epoch(
-        token
-            .map_or(0, |token| token.0.saturating_sub(1))
-            .min(EPOCH_FLOOR_MAX),
-    )
-}
-
-pub(crate) fn new_store_id() -> Result<StoreId, OpenError> {
-    Ok(StoreId(u128::from(random()?) << 64 | u128::from(random()?)))
+        || [RESTORING, STANDBY, INTERNAL, crate::common::files::MARKER].contains(&file.as_str())
 }
 
 impl Log {
@@ -255,7 +217,6 @@ impl Log {
                 reader,
                 index: Mutex::new(index),
                 disk: indexer.as_ref().map(|indexer| indexer.disk.clone()),
-                rows: None,
                 types: RwLock::new(types),
                 holds: Mutex::default(),
                 unheld_at: Mutex::default(),
@@ -359,13 +320,4 @@ impl Log {
         }
         self.remove(remove).await
     }
-}
-
-pub(crate) fn random() -> Result<u64, OpenError> {
-    env::seeded()
-        .map_or_else(getrandom::u64, Ok)
-        .map_err(|error| {
-            let attempt = "draw a random number from the operating system";
-            OpenError::Storage(StorageError::io(attempt, std::io::Error::other(error)))
-        })
 }

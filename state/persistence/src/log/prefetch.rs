@@ -11,10 +11,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::format::entry::{Entry, HEAD_MAX, PREFIX};
+use super::Shared;
+use super::format::entry::Entry;
 use super::format::table;
 use super::index::{Entries, Journal, Located, Run};
-use super::{ReadError, Shared, file_of};
+use crate::common::error::ReadError;
+use crate::common::files::file_of;
+use crate::common::record::{HEAD_MAX, PREFIX};
 use crate::storage::{FileRange, StorageErrorKind};
 
 /// The approximate size of the entries of one prefetch.

@@ -1,12 +1,15 @@
 //! Reads the events of one journal in order, across segments, and reads its snapshots.
 
+use super::Shared;
 use super::format::ChecksumSeed;
-use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
+use super::format::entry::Entry;
 use super::format::table;
 use super::index::{Entries, Journal, Located, Run};
 use super::prefetch::{Prefetch, Prefetched, Upcoming, likely_entry, likely_length};
 use super::written::{FrameTimes, Origin};
-use super::{Damage, ReadError, Shared, file_of};
+use crate::common::error::{Damage, ReadError};
+use crate::common::files::file_of;
+use crate::common::record::{HEAD_MAX, Kind, PREFIX, Record};
 use crate::storage::StorageErrorKind;
 
 /// Entries whose offsets are at most this many bytes apart are read together.
@@ -583,7 +586,7 @@ async fn complete_entry(
 ) -> Result<Vec<u8>, ReadError> {
     let file = file_of(segment.into());
     let read = bytes.len();
-    let too_long = super::TRANSACTION_MAX + HEAD_MAX;
+    let too_long = crate::common::transaction::TRANSACTION_MAX + HEAD_MAX;
     let length = if bytes.len() >= PREFIX {
         Entry::length(&bytes)
     } else {

@@ -276,10 +276,12 @@ async fn next_frame(
 
 #[cfg(test)]
 mod tests {
-    use super::super::format::entry::{Entry, Kind};
+    use super::super::format::entry::Entry;
     use super::super::format::frame::FrameBuilder;
-    use super::super::format::{StoreId, header};
+    use super::super::format::header;
     use super::*;
+    use crate::common::identity::StoreId;
+    use crate::common::record::Kind;
 
     const START: Expected = Expected {
         offset: header::LENGTH,

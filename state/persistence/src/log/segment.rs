@@ -6,7 +6,8 @@ use super::format::header::{self, Header};
 use super::format::table::{self, TabledRun};
 use super::index::Touched;
 use super::scan::Expected;
-use super::{Log, Shared, file_of};
+use super::{Log, Shared};
+use crate::common::files::file_of;
 use crate::storage::{FileName, Storage, StorageError, StorageErrorKind};
 
 /// The segment that is being written.

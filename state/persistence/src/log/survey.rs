@@ -5,16 +5,19 @@ use std::mem::take;
 use std::sync::Arc;
 
 use super::chain::{self, Candidate};
-use super::error::other_store;
-use super::format::entry::{Entry, Kind};
+use super::end;
+use super::format::entry::Entry;
 use super::format::frame::{HEADER, Holds};
 use super::format::header::{self, Header, Unreadable};
 use super::format::{ChecksumSeed, VERSION, table};
 use super::index::{Deferred, Index, Mark, Spill, Touched};
 use super::scan::{End, Expected, Found, ScanError, frame_at, scan, scan_untorn};
 use super::source::{Buffered, Source};
-use super::types::Types;
-use super::{Damage, DamageKind, OpenError, end, file_of, segment_of};
+use crate::common::error::other_store;
+use crate::common::error::{Damage, DamageKind, OpenError};
+use crate::common::files::{file_of, segment_of};
+use crate::common::record::Kind;
+use crate::common::types::Types;
 use crate::storage::closing::Cancellation;
 use crate::storage::{DurableEnd, FileInfo, Reader, Storage, StorageError};
 

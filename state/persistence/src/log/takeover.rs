@@ -3,8 +3,10 @@
 //! A new owner moves the last frame to its own segment unless a seal follows it. The previous
 //! owner's index still names the old offset, so that owner reads bytes that appear to be corrupt.
 
+use super::Shared;
 use super::format::header::{self, Header};
-use super::{ReadError, Shared, file_of};
+use crate::common::error::ReadError;
+use crate::common::files::file_of;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// The number of later segments to look for. An open that fails or writes nothing leaves a gap.

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use treewarden_test_support::seeds;
 
 use self::seeds::{Random, for_seeds};
-use super::format::entry::{Kind, Record};
 use super::read::{Batch, Cursor, read_snapshot};
 use super::tidy::tidy_in_pieces;
-use super::{
-    AppendError, Binding, Log, OnDamage, Opening, Outcome, Series, Target, Transaction, Write,
-};
+use super::{Log, OnDamage, Opening};
+use crate::common::binding::Binding;
+use crate::common::error::AppendError;
+use crate::common::record::{Kind, Record};
+use crate::common::transaction::{Outcome, Series, Target, Transaction, Write};
 use crate::pool::block_on;
 use crate::storage::{
     Fault, FileName, FileRange, Operation, RangeReader, Reader, SimulatedDisk, StorageError,

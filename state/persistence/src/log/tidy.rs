@@ -6,12 +6,15 @@
 
 use std::sync::Arc;
 
-use super::format::entry::{Kind, Record};
+use super::Shared;
 use super::index::{Journal, Located, Run, merge};
 use super::prefetch::{Prefetch, Prefetched, Upcoming};
 use super::read::{Batch, Cursor, read_snapshot_with};
 use super::retention::{Census, next_to_go};
-use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write};
+use crate::common::error::{AppendError, ReadError};
+use crate::common::record::{Kind, Record};
+use crate::common::transaction::Submit;
+use crate::common::transaction::{Target, Transaction, Write};
 use crate::storage::StorageError;
 
 /// The number of bytes that are copied in one transaction.
@@ -19,7 +22,7 @@ pub(crate) const PIECE: usize = 256 << 10;
 
 /// Values share a transaction only up to this size. A larger value is copied alone, because it may
 /// be just below the size limit of a transaction.
-const COMBINED_MAX: usize = super::TRANSACTION_MAX / 4;
+const COMBINED_MAX: usize = crate::common::transaction::TRANSACTION_MAX / 4;
 
 /// The approximate size of an entry apart from its records: its head, and its row in the table.
 const ENTRY_OVERHEAD: u64 = 24;
@@ -54,17 +57,6 @@ impl From<ReadError> for Stopped {
 impl From<StorageError> for Stopped {
     fn from(error: StorageError) -> Self {
         Self::Read(error.into())
-    }
-}
-
-/// Writes a transaction and waits for its outcome.
-pub(crate) trait Submit: Send {
-    fn submit(&mut self, transaction: Transaction) -> impl Future<Output = Outcome> + Send;
-}
-
-impl<F: FnMut(Transaction) -> Outcome + Send> Submit for F {
-    async fn submit(&mut self, transaction: Transaction) -> Outcome {
-        self(transaction)
     }
 }
 

@@ -6,10 +6,11 @@ use super::format::frame::Holds;
 use super::format::header::{self, Header};
 use super::format::table;
 use super::scan::{Found, ScanError, frame_at, scan};
-use super::scrub::Pacer;
 use super::source::{Buffered, Source};
 use super::survey::start_of;
-use super::{Damage, file_of};
+use crate::common::error::Damage;
+use crate::common::files::file_of;
+use crate::common::pacer::Pacer;
 use crate::storage::{FileName, Reader, StorageError};
 
 /// Bytes that are read at a time.

@@ -2,12 +2,13 @@
 
 use std::sync::{Arc, Mutex, RwLock};
 
-use super::format::StoreId;
 use super::format::header::Header;
 use super::scan::Found;
 use super::survey::{OnDamage, Segments, Survey, take_over};
 use super::verify::verify;
-use super::{Damage, INTERNAL, OpenError, Shared};
+use super::{INTERNAL, Shared};
+use crate::common::error::{Damage, OpenError};
+use crate::common::identity::StoreId;
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::HEADER;
 use crate::pool::block_on;
@@ -42,7 +43,7 @@ impl View {
                 Err(error) if error.kind == StorageErrorKind::NotFound => return Ok(None),
                 files => files?,
             };
-            crate::rows::refuse_as_log(&files)?;
+            crate::common::files::refuse_as_log(&files)?;
             let segments = match block_on(survey.run(&files)) {
                 // A file was removed during the survey, so retry.
                 Err(OpenError::Storage(error))

@@ -3,12 +3,14 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
+use super::Shared;
 use super::format::entry::Entry;
 use super::format::frame::{ALIGNMENT, FrameHead};
 use super::format::{ChecksumSeed, header};
 use super::scan::frame_at;
 use super::source::{Buffered, Source as _};
-use super::{ReadError, Shared, file_of};
+use crate::common::error::ReadError;
+use crate::common::files::file_of;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// The number of bytes that are searched first, and then at a time.

@@ -12,7 +12,7 @@ use super::journals::follow_from;
 use super::outbox::{Inner, Outbox};
 use super::record::{DEAD, Letter, QUEUED, TAKEN, VERSION, now_ms, numbers, time, unreadable};
 use crate::actor::{CodecError, Stored};
-use crate::log::format::varint;
+use crate::common::varint;
 use crate::{AppendError, Event, Expected, NewEvent, StoreId, Transaction};
 
 /// A message whose delivery has failed permanently. It is kept until it is resent or discarded.

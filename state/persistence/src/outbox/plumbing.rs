@@ -14,7 +14,7 @@ pub use super::queue::{AfterFailure, Begin, Queue, Rules, retries_max};
 pub use super::record::{DONE, Letter, QUEUED, TRIED, VERSION, now_ms, numbers};
 use super::{NotDelivered, Outbox, OutboxError, SenderOptions};
 use crate::actor::{Effects, EventSourced};
-use crate::log::format::varint;
+use crate::common::varint;
 use crate::{Journal, Store};
 
 /// Returns an outbox of untyped messages that is stored in these journals.

@@ -18,7 +18,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::Event;
 use crate::actor::CodecError;
-use crate::log::format::varint;
+use crate::common::varint;
 
 pub const QUEUED: &str = "queued";
 pub const TRIED: &str = "tried";

@@ -27,7 +27,7 @@ use super::outbox::{Inner, Outbox};
 use super::queue::{AfterFailure, Queue};
 use super::record::{DONE, Letter, QUEUED, TRIED, VERSION, numbers, time, unreadable};
 use crate::actor::Stored;
-use crate::log::format::varint;
+use crate::common::varint;
 use crate::{AppendError, Appending, Event, Replay};
 
 /// The pause for an open breaker that does not provide a retry delay.

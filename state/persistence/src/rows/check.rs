@@ -5,7 +5,7 @@ use super::findings::damage;
 use super::header::Header;
 use super::integrity::{Integrity, Purpose};
 use super::totals::{Slot, Totals};
-use crate::backup::Checked;
+use crate::common::results::Checked;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// The backend must show one snapshot of the database, and place no journal in a range.

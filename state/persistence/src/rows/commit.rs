@@ -15,13 +15,14 @@ use super::head::Head;
 use super::header::{Header, Segment};
 use super::latest::Latest;
 use super::old_log::OldLog;
+use super::state::StoreState;
 use super::totals::Change;
 use super::{Commit, Entry, EntryKind, JournalRow, Table};
-use crate::log::compose::{Kept, check_expected};
-use crate::log::format::entry::{Kind, Record};
-use crate::log::{
-    AppendError, Binding, Committed, Ended, Outcome, Shared, Target, Transaction, Write, now_ms,
-};
+use crate::common::binding::Binding;
+use crate::common::error::AppendError;
+use crate::common::record::{Kind, Record};
+use crate::common::transaction::{Committed, Ended, Outcome, Target, Transaction, Write, now_ms};
+use crate::common::transaction::{Kept, check_expected};
 use crate::storage::{Epoch, StorageError, StorageErrorKind};
 
 /// A segment also ends with the first commit after this time, so that a quiet store is swept.
@@ -32,7 +33,7 @@ const SEGMENT_AGE_MAX: Duration = Duration::from_secs(600);
 const SEGMENTS: usize = 16;
 
 pub(crate) struct RowWriter {
-    pub(crate) shared: Arc<Shared>,
+    shared: Box<dyn StoreState>,
     pub(crate) epoch: Epoch,
     pub(crate) ended: Option<Ended>,
     pub(crate) is_sweep_due: bool,
@@ -46,22 +47,22 @@ pub(crate) struct RowWriter {
 
 /// The entries of a commit, in the order of their transactions.
 #[derive(Default)]
-pub(super) struct NewEntries {
-    pub(super) entries: Vec<Entry>,
-    pub(super) position: u64,
-    pub(super) written_ms: u64,
+pub(crate) struct NewEntries {
+    pub(crate) entries: Vec<Entry>,
+    pub(crate) position: u64,
+    pub(crate) written_ms: u64,
 }
 
 impl NewEntries {
     /// Adds an entry without a payload.
-    pub(super) fn mark(&mut self, journal: u64, kind: EntryKind, sequence: u64) {
+    pub(crate) fn mark(&mut self, journal: u64, kind: EntryKind, sequence: u64) {
         self.push((journal, kind, sequence), Arc::default(), 0, &[]);
     }
 
     /// Adds an entry for each record. Returns `None` if the records are malformed.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
-        shared: &Shared,
+        shared: &dyn StoreState,
         (journal, kind, mut sequence): (u64, EntryKind, u64),
         mut records: &[u8],
     ) -> Option<()> {
@@ -123,7 +124,7 @@ struct Draft<'w, 't> {
 
 impl RowWriter {
     pub(super) fn new(
-        shared: Arc<Shared>,
+        shared: Box<dyn StoreState>,
         table: Arc<Table>,
         epoch: Epoch,
         header: Header,
@@ -277,7 +278,7 @@ impl RowWriter {
             .flat_map(|transaction| named(transaction))
             .map(|(binding, _)| binding)
             .collect();
-        self.table.load(&self.shared, bindings).await
+        self.table.load(bindings).await
     }
 
     fn fail(&mut self, error: StorageError) -> AppendError {
@@ -313,35 +314,18 @@ impl RowWriter {
         ends
     }
 
-    fn publish(&self, changed: HashMap<&Arc<str>, Option<Head>>, kept: Vec<Kept<'_>>) {
+    fn publish(&self, mut changed: HashMap<&Arc<str>, Option<Head>>, kept: Vec<Kept<'_>>) {
         let mut heads = self.table.heads.locked();
         let header = &self.header;
-        let mut index = self.shared.index();
-        heads.gathered.clone_from(&header.gathered);
-        changed
-            .into_iter()
-            .for_each(|(name, head)| heads.set(name, head));
-        kept.into_iter()
-            .for_each(|(recent, write, last)| recent.locked().add(write, last));
-        (index.position, index.next_number) = (header.position, header.next_journal);
-        if !index
-            .begun()
-            .keys()
-            .eq(header.segments.iter().map(|segment| &segment.number))
-        {
-            header
-                .segments
-                .iter()
-                .for_each(|segment| index.begin(segment.number, segment.first));
-            header
-                .segments
-                .iter()
-                .rev()
-                .skip(1)
-                .for_each(|segment| index.finish(segment.number, segment.garbage));
-            index.oldest = header.segments[0].number.into();
-            index.take_retired();
-        }
+        self.shared.publish(header, &mut || {
+            heads.gathered.clone_from(&header.gathered);
+            for (name, head) in changed.drain() {
+                heads.set(name, head);
+            }
+            for &(recent, write, last) in &kept {
+                recent.locked().add(write, last);
+            }
+        });
     }
 }
 
@@ -414,7 +398,7 @@ impl<'t> Draft<'_, 't> {
         let mut sequence = 0;
         (self.new.position, self.header.position) = (position, position + 1);
         for (binding, write) in named(transaction) {
-            let joined = match self.header.gathered.take(&self.writer.shared, write) {
+            let joined = match self.header.gathered.take(&*self.writer.shared, write) {
                 Taken::Unchanged => None,
                 Taken::Kept => continue,
                 Taken::Joined(joined) => Some(joined),
@@ -457,7 +441,7 @@ impl<'t> Draft<'_, 't> {
         let mut add = |kind, first| {
             let added = self
                 .new
-                .add(&self.writer.shared, (number, kind, first), &write.records);
+                .add(&*self.writer.shared, (number, kind, first), &write.records);
             added.expect("this store has encoded the records");
         };
         match write.kind {

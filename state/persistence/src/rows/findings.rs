@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::Span;
 use super::totals::Slot;
-use super::{MARKER, Span};
 use crate::abbreviated::Abbreviated;
-use crate::log::Damage;
+use crate::common::error::Damage;
+use crate::common::files::MARKER;
 use crate::storage::FileName;
 
 /// The most journals that are remembered. A later pass finds the others.

@@ -5,8 +5,9 @@
 
 use std::sync::Arc;
 
-use crate::log::format::entry::{Kind, Record};
-use crate::log::{Shared, Target, Write};
+use super::state::StoreState;
+use crate::common::record::{Kind, Record};
+use crate::common::transaction::{Target, Write};
 
 /// The name of an event whose payload may be joined with those of its predecessors, which get no
 /// sequence number. An empty payload forces that. The journal's handle must keep its recent events.
@@ -16,7 +17,7 @@ pub const GATHERED: &str = "$gathered";
 pub const GATHERED_BYTES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Gathered {
+pub(crate) struct Gathered {
     pub(super) journal: Arc<str>,
     pub(super) payloads: Vec<u8>,
 }
@@ -30,7 +31,7 @@ pub(super) enum Taken {
 }
 
 impl Gathered {
-    pub(super) fn take(&mut self, shared: &Shared, write: &Write) -> Taken {
+    pub(super) fn take(&mut self, shared: &dyn StoreState, write: &Write) -> Taken {
         let (Target::Named(binding), Kind::Events, 1) = (&write.target, write.kind, write.count)
         else {
             return Taken::Unchanged;

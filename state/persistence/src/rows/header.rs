@@ -6,8 +6,9 @@
 use super::gathered::Gathered;
 use super::totals::Totals;
 use super::{Commit, Query, Request, RowBackend};
-use crate::log::format::varint;
-use crate::log::{History, OpenError, StoreId, random};
+use crate::common::error::OpenError;
+use crate::common::identity::{History, StoreId, random};
+use crate::common::varint;
 use crate::storage::{StorageError, StorageErrorKind};
 
 const FORMAT: u64 = 1;
@@ -15,37 +16,37 @@ const FORMAT: u64 = 1;
 const WITH_GATHERED: u64 = 2;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Header {
-    pub(super) store: u128,
+pub(crate) struct Header {
+    pub(crate) store: u128,
     /// See [`Commit`].
-    pub(super) key: u64,
-    pub(super) version: u64,
+    pub(crate) key: u64,
+    pub(crate) version: u64,
     /// The position of the next transaction.
-    pub(super) position: u64,
-    pub(super) next_journal: u64,
+    pub(crate) position: u64,
+    pub(crate) next_journal: u64,
     /// The number of journals that are not erased.
-    pub(super) journals: u64,
+    pub(crate) journals: u64,
     /// The garbage of the entries below this position has been deleted.
-    pub(super) swept: u64,
-    pub(super) histories: Vec<History>,
+    pub(crate) swept: u64,
+    pub(crate) histories: Vec<History>,
     /// The oldest first. The list is empty until a conversion has finished.
-    pub(super) segments: Vec<Segment>,
-    pub(super) gathered: Gathered,
-    pub(super) totals: Option<Totals>,
+    pub(crate) segments: Vec<Segment>,
+    pub(crate) gathered: Gathered,
+    pub(crate) totals: Option<Totals>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Segment {
-    pub(super) number: u32,
-    pub(super) first: u64,
-    pub(super) bytes: u64,
+pub(crate) struct Segment {
+    pub(crate) number: u32,
+    pub(crate) first: u64,
+    pub(crate) bytes: u64,
     /// The estimated size of what its entries have replaced or deleted. Only this counts against
     /// the limit of a hold, because the other entries stay anyway.
-    pub(super) garbage: u64,
+    pub(crate) garbage: u64,
 }
 
 impl Segment {
-    pub(super) fn new(number: u32, first: u64) -> Self {
+    pub(crate) fn new(number: u32, first: u64) -> Self {
         Self {
             number,
             first,
@@ -56,7 +57,7 @@ impl Segment {
 }
 
 impl Header {
-    pub(super) fn new(store: StoreId, position: u64) -> Result<Self, OpenError> {
+    pub(crate) fn new(store: StoreId, position: u64) -> Result<Self, OpenError> {
         Ok(Self {
             store: store.0,
             key: random()? >> 1,
@@ -66,7 +67,7 @@ impl Header {
         })
     }
 
-    pub(super) async fn read(backend: &dyn RowBackend) -> Result<Option<Self>, StorageError> {
+    pub(crate) async fn read(backend: &dyn RowBackend) -> Result<Option<Self>, StorageError> {
         let attempt = "decode the store's row in store_head, which is damaged or of a later \
                        release; restore a backup, or deploy that release";
         let unreadable = || StorageError::new(StorageErrorKind::Failed, attempt);
@@ -77,7 +78,7 @@ impl Header {
     }
 
     /// Makes this a copy of `source` in its own buffers, except for the totals.
-    pub(super) fn reset_to(&mut self, source: &Self) {
+    pub(crate) fn reset_to(&mut self, source: &Self) {
         let mut histories = std::mem::take(&mut self.histories);
         let mut segments = std::mem::take(&mut self.segments);
         let mut payloads = std::mem::take(&mut self.gathered.payloads);
@@ -95,7 +96,7 @@ impl Header {
     }
 
     /// Counts a commit, and returns it without any rows.
-    pub(super) fn next_commit(&mut self) -> Commit {
+    pub(crate) fn next_commit(&mut self) -> Commit {
         self.version += 1;
         Commit {
             key: self.key,
@@ -106,7 +107,7 @@ impl Header {
         }
     }
 
-    pub(super) fn encode(&self) -> Vec<u8> {
+    pub(crate) fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(256 + self.gathered.payloads.len());
         bytes.extend([0; 4]);
         let mut put = |numbers: &[u64]| {
@@ -148,7 +149,7 @@ impl Header {
         bytes
     }
 
-    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let (checksum, mut bytes) = bytes.split_first_chunk()?;
         let is_intact = *checksum == crc32c::crc32c(bytes).to_le_bytes();
         let mut take = || varint::take(&mut bytes);

@@ -20,7 +20,7 @@ use super::header::Header;
 use super::read::{RESPONSE_BYTES, ReadAhead, heads};
 use super::totals::{Change, Slot, Totals};
 use super::{END, Entry, JournalRow, Query, Request, RowBackend, Select, Span};
-use crate::log::scrub::Pacer;
+use crate::common::pacer::Pacer;
 use crate::pool;
 use crate::shortcuts;
 use crate::storage::{StorageError, StorageErrorKind};

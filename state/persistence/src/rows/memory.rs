@@ -10,8 +10,8 @@ use super::header::Header;
 use super::{
     Commit, END, Entry, Found, Garbage, JournalRow, Query, Request, RowOptions, Select, Span,
 };
-use crate::Scan;
-use crate::log::index::is_resident;
+use crate::common::names::is_resident;
+use crate::storage::scan::Scan;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// A small limit makes a small workload delete in several steps.

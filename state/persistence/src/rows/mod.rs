@@ -14,8 +14,8 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `backend` | the operations of a database |
-//! | `memory` | those operations in memory (pure) |
+//! | `state` | what the engine needs of its store |
+//! | `memory` | a [`RowBackend`] in memory (pure) |
 //! | `header` | what a new owner needs to continue (pure) |
 //! | `head` | the latest entries of a journal, and its garbage (pure) |
 //! | `table` | the heads that are in memory |
@@ -29,20 +29,18 @@
 //! | `totals` | sums that reveal lost rows (pure) |
 //! | `integrity`, `check` | verifies the rows, as their owner or from outside |
 //! | `findings` | the known damage, and its remedies (pure) |
-//! | `convert`, `verify` | copies a running log into rows |
+//! | `unfinished` | the rows of an interrupted conversion |
 //! | `old_log` | deletes a converted log |
 //!
 //! [`Storage`]: crate::storage::Storage
 
-mod backend;
 #[cfg(feature = "postgres")]
 mod check;
-mod commit;
-pub(crate) mod convert;
+pub(crate) mod commit;
 pub(crate) mod findings;
 mod gathered;
 pub(crate) mod head;
-mod header;
+pub(crate) mod header;
 pub(crate) mod integrity;
 mod latest;
 mod memory;
@@ -50,27 +48,25 @@ mod names;
 mod old_log;
 mod opening;
 pub(crate) mod read;
+pub(crate) mod state;
 pub(crate) mod sweep;
 mod table;
 pub(crate) mod totals;
-mod verify;
+pub(crate) mod unfinished;
 
-pub use self::backend::{Commit, Found, Garbage, Query, RowBackend, RowOptions};
-pub(crate) use self::backend::{Entry, EntryKind, JournalRow, Request, Select, Span};
 #[cfg(feature = "postgres")]
 pub(crate) use self::check::check;
 pub(crate) use self::commit::RowWriter;
-pub use self::convert::ConvertError;
 pub use self::findings::remedy;
 pub use self::gathered::{GATHERED, GATHERED_BYTES_MAX};
 pub use self::memory::MemoryRows;
-pub(crate) use self::opening::refuse_as_log;
 #[cfg(feature = "actors")]
 pub(crate) use self::table::Fetched;
 pub(crate) use self::table::Table;
-
-/// The name of an empty file. If a store has it, its data is in rows and its log is obsolete.
-pub const MARKER: &str = "rows-format-1";
+pub use crate::common::files::MARKER;
+pub use crate::convert::ConvertError;
+pub use crate::storage::row_backend::{Commit, Found, Garbage, Query, RowBackend, RowOptions};
+pub(crate) use crate::storage::row_backend::{Entry, EntryKind, JournalRow, Request, Select, Span};
 
 /// Exceeds every position and sequence number, and fits into a signed column.
 pub(crate) const END: u64 = i64::MAX as u64;

@@ -45,6 +45,10 @@ impl Names {
     }
 
     /// Returns whether the store certainly has no journal with this name.
+    #[cfg_attr(
+        not(feature = "actors"),
+        allow(dead_code, reason = "only actors recover")
+    )]
     pub(super) fn lacks(&self, name: &str) -> bool {
         self.is_complete && !self.has(locate(name))
     }

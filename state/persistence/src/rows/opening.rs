@@ -8,32 +8,21 @@ use super::header::{Header, Segment};
 use super::integrity::Integrity;
 use super::old_log::OldLog;
 use super::read::heads;
+use super::state::StoreState;
 use super::table::Heads;
-use super::{Commit, END, MARKER, RowBackend, RowWriter, Select, Table};
-use crate::log::{
-    self, OpenError, Shared, StoreId, file_of, history, new_store_id, segment_of, token,
-};
+use super::{Commit, END, RowBackend, RowWriter, Select, Table};
+use crate::common::error::OpenError;
+use crate::common::files::has_marker;
+use crate::common::files::{check, file_of, segment_of};
+use crate::common::identity::new_store_id;
+use crate::common::token::epoch_floor;
+use crate::common::{history, token};
 use crate::storage::StorageErrorKind::{Failed, Full, InUse, NotFound};
 use crate::storage::closing::{Cancellation, claim_unless};
-use crate::storage::{DurableEnd, FileInfo, Storage, StorageError};
-
-fn has_marker(files: &[FileInfo]) -> bool {
-    files.iter().any(|file| file.name.as_str() == MARKER)
-}
+use crate::storage::{DurableEnd, FileInfo, Reader, Storage, StorageError};
 
 fn is_of_log(file: &FileInfo) -> bool {
     segment_of(&file.name).is_some() || file.name.is_index()
-}
-
-/// Fails if these are the files of a store with rows.
-pub(crate) fn refuse_as_log(files: &[FileInfo]) -> Result<(), StorageError> {
-    let attempt = "read the store as a log, because its app keeps it in rows; query the view \
-                   store_history, or use `treewarden backup`";
-    if has_marker(files) {
-        Err(StorageError::new(Failed, attempt))
-    } else {
-        Ok(())
-    }
 }
 
 fn incomplete(table: &str) -> OpenError {
@@ -58,7 +47,7 @@ impl RowWriter {
         if has_marker(&files) {
             return Ok(true);
         }
-        log::check(&files)?;
+        check(&files)?;
         // A store with a recorded end has lost its files, which the log reports.
         if !backend.options().is_default
             || files.iter().any(is_of_log)
@@ -73,13 +62,15 @@ impl RowWriter {
         Ok(created.is_ok())
     }
 
-    pub(crate) async fn open(
+    /// Returns the writer, and the state for its readers, which `new_state` creates.
+    pub(crate) async fn open<S: StoreState + Clone + 'static>(
         cancellation: &Cancellation,
         mut storage: Box<dyn Storage>,
         backend: Arc<dyn RowBackend>,
         token: Option<Token>,
-    ) -> Result<Self, OpenError> {
-        let epoch = claim_unless(cancellation, &mut *storage, log::epoch_floor(token)).await?;
+        new_state: fn(&Header, Arc<dyn Reader>, Arc<Table>) -> S,
+    ) -> Result<(Self, S), OpenError> {
+        let epoch = claim_unless(cancellation, &mut *storage, epoch_floor(token)).await?;
         let files = storage.io().list().await?;
         if let Some(token) = token {
             token::check(&files, token)?;
@@ -107,8 +98,6 @@ impl RowWriter {
         }
         storage.io().settle().await?;
 
-        let mut shared = Shared::new(StoreId(header.store), storage.reader());
-        shared.histories.clone_from(&header.histories);
         let table = Arc::new(Table {
             backend,
             key: header.key,
@@ -119,14 +108,16 @@ impl RowWriter {
             latest: Default::default(),
             fenced: Default::default(),
         });
-        shared.rows = Some(table.clone());
+        let shared = new_state(&header, storage.reader(), table.clone());
+
         // The conversion has verified the rows before it created the marker. A small log goes at
         // once.
         let mut old_log = OldLog::new(storage, files.into_iter().filter(is_of_log).collect());
         old_log
             .remove(4 * table.backend.options().segment_bytes)
             .await?;
-        Ok(Self::new(Arc::new(shared), table, epoch, header, old_log))
+        let writer = Self::new(Box::new(shared.clone()), table, epoch, header, old_log);
+        Ok((writer, shared))
     }
 }
 

@@ -7,12 +7,14 @@ use treewarden_base::sync::MutexExt;
 
 use super::findings::{Unreadable, damage};
 use super::head::Head;
+use super::state::StoreState;
 use super::{END, Entry, Found, JournalRow, Query, Request, RowBackend, Select, Span, Table};
-use crate::log::format::entry::Record;
-use crate::log::{ReadError, Shared};
+use crate::common::error::ReadError;
+use crate::common::record::Record;
+use crate::common::results::{Snapshot, SnapshotError};
 use crate::shortcuts;
 use crate::storage::StorageError;
-use crate::{Scan, Snapshot, SnapshotError};
+use crate::storage::scan::Scan;
 
 /// The number of journals or spans in one query.
 pub(crate) const PAGE: usize = 1024;
@@ -60,7 +62,7 @@ impl JournalRow {
 }
 
 impl Entry {
-    pub(crate) fn verify(&self, shared: &Shared) -> Result<(), ReadError> {
+    pub(crate) fn verify(&self, shared: &dyn StoreState) -> Result<(), ReadError> {
         if self.is_intact() {
             return Ok(());
         }
@@ -70,13 +72,13 @@ impl Entry {
         let what = format!(
             "the row of store_entry with journal {journal} and sequence {sequence} has a wrong checksum"
         );
-        if let Some(table) = &shared.rows {
+        if let Some(integrity) = shared.integrity() {
             let entry = Span {
                 kind: self.kind,
                 position: Some(self.position),
                 ..Span::events(*journal, *sequence, *sequence)
             };
-            table.integrity.found(Unreadable {
+            integrity.found(Unreadable {
                 entry,
                 journal: None,
             });
@@ -85,7 +87,7 @@ impl Entry {
     }
 
     /// Returns the entry as a log would. The numbers of types exist only in memory.
-    pub(crate) fn record(&self, shared: &Shared) -> Record<'_> {
+    pub(crate) fn record(&self, shared: &dyn StoreState) -> Record<'_> {
         let known = shared.types().find(&self.name);
         let kind = known.unwrap_or_else(|| shared.types_mut().number(&self.name));
         Record {
@@ -140,7 +142,7 @@ impl ReadAhead {
     /// They end before a damaged one. A query fetches about `bytes`.
     pub(crate) async fn read(
         &mut self,
-        shared: &Shared,
+        shared: &dyn StoreState,
         backend: &dyn RowBackend,
         span: Span,
         bytes: usize,
@@ -203,19 +205,6 @@ pub(crate) fn missing(journal: &Arc<str>, sequence: u64) -> ReadError {
     }
 }
 
-impl Shared {
-    /// Returns the lowest position at which the store can still be read. The sweep can overtake a
-    /// reader, so the reader must check this after its query.
-    pub(crate) fn floor(&self) -> u64 {
-        self.index()
-            .begun()
-            .values()
-            .next()
-            .copied()
-            .unwrap_or_default()
-    }
-}
-
 impl Table {
     pub(crate) async fn scan(&self, scan: Scan) -> Result<Vec<JournalRow>, StorageError> {
         Ok(self
@@ -244,7 +233,7 @@ impl Table {
 
     async fn read(
         &self,
-        shared: &Shared,
+        shared: &dyn StoreState,
         ahead: &mut ReadAhead,
         span: Span,
     ) -> Result<Vec<Entry>, ReadError> {
@@ -260,7 +249,7 @@ impl Table {
     /// Returns the first events of a span of a loaded journal, or none at its end.
     pub(crate) async fn events(
         &self,
-        shared: &Shared,
+        shared: &dyn StoreState,
         name: &Arc<str>,
         mut span: Span,
     ) -> Result<Vec<Entry>, ReadError> {
@@ -287,7 +276,7 @@ impl Table {
     /// Returns the newest state or snapshot up to a sequence number of each loaded journal.
     pub(crate) async fn values(
         &self,
-        shared: &Shared,
+        shared: &dyn StoreState,
         names: &[Arc<str>],
         up_to: u64,
     ) -> Result<Vec<Option<Snapshot>>, SnapshotError> {

@@ -8,10 +8,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use treewarden_base::sync::MutexExt;
 
 use super::read::{PAGE, heads_in};
+use super::state::StoreState;
 use super::{END, EntryKind, Garbage, Query, Request, Select, Span, Table};
-use crate::log::format::entry::Kind;
-use crate::log::tidy::Submit;
-use crate::log::{AppendError, Shared, Transaction, Write};
+use crate::common::error::AppendError;
+use crate::common::record::Kind;
+use crate::common::transaction::Submit;
+use crate::common::transaction::{Transaction, Write};
 use crate::shortcuts;
 use crate::storage::{StorageError, StorageErrorKind};
 
@@ -63,11 +65,11 @@ impl Deleted {
 
 /// Retires the segments that no reader holds, except the last finished one.
 pub(crate) async fn tidy(
-    shared: &Shared,
+    shared: &dyn StoreState,
     table: &Table,
     submit: &mut impl Submit,
 ) -> Result<(), AppendError> {
-    let finished: Vec<_> = shared.index().finished().collect();
+    let finished = shared.finished_segments();
     let bytes: u64 = finished.iter().map(|(_, bytes)| bytes).sum();
     let is_awaited = shared.expects_follower()
         && bytes < AWAITED_SEGMENTS * table.backend.options().segment_bytes;
@@ -83,12 +85,12 @@ pub(crate) async fn tidy(
 
 /// Retires the segments before `oldest`, and deletes their garbage.
 pub(crate) async fn retire(
-    shared: &Shared,
+    shared: &dyn StoreState,
     table: &Table,
     oldest: u32,
     submit: &mut impl Submit,
 ) -> Result<(), AppendError> {
-    if shared.index().oldest < oldest.into() {
+    if shared.oldest_segment() < oldest.into() {
         submit
             .submit(Transaction::One(Write::of_log(
                 Kind::Retired,

@@ -19,10 +19,12 @@ use super::integrity::{Integrity, Purpose};
 use super::latest::Latest;
 use super::names::Names;
 use super::read::heads_in;
+#[cfg(feature = "actors")]
+use super::state::StoreState;
 use super::sweep::Deleted;
 use super::{END, Entry, Found, Query, Request, RowBackend, RowOptions, Select, Span};
-use crate::log::index::is_resident;
-use crate::log::{Binding, Shared};
+use crate::common::binding::{Binding, JournalCache};
+use crate::common::names::is_resident;
 use crate::shortcuts;
 use crate::storage::{StorageError, StorageErrorKind};
 
@@ -126,14 +128,14 @@ impl Table {
     }
 
     /// Makes a handle hold its journal, and returns whether the journal is loaded.
-    pub(crate) fn hold(&self, shared: &Arc<Shared>, binding: &Binding) -> bool {
+    pub(crate) fn hold(self: &Arc<Self>, binding: &Binding) -> bool {
         if binding.is_loaded.load(Acquire) {
             return true;
         }
         if !is_resident(&binding.name) {
             let mut heads = self.heads.locked();
             let held = heads.held.entry(binding.name.clone()).or_default();
-            held.holders += u32::from(binding.held_in.set(Arc::downgrade(shared)).is_ok());
+            held.holders += u32::from(binding.held_in.set(Arc::<Self>::downgrade(self)).is_ok());
             if !held.is_loaded {
                 return false;
             }
@@ -142,24 +144,12 @@ impl Table {
         true
     }
 
-    pub(crate) fn release(&self, name: &str) {
-        let all = &mut self.heads.locked().held;
-        match all.get_mut(name) {
-            Some(held) if held.holders > 1 => held.holders -= 1,
-            _ => drop(all.remove(name)),
-        }
-        if all.len().max(8) < all.capacity() / 8 {
-            all.shrink_to(2 * all.len());
-        }
-    }
-
     /// Loads the journals of these handles together.
     pub(crate) async fn load(
-        &self,
-        shared: &Arc<Shared>,
+        self: &Arc<Self>,
         mut bindings: Vec<&Binding>,
     ) -> Result<(), StorageError> {
-        bindings.retain(|binding| !self.hold(shared, binding));
+        bindings.retain(|binding| !self.hold(binding));
         for bindings in bindings.chunks(shortcuts::sized(LOADED_MAX)) {
             let names = bindings
                 .iter()
@@ -241,10 +231,10 @@ impl Table {
     /// Loads the journal of an actor together with its data. A new journal normally needs no query.
     pub(crate) async fn load_for_recovery(
         self: &Arc<Self>,
-        shared: &Arc<Shared>,
+        shared: &dyn StoreState,
         binding: &Binding,
     ) -> Result<Option<Fetched>, StorageError> {
-        if self.hold(shared, binding) {
+        if self.hold(binding) {
             self.verify_absence(shared, &binding.name);
             return Ok(None);
         }
@@ -272,7 +262,7 @@ impl Table {
     }
 
     /// In a simulation, checks that a loaded journal without a head has no row either.
-    fn verify_absence(&self, shared: &Shared, name: &Arc<str>) {
+    fn verify_absence(&self, shared: &dyn StoreState, name: &Arc<str>) {
         if !treewarden_base::env::is_simulated() || self.head(name).is_some() {
             return;
         }
@@ -282,7 +272,7 @@ impl Table {
         };
 
         // The database can also have a commit whose reply is under way or lost.
-        let published = shared.index().position;
+        let published = shared.position();
         if found.journals.iter().any(|row| row.created < published) {
             shortcuts::report_missed(format_args!("the journal {name:?}"));
         }
@@ -302,5 +292,18 @@ impl Table {
     pub(crate) fn note_settled(&self, count: u64) {
         let settled = &mut self.heads.locked().abandoned.1;
         *settled = count.max(*settled);
+    }
+}
+
+impl JournalCache for Table {
+    fn release(&self, name: &str) {
+        let all = &mut self.heads.locked().held;
+        match all.get_mut(name) {
+            Some(held) if held.holders > 1 => held.holders -= 1,
+            _ => drop(all.remove(name)),
+        }
+        if all.len().max(8) < all.capacity() / 8 {
+            all.shrink_to(2 * all.len());
+        }
     }
 }

@@ -5,7 +5,7 @@
 //! cancel out. Later writes add the same amount to both sides, so a loss stays visible.
 
 use super::head::Head;
-use crate::log::format::varint;
+use crate::common::varint;
 
 /// What a sum counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -12,15 +12,19 @@ use tokio::time::Instant;
 use super::StandbyError;
 use super::message::{Answer, Ask, At, Next};
 use super::source::{damaged, history};
+use crate::common::error::OpenError;
+use crate::common::files::{self, file_of, segment_of};
+use crate::common::identity::random;
+use crate::common::record::Kind;
 use crate::log::end::{self, Recorder};
-use crate::log::format::entry::{Entry, Kind};
+use crate::log::format::entry::Entry;
 use crate::log::format::frame::{FrameHead, HEADER, Holds};
 use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at, scan};
 use crate::log::source::Buffered;
 use crate::log::survey::{PIECE, Survey, start_of};
-use crate::log::{self, OnDamage, OpenError, STANDBY, batch, file_of, gap, segment_of};
+use crate::log::{OnDamage, STANDBY, batch, gap};
 use crate::pool::block_on;
 use crate::storage::closing::claim;
 use crate::storage::{DurableEnd, Epoch, FileName, Storage};
@@ -101,7 +105,7 @@ impl StoreReplica {
     pub fn open(storage: impl Storage) -> Result<Self, StandbyError> {
         let mut storage: Box<dyn Storage> = Box::new(storage);
         if let Ok(files) = storage.list() {
-            log::check(&files)?;
+            files::check(&files)?;
         }
         claim(&mut *storage, Epoch(0))?;
         block_on(batch::settle(&mut *storage))?;
@@ -123,7 +127,7 @@ impl StoreReplica {
         let members = block_on(survey.members(whole))?;
         let segments = files.iter().filter_map(|file| segment_of(&file.name));
         let mut copy = Self {
-            id: log::random()?,
+            id: random()?,
             at: None,
             segments: segments.collect(),
             had: is_incomplete.then_some(0),

@@ -1,6 +1,6 @@
 //! The errors of replication between a source and its replica.
 
-use crate::log::OpenError;
+use crate::common::error::OpenError;
 use crate::storage::{FileName, StorageError};
 
 /// The reason why a replica cannot continue.

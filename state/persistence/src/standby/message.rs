@@ -2,7 +2,7 @@
 //! the protocol version.
 
 use super::StandbyError;
-use crate::log::StoreId;
+use crate::common::identity::StoreId;
 use crate::log::format::{u32_at, u64_at, u128_at};
 use crate::log::scan::Expected;
 

@@ -9,13 +9,16 @@ use tokio::time::{Instant, timeout_at};
 
 use super::StandbyError;
 use super::message::{Answer, Ask, At, Next};
+use crate::common::error::OpenError;
+use crate::common::files::file_of;
+use crate::common::history::{is_same, without_openings};
+use crate::common::identity::{History, StoreId};
+use crate::log::Shared;
 use crate::log::format::frame::Holds;
 use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{VERSION, table};
-use crate::log::history::{is_same, without_openings};
 use crate::log::scan::{Expected, frame_at};
 use crate::log::source::{Buffered, Source as _};
-use crate::log::{History, OpenError, Shared, StoreId, file_of};
 use crate::pool::block_on;
 use crate::storage::{Epoch, Reader, StorageError, StorageErrorKind};
 use crate::store::{Inner, Store};

@@ -28,7 +28,7 @@ const CHECKSUM_AT: usize = 40 + FileName::LENGTH_MAX;
 
 impl DurableEnd {
     /// The size of an encoded mark. It fits into one disk sector.
-    pub(super) const ENCODED: usize = CHECKSUM_AT + 4;
+    pub(crate) const ENCODED: usize = CHECKSUM_AT + 4;
 
     /// Creates a mark for the first `length` bytes of `file`.
     #[must_use]
@@ -49,7 +49,7 @@ impl DurableEnd {
         self
     }
 
-    pub(super) fn encode(&self) -> [u8; Self::ENCODED] {
+    pub(crate) fn encode(&self) -> [u8; Self::ENCODED] {
         let mut bytes = [0; Self::ENCODED];
         let name = self.file.as_str().as_bytes();
         bytes[..8].copy_from_slice(MAGIC);
@@ -63,7 +63,7 @@ impl DurableEnd {
     }
 
     /// Returns `None` if the bytes are torn or damaged.
-    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let (body, rest) = bytes.split_at_checked(CHECKSUM_AT)?;
         if crc32c::crc32c(body).to_le_bytes() != *rest.first_chunk()? {
             return None;

@@ -20,10 +20,10 @@ mod error;
 mod files;
 mod io;
 mod name;
-#[cfg(feature = "postgres")]
-mod postgres;
 mod ranges;
 mod revocable;
+pub(crate) mod row_backend;
+pub(crate) mod scan;
 mod simulated;
 
 use std::fmt;
@@ -37,17 +37,17 @@ pub use self::error::{StorageError, StorageErrorKind};
 pub use self::files::Files;
 pub(crate) use self::files::Mode;
 pub use self::name::FileName;
-#[cfg(feature = "postgres")]
-pub use self::postgres::Postgres;
-#[cfg(feature = "postgres")]
-#[doc(hidden)]
-pub use self::postgres::{PostgresService, ServiceStatus};
 #[doc(hidden)]
 pub use self::ranges::{FileRange, RangeReader};
 #[doc(hidden)]
 pub use self::revocable::Revocable;
+use self::row_backend::RowBackend;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};
-use crate::rows::RowBackend;
+#[cfg(feature = "postgres")]
+pub use crate::postgres::Postgres;
+#[cfg(feature = "postgres")]
+#[doc(hidden)]
+pub use crate::postgres::{PostgresService, ServiceStatus};
 
 /// A fencing number for the writer of a storage. Each [`claim`](Storage::claim) gets a higher
 /// epoch, and fences all lower ones.

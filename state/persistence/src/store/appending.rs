@@ -10,7 +10,8 @@ use tokio::sync::oneshot;
 
 use super::Store;
 use super::queue::Request;
-use crate::log::{AppendError, Outcome, Transaction};
+use crate::common::error::AppendError;
+use crate::common::transaction::{Outcome, Transaction};
 use crate::pool::{Task, block_on};
 
 /// The result of a successful append, which is durable.

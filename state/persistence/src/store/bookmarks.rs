@@ -9,11 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::Store;
 use super::transaction::{Expected, NewEvent};
-use crate::AppendError;
-use crate::log::format::varint;
+use crate::common::error::AppendError;
+use crate::common::varint;
 use crate::log::{Hold, Shared};
 use treewarden_base::env::HashMap;
-use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
 
 const PREFIX: &str = "$follower/";
@@ -69,7 +68,7 @@ impl Store {
             }
         });
         let mut kept: Vec<_> = kept.collect();
-        sort::by(&mut kept, |a, b| a.follower.cmp(&b.follower));
+        kept.sort_by(|a, b| a.follower.cmp(&b.follower));
         kept
     }
 
@@ -80,7 +79,7 @@ impl Store {
             .iter()
             .filter(|(_, bookmark)| bookmark.kept().segment <= segment);
         let mut names: Vec<_> = behind.map(|(name, _)| name.clone()).collect();
-        sort::ascending(&mut names);
+        names.sort();
         names
     }
 

@@ -14,13 +14,13 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 use treewarden_base::env;
-use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
 
 use super::queue::Queue;
 use super::tidier::{Queued, until_due};
+use crate::common::error::AppendError;
+use crate::log::Shared;
 use crate::log::tidy::{self, Stopped};
-use crate::log::{AppendError, Shared};
 use crate::pool::{self, Lane, Task};
 
 /// The pause between two rounds. It limits how often a busy store starts a new file.
@@ -125,7 +125,7 @@ enum Round {
 
 async fn round(members: &mut Vec<Member>, budget: u64) -> Round {
     members.retain_mut(|member| member.measure().is_some());
-    sort::by_key(members, |member| std::cmp::Reverse(member.excess));
+    members.sort_by_key(|member| std::cmp::Reverse(member.excess));
     let mut excess: u64 = members.iter().map(|member| member.excess).sum();
     if excess <= budget {
         return Round::Within;

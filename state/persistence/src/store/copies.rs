@@ -13,7 +13,8 @@ use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
 use super::queue::Queue;
-use crate::log::{AppendError, Outcome};
+use crate::common::error::AppendError;
+use crate::common::transaction::Outcome;
 use crate::pool::Alarm;
 use crate::storage::{StorageError, StorageErrorKind};
 

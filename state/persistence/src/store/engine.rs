@@ -1,9 +1,9 @@
 //! [`Engine`]: writes the commits of a store, to a log or to rows.
 
 use std::borrow::Borrow;
-use std::sync::Arc;
 
-use crate::log::{Ended, Log, Outcome, Shared, Transaction};
+use crate::common::transaction::{Ended, Outcome, Transaction};
+use crate::log::Log;
 use crate::rows::RowWriter;
 use crate::storage::{Epoch, StorageError};
 
@@ -14,13 +14,6 @@ pub(crate) enum Engine {
 }
 
 impl Engine {
-    pub(super) fn shared(&self) -> &Arc<Shared> {
-        match self {
-            Self::Log(log) => log.shared(),
-            Self::Rows(rows) => &rows.shared,
-        }
-    }
-
     pub(super) fn epoch(&self) -> Epoch {
         match self {
             Self::Log(log) => log.epoch(),

@@ -10,13 +10,17 @@ use treewarden_base::sync::MutexExt;
 use super::appending::Appending;
 use super::replay::{Event, Replay};
 use super::transaction::{self, Expected, NewEvent};
-use super::{NAME_MAX, Store, read_index};
+use super::{Store, read_index};
 use crate::abbreviated::Abbreviated;
-use crate::log::format::entry::{Kind, Record};
+use crate::common::binding::Binding;
+use crate::common::error::{AppendError, ReadError};
+use crate::common::names::NAME_MAX;
+use crate::common::record::{Kind, Record};
+use crate::common::results::{Snapshot, SnapshotError};
+use crate::common::transaction::{Target, Transaction, Write};
 use crate::log::index::{Located, OnMiss};
 use crate::log::prefetch::Prefetched;
 use crate::log::read::{Cursor, may_have_moved, read_snapshot_with};
-use crate::log::{self, AppendError, Binding, ReadError, Target, Write};
 use crate::pool::block_on;
 use crate::rows::Span;
 use crate::storage::StorageError;
@@ -30,20 +34,6 @@ use crate::storage::StorageError;
 pub struct Journal {
     store: Store,
     binding: Arc<Binding>,
-}
-
-/// A snapshot, or the state of a journal that has no events.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Snapshot {
-    /// The sequence number of the last event that it covers, or the revision of the state.
-    pub sequence: u64,
-    /// The name of its format, as given when it was saved.
-    pub name: Arc<str>,
-    /// The version of its format.
-    pub version: u32,
-    /// The encoded value.
-    pub payload: Vec<u8>,
 }
 
 /// What a store knows about a loaded journal.
@@ -80,7 +70,7 @@ impl Store {
     pub(crate) async fn load_all(&self, journals: &[Journal]) -> Result<(), StorageError> {
         if let Some(table) = self.rows() {
             let bindings = journals.iter().map(|journal| &*journal.binding).collect();
-            return Box::pin(table.load(&self.inner.shared, bindings)).await;
+            return Box::pin(table.load(bindings)).await;
         }
         for journal in journals {
             journal.ensure_loaded().await?;
@@ -156,7 +146,7 @@ impl Journal {
     pub(crate) fn try_load(&self) -> bool {
         let shared = &self.store.inner.shared;
         match &shared.rows {
-            Some(table) => table.hold(shared, &self.binding),
+            Some(table) => table.hold(&self.binding),
             None => shared.try_load(&self.binding),
         }
     }
@@ -165,7 +155,7 @@ impl Journal {
     pub(super) async fn load_here(&self) -> Result<(), StorageError> {
         let shared = &self.store.inner.shared;
         match &shared.rows {
-            Some(table) => Box::pin(table.load(shared, vec![&self.binding])).await,
+            Some(table) => Box::pin(table.load(vec![&self.binding])).await,
             None => shared.load(&self.binding, OnMiss::Read).await,
         }
     }
@@ -488,7 +478,7 @@ impl Journal {
 
     fn submit(&self, write: Result<Write, AppendError>) -> Appending {
         match write {
-            Ok(write) => Appending::new(&self.store, log::Transaction::One(write)),
+            Ok(write) => Appending::new(&self.store, Transaction::One(write)),
             Err(error) => Appending::refused(error),
         }
     }
@@ -549,17 +539,6 @@ impl fmt::Debug for Journal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Journal({})", Abbreviated(self.name()))
     }
-}
-
-/// The error for a snapshot that cannot be read.
-#[derive(Clone, Debug, thiserror::Error)]
-#[error("the snapshot at sequence {sequence} cannot be read: {error}")]
-#[non_exhaustive]
-pub struct SnapshotError {
-    /// The sequence number of the snapshot.
-    pub sequence: u64,
-    /// The cause.
-    pub error: ReadError,
 }
 
 fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {

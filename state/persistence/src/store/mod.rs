@@ -19,6 +19,7 @@
 //! | `gathering` | whether a group commit waits for more appends (pure) |
 //! | `writer` | the task that writes |
 //! | `engine` | the log or the rows that the writer writes to |
+//! | `shared` | the state that the writer shares with readers |
 //! | `tidier` | the compaction task |
 //! | `scrubber` | the task that verifies rows |
 //! | `budget` | one limit for the garbage of many stores |
@@ -40,6 +41,7 @@ mod replay;
 mod salvage;
 mod scan;
 mod scrubber;
+pub(crate) mod shared;
 mod tidier;
 mod transaction;
 mod validity;
@@ -51,26 +53,27 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, watch};
-use treewarden_base::sort;
 
 pub use self::appending::{Appended, Appending};
 use self::bookmarks::Bookmarks;
 pub use self::bookmarks::FollowerRetention;
 pub use self::budget::CompactionBudget;
 use self::copies::Copies;
-pub use self::journal::{Journal, Snapshot, SnapshotError};
+pub use self::journal::Journal;
 pub use self::options::StoreOptions;
 pub use self::purge::PurgeError;
 use self::queue::{Queue, Request};
 use self::reads::Reads;
 pub(crate) use self::reads::{blocking, blocking_long};
 pub use self::replay::{Event, Events, Replay};
-pub use self::scan::Scan;
-pub(crate) use self::transaction::NAME_MAX;
+use self::shared::Shared;
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};
-use crate::log::scrub::Scrubbed;
-use crate::log::{AppendError, Damage, Hold, OpenError, Shared, StoreId, history};
+use crate::common::error::{AppendError, Damage, OpenError};
+use crate::common::history;
+use crate::common::identity::StoreId;
+use crate::common::pacer::Scrubbed;
+use crate::log::Hold;
 use crate::pool::{AbortOnDrop, Task, block_on};
 use crate::rows::Table;
 use crate::storage::closing::{self, Ended};
@@ -114,7 +117,7 @@ pub struct Store {
 }
 
 pub(crate) struct Inner {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Shared,
     pub(crate) epoch: Epoch,
     /// The rows that this store's log can be converted to.
     pub(crate) convertible: Option<Arc<dyn crate::rows::RowBackend>>,
@@ -230,7 +233,7 @@ impl Store {
         let listed = listed.filter(|(_, journal)| is_listed(journal, prefix));
         let mut listed: Vec<_> = listed.map(|(at, found)| (at, found.name.clone())).collect();
         drop(index);
-        sort::by_key(&mut listed, |(number, _)| *number);
+        listed.sort_by_key(|(number, _)| *number);
         listed.into_iter().map(|(_, name)| name).collect()
     }
 
@@ -390,7 +393,7 @@ impl Store {
         let counters = &self.inner.counters;
         let damaged_files = self.damages().len() as u64;
         let (copied, is_alone) = self.inner.copies.seen();
-        let counts = self.rows().map(Table::counts);
+        let counts = self.rows().map(|table| table.counts());
         let index = self.inner.shared.index();
         let (journals, loaded_journals) = counts.unwrap_or((index.len(), index.loaded()));
         Stats {
@@ -446,8 +449,8 @@ impl Store {
         block_on(self.close())
     }
 
-    fn rows(&self) -> Option<&Table> {
-        self.inner.shared.rows.as_deref()
+    fn rows(&self) -> Option<&Arc<Table>> {
+        self.inner.shared.rows.as_ref()
     }
 
     /// Makes all later commits fail with [`Closed`](AppendError::Closed), including queued ones.

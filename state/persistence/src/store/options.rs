@@ -14,11 +14,14 @@ use super::copies::{Copies, Waiting};
 use super::engine::Engine;
 use super::queue::Queue;
 use super::reads::Reads;
+use super::shared::Shared;
 use super::writer::{Counters, Gather, Tidier, Writer};
 use super::{CompactionBudget, Inner, Mode, Store};
+use crate::common::error::OpenError;
+use crate::common::pacer::{Pacer, Scrubbed};
 use crate::log::index::IndexCache;
-use crate::log::scrub::{self, Pacer, Scrubbed};
-use crate::log::{Log, OnDamage, OpenError, Opening};
+use crate::log::scrub;
+use crate::log::{Log, OnDamage, Opening};
 use crate::pool::{Lane, Task, block_on};
 use crate::rows::RowWriter;
 use crate::storage::closing::{self, CancelOnDrop, Cancellation};
@@ -282,17 +285,19 @@ impl StoreOptions {
             Some(backend) => RowWriter::is_chosen(&mut *storage, &**backend, self.token).await?,
             None => false,
         };
-        let (log, scanned) = match backend.clone().filter(|_| has_rows) {
+        let (log, shared, scanned) = match backend.clone().filter(|_| has_rows) {
             Some(backend) => {
-                let rows = RowWriter::open(cancellation, storage, backend, self.token).await?;
-                (Engine::Rows(Box::new(rows)), 0)
+                let (rows, shared) =
+                    RowWriter::open(cancellation, storage, backend, self.token, Shared::of_rows)
+                        .await?;
+                (Engine::Rows(Box::new(rows)), shared, 0)
             }
             None => {
                 let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
-                (Engine::Log(Box::new(log)), opened.scanned)
+                let shared = Shared::of_log(log.shared().clone());
+                (Engine::Log(Box::new(log)), shared, opened.scanned)
             }
         };
-        let shared = log.shared().clone();
         let epoch = log.epoch();
         let store = &shared.store;
         let position = log.position();
@@ -325,13 +330,14 @@ impl StoreOptions {
             if has_rows {
                 super::scrubber::start(shared.clone(), queue.clone(), pacer)
             } else {
-                scrub::start(shared.clone(), pacer)
+                scrub::start(shared.log.clone(), pacer)
             }
         });
         let budget = self.budget.clone().filter(|_| !self.is_inline && !has_rows);
         let writer = Writer {
             budget: budget.clone(),
             log,
+            shared: shared.clone(),
             tidier,
             counters: counters.clone(),
             durable,
@@ -405,11 +411,11 @@ impl StoreOptions {
             None if !is_async && !self.is_internal => Gather::Spin(lane),
             None => Gather::Never,
         };
-        let has_rows = writer.log.shared().rows.is_some();
+        let has_rows = writer.shared.rows.is_some();
         let (end, ended) = watch::channel(None);
         let write = async move {
             let queue = Served(queue);
-            let reader = writer.log.shared().reader.clone();
+            let reader = writer.shared.reader.clone();
             let result = writer.run(&queue.0, seal_after, gather).await;
             // A storage logs a revocation once for all its stores.
             let is_revoked = reader

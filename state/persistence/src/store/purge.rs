@@ -18,10 +18,15 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{Appending, Store};
+use crate::common::error::{AppendError, ReadError};
+use crate::common::index_step;
+use crate::common::transaction::Submit;
+use crate::common::transaction::{Committed, Outcome, Transaction};
 use crate::log::index;
-use crate::log::tidy::{self, PIECE, Stopped, Submit};
-use crate::log::{AppendError, Committed, Outcome, ReadError, Transaction};
-use crate::rows::{convert, sweep};
+use crate::log::tidy;
+use crate::log::tidy::{PIECE, Stopped};
+use crate::rows::sweep;
+use crate::rows::unfinished;
 
 /// How often a purge checks whether the readers have released a file.
 const CHECK_EVERY: Duration = Duration::from_millis(20);
@@ -112,7 +117,7 @@ impl Store {
         {
             let _compacting = shared.compacting.lock().await;
             self.transaction().commit().await?;
-            convert::discard(&**backend)
+            unfinished::discard(&**backend)
                 .await
                 .map_err(AppendError::Failed)?;
         }
@@ -135,7 +140,7 @@ impl Store {
         let _compacting = shared.compacting.lock().await;
         // This fails unless the index files have the deletions.
         (&self)
-            .submit(Transaction::Index(Box::new(index::Step::Sweep)))
+            .submit(Transaction::Index(Box::new(index_step::Step::Sweep)))
             .await?;
         match index::merge(shared, true, &mut &self).await {
             Ok(()) => Ok(()),
@@ -148,7 +153,7 @@ impl Store {
     /// Removes obsolete index files, and returns the number of those that still have readers.
     async fn sweep_index(&self) -> Result<u64, PurgeError> {
         let _compacting = self.inner.shared.compacting.lock().await;
-        let sweep = Transaction::Index(Box::new(index::Step::Sweep));
+        let sweep = Transaction::Index(Box::new(index_step::Step::Sweep));
         Ok(Appending::new(self, sweep).await?.sequence)
     }
 

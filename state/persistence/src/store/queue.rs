@@ -8,7 +8,8 @@ use std::task::{Context, Poll, Waker};
 
 use tokio::sync::{Semaphore, oneshot};
 
-use crate::log::{AppendError, Outcome, Transaction};
+use crate::common::error::AppendError;
+use crate::common::transaction::{Outcome, Transaction};
 use treewarden_base::sync::MutexExt;
 
 /// A transaction, and the channel for its outcome.

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::Journal;
-use crate::log::ReadError;
+use crate::common::error::ReadError;
 use crate::log::read::{Batch, Cursor};
 use crate::pool::block_on;
 use crate::rows::Span;

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::{Events, Journal};
-use crate::log::ReadError;
+use crate::common::error::ReadError;
 use crate::rows::Span;
 use crate::rows::read::ReadAhead;
 

@@ -7,13 +7,17 @@ use treewarden_base::env;
 
 use super::Store;
 use super::queue::Queue;
+use super::shared::Shared;
 use super::tidier::Queued;
-use crate::log::scrub::{EVERY, Pacer};
-use crate::log::tidy::Submit;
-use crate::log::{AppendError, Shared, Transaction};
+use crate::common::error::AppendError;
+use crate::common::files::MARKER;
+use crate::common::pacer::Pacer;
+use crate::common::transaction::Submit;
+use crate::common::transaction::Transaction;
+use crate::log::scrub::EVERY;
 use crate::pool::{self, AbortOnDrop, Lane, Task};
+use crate::rows::Table;
 use crate::rows::integrity::Purpose;
-use crate::rows::{MARKER, Table};
 use crate::storage::StorageErrorKind::{Failed, Fenced, InUse, NotFound};
 use crate::storage::{FileName, StorageError};
 
@@ -27,7 +31,7 @@ const EVERY_WITH_DAMAGE: Duration = Duration::from_secs(600);
 const FAILURES_MIN: u32 = 3;
 
 /// Scrubs the rows in the background until the result is dropped.
-pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>, mut pacer: Pacer) -> AbortOnDrop {
+pub(super) fn start(shared: Shared, queue: Arc<Queue>, mut pacer: Pacer) -> AbortOnDrop {
     AbortOnDrop(Task::spawn(Lane::Background, async move {
         let Some(table) = &shared.rows else { return };
         pool::sleep(pacer.time_for(HEAD_START.0).min(HEAD_START.1)).await;

@@ -13,8 +13,11 @@ use treewarden_base::sync::MutexExt;
 
 use super::Store;
 use super::queue::{Queue, Request};
-use crate::log::tidy::{Stopped, Submit, tidy};
-use crate::log::{AppendError, Outcome, Shared, Transaction};
+use super::shared::Shared;
+use crate::common::error::AppendError;
+use crate::common::transaction::Submit;
+use crate::common::transaction::{Outcome, Transaction};
+use crate::log::tidy::{Stopped, tidy};
 use crate::pool::{Alarm, Lane, Task};
 use crate::rows::sweep;
 
@@ -39,7 +42,7 @@ impl Store {
 }
 
 /// Starts the task. It compacts now and after each notification, and stops with the sender.
-pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()> {
+pub(super) fn start(shared: Shared, queue: Arc<Queue>) -> watch::Sender<()> {
     let (notify, mut notified) = watch::channel(());
     notified.mark_changed();
     Task::spawn(Lane::Background, async move {

@@ -5,8 +5,10 @@ use std::fmt;
 
 use super::appending::Appending;
 use super::{Journal, Store};
-use crate::log::format::entry::{Kind, Record};
-use crate::log::{self, AppendError, Write};
+use crate::common::error::AppendError;
+use crate::common::names::NAME_MAX;
+use crate::common::record::{Kind, Record};
+use crate::common::transaction::{self, TRANSACTION_MAX, Write};
 
 /// An event to be written. The store treats its payload as opaque bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,9 +66,6 @@ pub struct Transaction {
     refused: Option<AppendError>,
 }
 
-/// The maximum length of the name of a journal or an event, in bytes.
-pub(crate) const NAME_MAX: usize = 1024;
-
 impl Transaction {
     pub(super) fn new(store: Store) -> Self {
         Self {
@@ -118,7 +117,7 @@ impl Transaction {
             Some(_) => None,
             None => {
                 let bytes = self.writes.iter().map(Write::size).sum();
-                (bytes > log::TRANSACTION_MAX).then_some((bytes, log::TRANSACTION_MAX))
+                (bytes > TRANSACTION_MAX).then_some((bytes, TRANSACTION_MAX))
             }
         }
     }
@@ -127,21 +126,21 @@ impl Transaction {
     pub fn commit(self) -> Appending {
         match self.refused {
             Some(error) => Appending::refused(error),
-            None => Appending::new(&self.store, log::Transaction::Several(self.writes)),
+            None => Appending::new(&self.store, transaction::Transaction::Several(self.writes)),
         }
     }
 
     /// Submits the transaction as part of a series. It is written only if all earlier transactions
     /// of the series were.
     #[cfg(feature = "actors")]
-    pub(crate) fn commit_in(self, series: &mut log::Series) -> Appending {
+    pub(crate) fn commit_in(self, series: &mut transaction::Series) -> Appending {
         if let Some(error) = self.refused {
             // Only later transactions fail. Those that are already queued do not depend on this
             // one.
-            *series = log::Series::ended(error.clone());
+            *series = transaction::Series::ended(error.clone());
             return Appending::refused(error);
         }
-        let transaction = log::Transaction::InSeries(self.writes, series.clone());
+        let transaction = transaction::Transaction::InSeries(self.writes, series.clone());
         Appending::new(&self.store, transaction)
     }
 }
@@ -165,10 +164,10 @@ pub(super) fn records_of(store: &Store, events: &[NewEvent<'_>]) -> Result<Vec<u
     let shared = &store.inner.shared;
     let size = |event: &NewEvent<'_>| event.payload.len() + 12;
     let size: usize = events.iter().map(size).sum();
-    if size > log::TRANSACTION_MAX {
+    if size > TRANSACTION_MAX {
         return Err(AppendError::TooLarge {
             bytes: size,
-            bytes_max: log::TRANSACTION_MAX,
+            bytes_max: TRANSACTION_MAX,
         });
     }
     let mut records = Vec::with_capacity(size);

@@ -1,11 +1,9 @@
 //! Tells the users of a store whether what they have read from it is still valid.
 
-use std::error::Error;
 use std::sync::atomic::Ordering;
 
 use super::Store;
 use crate::storage::{Revocable, StorageError};
-use crate::{AppendError, OpenError, ReadError};
 
 /// Not part of the public API.
 #[doc(hidden)]
@@ -57,29 +55,5 @@ impl Store {
     #[cfg(feature = "actors")]
     pub(crate) fn was_full(&self) -> bool {
         self.inner.counters.is_full.load(Ordering::Relaxed)
-    }
-
-    /// Returns whether an error means that the storage is full or unavailable. Such an error is not
-    /// the fault of the code that has met it, and ends with the outage.
-    #[must_use]
-    pub fn is_outage(error: &(dyn Error + 'static)) -> bool {
-        use AppendError::{Closed, Failed, Fenced, Full, Unknown};
-        #[cfg(feature = "actors")]
-        if let Some(crate::actor::RecoveryError::Storage { error, .. }) = error.downcast_ref() {
-            return Self::is_outage(error);
-        }
-        if let Some(crate::follow::FollowError::Read(error)) = error.downcast_ref() {
-            return Self::is_outage(error);
-        }
-        error.is::<StorageError>()
-            || matches!(error.downcast_ref(), Some(ReadError::Storage(_)))
-            || matches!(
-                error.downcast_ref(),
-                Some(Full(_) | Fenced(_) | Unknown(_) | Failed(_) | Closed)
-            )
-            || matches!(
-                error.downcast_ref(),
-                Some(OpenError::Storage(_) | OpenError::Fenced { .. })
-            )
     }
 }

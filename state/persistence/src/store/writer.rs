@@ -18,8 +18,10 @@ use super::copies::Copies;
 use super::engine::Engine;
 use super::gathering::Gathering;
 use super::queue::{Queue, Request, Taken};
+use super::shared::Shared;
 use super::{CompactionBudget, tidier};
-use crate::log::{AppendError, Outcome, Transaction};
+use crate::common::error::AppendError;
+use crate::common::transaction::{Outcome, Transaction};
 use crate::pool::{self, Alarm, Lane, block_on};
 use crate::storage::{StorageError, StorageErrorKind};
 
@@ -50,6 +52,7 @@ pub(crate) struct Counters {
 /// The log, and the state that the writer publishes about it.
 pub(crate) struct Writer {
     pub(crate) log: Engine,
+    pub(super) shared: Shared,
     pub(crate) counters: Arc<Counters>,
     /// The position after the last locally durable entry.
     pub(crate) written: watch::Sender<u64>,
@@ -247,7 +250,7 @@ impl Writer {
         if !self.log.take_finished() {
             return;
         }
-        let shared = self.log.shared().clone();
+        let shared = self.shared.clone();
         match &mut self.tidier {
             // If the task is compacting now, it checks again when it has finished.
             Tidier::Background(Some(tidier)) => tidier.send_replace(()),

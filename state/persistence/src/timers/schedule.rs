@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::log::format::varint;
+use crate::common::varint;
 
 /// A due timer is offered to the actor again after this time, if the actor has not taken it.
 const OFFERED: Duration = Duration::from_secs(30);

@@ -8,7 +8,6 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use treewarden_base::clock;
-use treewarden_base::sort;
 
 use super::error::{Result, ServiceBackupError};
 use super::format::{Extent, Manifest, Unreadable};
@@ -112,7 +111,7 @@ impl Archive {
     pub(super) async fn manifests(&self) -> Result<Vec<Name>> {
         let mut files = self.files().await?;
         files.retain(|file| file.kind == Kind::Manifest);
-        sort::ascending(&mut files);
+        files.sort();
         Ok(files)
     }
 

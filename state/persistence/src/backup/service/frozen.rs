@@ -16,11 +16,13 @@ use super::format::{self, Body, Change, Mark, Summary, Value};
 use super::listing::Listings;
 use super::rows::{FrozenRows, age_class};
 use crate::Store;
+use crate::common::error::ReadError;
+use crate::common::history;
 use crate::log::index::Journal;
 use crate::log::index::pinned::Pinned;
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{Batch, Cursor, read_snapshot_with};
-use crate::log::{Hold, ReadError, Shared, history};
+use crate::log::{Hold, Shared};
 use crate::rows::integrity::Purpose;
 use crate::rows::{Span, remedy};
 

@@ -13,7 +13,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
-use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, Setup, System};
+use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, Setup, System, keys};
 
 use super::chain::ServiceBackupInfo;
 use super::runner::Inner;
@@ -100,10 +100,10 @@ fn setup(inner: &Inner) -> Setup {
         Some(config) => config.archive.dir.display().to_string(),
         None => "a backup_dir, because none is set".into(),
     };
-    Setup::new("backup", path(inner))
-        .with("place", place)
-        .with_some("newest", newest)
-        .with_some("drilled", status.drilled)
+    Setup::new(keys::backup::KIND, path(inner))
+        .with(keys::backup::PLACE, place)
+        .with_some(keys::backup::NEWEST, newest)
+        .with_some(keys::backup::DRILLED, status.drilled)
 }
 
 fn actions(inner: Arc<Inner>) -> Vec<Action> {

@@ -9,8 +9,6 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use treewarden_base::sort;
-
 use crate::backup::{Moment, Utc};
 
 /// The files of an unfinished backup are removed after this time, if a later one has finished.
@@ -121,8 +119,6 @@ pub(super) fn expired(files: &[Name], age: impl Fn(Id) -> Duration, keep: Durati
         }
     };
     let mut expired: Vec<_> = files.iter().copied().filter(is_expired).collect();
-    sort::by_key(&mut expired, |file| {
-        (file.kind != Kind::Manifest, std::cmp::Reverse(file.id))
-    });
+    expired.sort_by_key(|file| (file.kind != Kind::Manifest, std::cmp::Reverse(file.id)));
     expired
 }

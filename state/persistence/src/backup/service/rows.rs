@@ -9,11 +9,13 @@ use treewarden_base::sync::MutexExt;
 use super::format::Value;
 use super::frozen::{BLOCK_BYTES, Contents, Listed, Outline, PAGE, Piece, Want, read_piece};
 use super::restoring::MARKER;
-use crate::log::{ReadError, Shared};
+use crate::common::error::ReadError;
 use crate::rows::head::Head;
 use crate::rows::read::{RESPONSE_BYTES, ReadAhead, heads, missing};
+use crate::rows::state::StoreState;
 use crate::rows::totals::{Slot, Totals};
 use crate::rows::{Entry, JournalRow, Select, Span, Table, remedy};
+use crate::store::shared::Shared;
 
 /// The assumed size of an event, because a head does not have the sizes.
 const EVENT_BYTES: u64 = 1024;
@@ -24,7 +26,7 @@ pub(super) fn age_class(position: u64) -> u32 {
 }
 
 pub(super) struct FrozenRows {
-    shared: Arc<Shared>,
+    shared: Shared,
     table: Arc<Table>,
     pub(super) position: u64,
     totals: Option<Totals>,
@@ -42,7 +44,7 @@ struct Listing {
 }
 
 impl FrozenRows {
-    pub(super) fn new(shared: &Arc<Shared>, table: &Arc<Table>, is_divided: bool) -> Self {
+    pub(super) fn new(shared: &Shared, table: &Arc<Table>, is_divided: bool) -> Self {
         let (position, totals) = table.integrity.current();
         Self {
             shared: shared.clone(),

@@ -20,7 +20,7 @@ use super::format::{self, Block, Body, Change, Extent, Manifest, Mark, Part, Par
 use super::frozen::{Listed, PAGE, Piece, Request, Want};
 use super::names::{Id, Kind, Name};
 use super::upgraded::{OLDEST, level_of_journal};
-use crate::log::history;
+use crate::common::history;
 
 /// The number of parts that are copied at a time.
 const CONCURRENCY: usize = 8;

@@ -578,7 +578,7 @@ async fn largest_values_are_compacted_backed_up_and_restored() {
     let service = Service::start(64 << 20).await;
     let store = service.store();
     let small = vec![1; 150_000];
-    let large = vec![2; crate::log::TRANSACTION_MAX - 64];
+    let large = vec![2; crate::common::transaction::TRANSACTION_MAX - 64];
     for (name, payload) in [("small", &small), ("large", &large)] {
         let state = NewEvent::new("state", 1, payload);
         store.journal(name).put(Expected::Any, state).await.unwrap();

@@ -8,8 +8,8 @@ use treewarden_base::env::HashMap;
 use treewarden_runtime::Failure;
 
 use super::EventId;
+use crate::common::varint;
 use crate::follow::Batch;
-use crate::log::format::varint;
 use crate::{AppendError, Expected, Journal, NewEvent, Store};
 
 const SKIPPED: &str = "skipped";

@@ -4,28 +4,17 @@
 //! The header is synced before the first frame is written. A segment with an unreadable header is
 //! therefore damaged if data follows the header, and was never used if only zeros follow.
 
-use super::{ChecksumSeed, StoreId, VERSION, u32_at, u64_at, u128_at};
+use super::{ChecksumSeed, VERSION, u32_at, u64_at, u128_at};
+use crate::common::history::HISTORIES_MAX;
+use crate::common::identity::History;
+use crate::common::identity::StoreId;
 
 /// The size of the header, which is also the offset of the first frame.
 pub(crate) const LENGTH: u64 = 4096;
 const COPY: usize = LENGTH as usize / 2;
 const MAGIC: u64 = u64::from_le_bytes(*b"treelog\n");
 const HISTORIES: usize = 96;
-/// The number of histories that fit into a header. If there are more, the newest are kept.
-pub(crate) const HISTORIES_MAX: usize = (COPY - HISTORIES - 4) / 16;
-
-/// A stretch of the log within which each position is used only once.
-///
-/// A store starts a new history when positions may be reused: after a restore, after a standby has
-/// taken over, and after damaged events were given up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct History {
-    /// The identity of the history: 64 random bits.
-    pub id: u64,
-    /// The first position of the history.
-    pub first: u64,
-}
+const _: () = assert!(HISTORIES_MAX == (COPY - HISTORIES - 4) / 16);
 
 /// The decoded header of a segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,7 +31,7 @@ pub(crate) struct Header {
     pub(crate) epoch: u64,
     /// Segments with a lower number were no longer needed.
     pub(crate) oldest: u64,
-    /// The histories and their [openings](crate::log::history), oldest first.
+    /// The histories and their [openings](crate::common::history), oldest first.
     pub(crate) histories: Vec<History>,
 }
 

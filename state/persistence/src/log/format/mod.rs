@@ -21,9 +21,8 @@ pub(crate) mod entry;
 pub(crate) mod frame;
 pub(crate) mod header;
 pub(crate) mod table;
-pub(crate) mod varint;
 
-use std::fmt;
+use crate::common::identity::StoreId;
 
 /// The format of a new store.
 pub(crate) const FIRST_VERSION: u32 = 1;
@@ -31,16 +30,6 @@ pub(crate) const FIRST_VERSION: u32 = 1;
 pub(crate) const ERASING_VERSION: u32 = 2;
 /// The newest format that this release reads.
 pub(crate) const VERSION: u32 = ERASING_VERSION;
-
-/// The identity of a store: 128 random bits. A restored backup has a new identity.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct StoreId(pub u128);
-
-impl fmt::Display for StoreId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:032x}", self.0)
-    }
-}
 
 /// The checksum seed that identifies one segment of one store.
 #[derive(Clone, Copy, Debug)]

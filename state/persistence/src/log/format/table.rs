@@ -10,10 +10,10 @@
 
 use std::ops::Range;
 
-use super::varint::{put, put_bytes, take, take_bytes, take_u32};
 use super::{ChecksumSeed, u32_at, u64_at};
+use crate::common::types::Types;
+use crate::common::varint::{put, put_bytes, take, take_bytes, take_u32};
 use crate::log::index::{Entries, Index, Located, Run, Touched};
-use crate::log::types::Types;
 
 pub(crate) const TRAILER: usize = 16;
 const MAGIC: u32 = u32::from_le_bytes(*b"tWe1");

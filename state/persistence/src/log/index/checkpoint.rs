@@ -4,15 +4,19 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::Relaxed;
 
+use super::Entries;
 use super::files::OnMiss;
 use super::groups::changed_by;
 use super::lookup::prepare;
 use super::manifest::{Checkpoint, Covered, history_before};
 use super::paging::JOURNAL_BYTES;
-use super::{Entries, Step};
-use crate::log::format::entry::Kind;
+use crate::common::error::AppendError;
+use crate::common::files::segment_of;
+use crate::common::index_step::Step;
+use crate::common::record::Kind;
+use crate::common::transaction::{Committed, Outcome, Target, Write};
 use crate::log::format::header;
-use crate::log::{AppendError, Committed, Log, Outcome, Shared, Target, Write, segment_of};
+use crate::log::{Log, Shared};
 use crate::storage::{FileInfo, StorageError, StorageErrorKind};
 
 /// A longer log gets index files however few journals it has, so that it opens quickly.

@@ -9,7 +9,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 use treewarden_base::sync::MutexExt;
 
 use super::IndexCache;
-use super::tree::{self, Block, Pointer, Tree};
+use super::tree;
+use super::tree::Block;
+use crate::common::index_step::{Pointer, Tree};
 use crate::shortcuts;
 use crate::storage::{FileName, Reader, Storage, StorageError, StorageErrorKind};
 

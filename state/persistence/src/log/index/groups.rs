@@ -10,7 +10,7 @@
 use std::ops::Range;
 
 use super::{Entries, Mark, Run};
-use crate::log::format::entry::Kind;
+use crate::common::record::Kind;
 
 /// The number of runs of one level that form a group.
 pub(super) const FAN_OUT: usize = 8;
@@ -44,7 +44,7 @@ impl Mark {
     pub(super) fn changes(&self, mut records: &[u8]) -> Range<u64> {
         match self.kind {
             Kind::Journal => {
-                let deleted = crate::log::format::varint::take(&mut records);
+                let deleted = crate::common::varint::take(&mut records);
                 changed_by(Kind::Deleted, deleted.unwrap_or(0), 0)
             }
             kind => changed_by(kind, self.sequence, self.count),

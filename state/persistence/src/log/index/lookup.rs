@@ -9,12 +9,14 @@ use treewarden_base::sync::MutexExt;
 use super::files::{Files, OnMiss};
 use super::paging::Missing;
 use super::usage::{Sign, Usage};
-use super::{Index, Journal, Located, PAGE, Run, is_resident};
-use crate::Scan;
-use crate::log::scrub::Pacer;
-use crate::log::{Binding, Shared};
+use super::{Index, Journal, Located, PAGE, Run};
+use crate::common::binding::Binding;
+use crate::common::names::is_resident;
+use crate::common::pacer::Pacer;
+use crate::log::Shared;
 use crate::pool::{self, block_on};
 use crate::storage::StorageError;
+use crate::storage::scan::Scan;
 
 /// Selects runs. If it selects a member of a group, it must also select the group.
 type Wanted<'w> = &'w (dyn Fn(&Run) -> bool + Sync);
@@ -54,7 +56,7 @@ impl Shared {
         let name = &binding.name;
         let files = (!is_resident(name)).then(|| {
             let mut index = self.index();
-            let is_first = binding.held_in.set(Arc::downgrade(self)).is_ok();
+            let is_first = binding.held_in.set(Arc::<Self>::downgrade(self)).is_ok();
             index.hold(name, is_first.into())
         });
         if let Some(files) = files.flatten() {

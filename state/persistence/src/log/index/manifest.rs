@@ -6,10 +6,10 @@
 
 use std::sync::Arc;
 
-use super::tree::{Pointer, Tree};
 use super::usage::{Needed, Usage};
-use crate::log::format::varint::{put, put_bytes, take, take_bytes, take_u32};
-use crate::log::{History, StoreId};
+use crate::common::identity::{History, StoreId};
+use crate::common::index_step::{Pointer, Tree};
+use crate::common::varint::{put, put_bytes, take, take_bytes, take_u32};
 use crate::storage::FileName;
 
 /// The format of all index files. An index with any other format is rebuilt.

@@ -8,10 +8,14 @@ use treewarden_base::sync::MutexExt;
 
 use super::Index;
 use super::files::{Files, Walk};
-use super::tree::{Builder, Tree};
-use super::writing::{Step, new_builder};
-use crate::log::tidy::{Stopped, Submit};
-use crate::log::{Shared, Transaction};
+use super::tree::Builder;
+use super::writing::new_builder;
+use crate::common::index_step::Step;
+use crate::common::index_step::Tree;
+use crate::common::transaction::Submit;
+use crate::common::transaction::Transaction;
+use crate::log::Shared;
+use crate::log::tidy::Stopped;
 use crate::storage::StorageError;
 
 /// Fewer files are merged only to remove tombstones.

@@ -55,26 +55,18 @@ pub(crate) use self::merge::merge;
 use self::paging::{Change, Filed, Paging};
 use self::pinned::Pins;
 pub(crate) use self::resume::{Deferred, Spill};
-pub(crate) use self::writing::{IndexWriter, Step};
-use super::format::entry::{Entry, Kind};
-use super::format::{ERASING_VERSION, header, varint};
+pub(crate) use self::writing::IndexWriter;
+use super::format::entry::Entry;
+use super::format::{ERASING_VERSION, header};
 use super::sparse::Sparse;
-use crate::Scan;
+use crate::common::record::Kind;
+use crate::common::varint;
+use crate::storage::scan::Scan;
 
 /// The index records the start of one frame in this many bytes.
 const FRAME_SPACING: u64 = 64 << 10;
 /// The number of journals that are visited each time the index is locked.
 const PAGE: usize = 1024;
-
-/// Returns whether a journal always stays in memory: all internal ones, except the rows of an app.
-///
-/// This rule is a part of the format of the index files.
-pub(crate) fn is_resident(name: &str) -> bool {
-    match name.strip_prefix("$range/") {
-        Some(rest) => rest.matches('/').nth(2).is_none(),
-        None => name.starts_with('$'),
-    }
-}
 
 /// The journals of a store that are in memory, by number. If the index has files, a journal that is
 /// missing here may still exist, unless its name is resident or has been loaded.

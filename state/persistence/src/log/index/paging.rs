@@ -15,7 +15,8 @@ use super::files::Files;
 use super::record::{group_key, journal_key, name_key, put_journal, put_name, put_runs};
 use super::tree::Builder;
 use super::usage::{Sign, Usage};
-use super::{Index, Journal, Run, groups, is_resident};
+use super::{Index, Journal, Run, groups};
+use crate::common::names::is_resident;
 
 /// The approximate memory of a journal with one run and without its name.
 pub(super) const JOURNAL_BYTES: usize = 288;

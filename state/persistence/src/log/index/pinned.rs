@@ -10,8 +10,8 @@ use std::sync::Arc;
 use super::files::Files;
 use super::lookup::Page;
 use super::{Filed, Index, Journal, record};
+use crate::common::varint;
 use crate::log::Shared;
-use crate::log::format::varint;
 use crate::storage::StorageError;
 
 /// What an index keeps for its pins, by their IDs.

@@ -10,10 +10,11 @@
 use std::sync::Arc;
 
 use super::files::{Files, Found, OnMiss};
-use super::{Entries, Filed, Journal, Located, Run, is_resident};
-use crate::Scan;
-use crate::log::format::varint::{put, put_bytes, take, take_bytes, take_u32};
+use super::{Entries, Filed, Journal, Located, Run};
+use crate::common::names::is_resident;
+use crate::common::varint::{put, put_bytes, take, take_bytes, take_u32};
 use crate::storage::StorageError;
+use crate::storage::scan::Scan;
 
 const RESIDENT: u8 = 0;
 const NAME: u8 = 1;

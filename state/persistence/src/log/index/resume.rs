@@ -8,19 +8,19 @@ use std::mem::take;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use treewarden_base::sort;
-
 use super::checkpoint::lengths;
 use super::files::{Disk, Files};
 use super::lookup::prepare;
 use super::manifest::{self, Checkpoint, history_before};
 use super::merge::Merge;
 use super::{Index, IndexCache, IndexWriter, Mark, tree};
-use crate::log::format::entry::{Entry, Kind};
+use crate::common::error::OpenError;
+use crate::common::files::segment_of;
+use crate::common::record::Kind;
+use crate::log::format::entry::Entry;
 use crate::log::format::table;
 use crate::log::scan::Found;
 use crate::log::survey::{Segments, Survey};
-use crate::log::{OpenError, segment_of};
 use crate::storage::{FileInfo, Storage, StorageError, StorageErrorKind};
 
 /// Lets a survey move journals to index files, so that a rebuild needs little memory.
@@ -364,7 +364,7 @@ impl Deferred {
         let mut changes: Vec<_> = filed
             .map(|(mark, records)| (mark.subject, mark.changes(records)))
             .collect();
-        sort::by_key(&mut changes, |(number, _)| *number);
+        changes.sort_by_key(|(number, _)| *number);
         changes
     }
 }

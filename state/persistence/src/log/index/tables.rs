@@ -1,12 +1,13 @@
 //! Reads the tables of finished segments while the log is open.
 
+use crate::common::files::file_of;
+use crate::log::Shared;
 use crate::log::format::frame::{self, Holds};
 use crate::log::format::table::{self, Mention};
 use crate::log::format::{ChecksumSeed, header};
 use crate::log::scan::{Expected, Found, frame_at, scan};
 use crate::log::source::Buffered;
 use crate::log::survey::PIECE;
-use crate::log::{Shared, file_of};
 use crate::storage::StorageError;
 
 impl Shared {

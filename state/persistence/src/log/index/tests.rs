@@ -8,15 +8,15 @@ use treewarden_test_support::until;
 
 use super::pinned::Pinned;
 use super::{Entries, IndexCache, Journal, Run};
+use crate::common::error::{OpenError, ReadError};
+use crate::common::transaction::Transaction;
 use crate::follow::{Cursor, Follow};
-use crate::log::Transaction;
 use crate::log::survey::{OnDamage, Survey};
 use crate::log::view::View;
 use crate::pool::block_on;
+use crate::storage::scan::Scan;
 use crate::storage::{Fault, FileName, Operation, Reader, SimulatedDisk, Storage, StorageError};
-use crate::{
-    Appending, Expected, NewEvent, OpenError, PurgeError, ReadError, Scan, Store, StoreOptions,
-};
+use crate::{Appending, Expected, NewEvent, PurgeError, Store, StoreOptions};
 
 fn options(cache: u64) -> StoreOptions {
     StoreOptions::new().index_cache(IndexCache::new(cache))
@@ -482,7 +482,7 @@ async fn scrubber_finds_damage_in_an_index_file() {
 #[test]
 fn damaged_table_is_repaired_like_a_damaged_index() {
     let disk = filled(40, 8000);
-    let file = crate::log::file_of(1);
+    let file = crate::common::files::file_of(1);
     let store = open(&disk, 8000);
     let (_, frame_bytes) = store.inner.shared.index().finished().next().unwrap();
     disk.zero(
@@ -541,7 +541,7 @@ fn checkpoint_does_not_hide_a_truncated_log_file() {
         .put(Expected::Any, event(b"x"))
         .wait()
         .unwrap();
-    assert!(disk.truncate(&crate::log::file_of(2), 4200));
+    assert!(disk.truncate(&crate::common::files::file_of(2), 4200));
     drop(store);
     let opened = options(8000).inline().open_blocking(disk.storage());
     assert!(matches!(opened, Err(OpenError::Damaged(_))), "{opened:?}");
@@ -561,7 +561,7 @@ fn index_of_another_store_is_not_used() {
 #[test]
 fn index_does_not_hide_a_missing_log_file() {
     let disk = filled(40, 8000);
-    assert!(disk.delete(&crate::log::file_of(2)));
+    assert!(disk.delete(&crate::common::files::file_of(2)));
     let opened = options(8000).inline().open_blocking(disk.storage());
     assert!(matches!(opened, Err(OpenError::Damaged(_))), "{opened:?}");
 }

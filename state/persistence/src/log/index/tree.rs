@@ -11,32 +11,16 @@
 
 use std::sync::Arc;
 
-use crate::log::format::varint::{put, put_bytes, take, take_bytes};
-use crate::log::format::{ChecksumSeed, StoreId, u32_at};
+use crate::common::identity::StoreId;
+use crate::common::index_step::{Pointer, Tree};
+use crate::common::varint::{put, put_bytes, take, take_bytes};
+use crate::log::format::{ChecksumSeed, u32_at};
 use crate::storage::FileName;
 
 pub(super) const HEAD: usize = 11;
 /// These give about 1% of false positives.
 const FILTER_BITS: usize = 10;
 const FILTER_PROBES: u64 = 6;
-
-/// The description of a finished file.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Tree {
-    /// A random number.
-    pub(super) id: u64,
-    /// The last block.
-    pub(super) root: Pointer,
-    /// The number of entries in the leaves, including the tombstones.
-    pub(super) entries: u64,
-    pub(super) tombstones: u64,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Pointer {
-    pub(super) offset: u64,
-    pub(super) length: u64,
-}
 
 impl Tree {
     pub(super) fn length(&self) -> u64 {

@@ -14,27 +14,14 @@ use super::Index;
 use super::cache::Share;
 use super::files::{Disk, Files};
 use super::manifest::{self, Checkpoint};
-use super::tree::{self, Builder, Tree};
+use super::tree;
+use super::tree::Builder;
+use crate::common::index_step::Step;
+use crate::common::index_step::Tree;
 use crate::storage::{FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
 /// The size limit of one append.
 const APPEND_BYTES: usize = 1 << 20;
-
-/// A request to the writer.
-#[derive(Debug)]
-pub(crate) enum Step {
-    /// Continues the output of a merge. The first bytes abandon any earlier merge.
-    Append {
-        id: u64,
-        offset: u64,
-        bytes: Vec<u8>,
-    },
-    /// Finishes a merge.
-    Replace { inputs: Vec<u64>, tree: Tree },
-    /// Abandons an unfinished merge, and removes obsolete files. It fails if a removal or the last
-    /// checkpoint has failed.
-    Sweep,
-}
 
 pub(crate) struct IndexWriter {
     pub(crate) disk: Arc<Disk>,
@@ -53,8 +40,8 @@ pub(crate) struct IndexWriter {
 }
 
 pub(super) fn new_builder(disk: &Disk) -> Result<Builder, StorageError> {
-    let id =
-        crate::log::random().map_err(|error| failed(&format!("name an index file: {error}")))?;
+    let id = crate::common::identity::random()
+        .map_err(|error| failed(&format!("name an index file: {error}")))?;
     Ok(Builder::new(id, disk.cache.block_bytes()))
 }
 

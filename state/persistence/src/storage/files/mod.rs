@@ -29,7 +29,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use treewarden_base::env::fs::{self, File};
-use treewarden_base::sort;
 
 use self::ahead::Ahead;
 use self::claim::Claim;
@@ -250,7 +249,7 @@ impl Storage for Files {
             };
             files.push(FileInfo { name, length });
         }
-        sort::by(&mut files, |a, b| a.name.cmp(&b.name));
+        files.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(files)
     }
 

@@ -1,0 +1,206 @@
+//! The arguments and the results of `rows_read` and `rows_delete`. Each list of arguments comes
+//! with the approximate number of bytes that the call moves.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+
+use super::statement::{optional, signed, unexpected};
+use crate::postgres::batch::Argument;
+use crate::postgres::batch::Argument::{ByteStrings, Number, Numbers, Text};
+use crate::postgres::failure::Failure;
+use crate::postgres::right::Right;
+use crate::rows::read::RESPONSE_BYTES;
+use crate::rows::{END, Entry, EntryKind, Found, Garbage, JournalRow, Request, Select, Span};
+use crate::storage::StorageErrorKind::Failed;
+
+/// The assumed cost of a row that is read or deleted, in bytes.
+const ROW_BYTES: usize = 512;
+
+fn numbers_of(span: &Span) -> [i64; 5] {
+    [
+        signed(span.journal),
+        span.kind as i64,
+        signed(span.first),
+        signed(span.last),
+        optional(span.position),
+    ]
+}
+
+pub(super) fn read(
+    store: &Arc<str>,
+    (right, commits): (Right, i64),
+    request: Request,
+) -> (Vec<Argument>, usize) {
+    let mut names = Vec::<Arc<[u8]>>::new();
+    let mut spans = Vec::new();
+    let (action, numbers, rows) = match request {
+        Request::Header => ("header", vec![], 1),
+        Request::Heads(Select::Resident, before) => ("resident", vec![before], 1),
+        Request::Heads(Select::Named(named), before) => {
+            names.extend(named.into_iter().map(Arc::from));
+            ("named", vec![before], names.len())
+        }
+        Request::Journal(name, bytes) => {
+            names.push(name.into());
+            ("named", vec![END, bytes as u64], 2)
+        }
+        Request::Heads(
+            Select::Page {
+                first,
+                limit,
+                prefix,
+            },
+            before,
+        ) => {
+            names.push(prefix.into());
+            ("page", vec![before, first, limit as u64], limit)
+        }
+        Request::Heads(Select::Part { first, limit, part }, before) => (
+            "part",
+            vec![before, first, limit as u64, part.into()],
+            limit,
+        ),
+        Request::Heads(Select::Changed(positions), before) => (
+            "changed",
+            vec![before, positions.start, positions.end],
+            usize::MAX,
+        ),
+        Request::Size(..) => unreachable!("it has a dedicated query"),
+        Request::Names(scan) => {
+            // No UTF-8 text has this byte.
+            let end = scan.end.as_ref().map_or(&[0xff][..], String::as_bytes);
+            names.extend([scan.start.as_bytes(), end].map(Arc::from));
+            let action = if scan.is_backward {
+                "backward"
+            } else {
+                "forward"
+            };
+            (action, vec![scan.limit as u64], scan.limit / 8)
+        }
+        Request::Entries(wanted, bytes) => {
+            spans = wanted;
+            let rows = spans
+                .iter()
+                .map(|span| (span.last + 1).saturating_sub(span.first) as usize);
+            (
+                "entries",
+                vec![bytes as u64],
+                rows.fold(0, usize::saturating_add),
+            )
+        }
+        Request::Changes {
+            positions,
+            prefix,
+            bytes,
+        } => {
+            names.push(prefix.into());
+            (
+                "changes",
+                vec![bytes as u64, positions.start, positions.end],
+                (positions.end - positions.start) as usize,
+            )
+        }
+    };
+    let numbers: Vec<_> = numbers
+        .into_iter()
+        .map(signed)
+        .chain(spans.iter().flat_map(numbers_of))
+        .collect();
+    let arguments = vec![
+        Text(store.clone()),
+        Number(right.epoch),
+        Number(commits),
+        Text(action.into()),
+        Number(numbers.len() as i64),
+        Numbers(numbers),
+        Number(names.len() as i64),
+        ByteStrings(names),
+    ];
+    // Reads always join a batch, which keeps them from taking the connections of commits.
+    (
+        arguments,
+        rows.saturating_mul(ROW_BYTES).min(RESPONSE_BYTES),
+    )
+}
+
+/// Also returns the number of commits of the store if the rows have it, or 0.
+pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure> {
+    let mut found = Found::default();
+    let mut commits = 0;
+    for row in rows {
+        let long = |column: usize| {
+            row.try_get(column)
+                .map(|value: Option<i64>| value.map(i64::cast_unsigned))
+        };
+        let short = |column: usize| {
+            row.try_get(column)
+                .map(|value: Option<i32>| value.unwrap_or(0).cast_unsigned())
+        };
+        let bytes = |column: usize| row.try_get(column).map(Option::<&[u8]>::unwrap_or_default);
+        let journal = long(2)?.unwrap_or(0);
+        let sequence = long(3)?;
+        let position = long(4)?.unwrap_or(0);
+        let name = str::from_utf8(bytes(5)?)
+            .map_err(|_| unexpected("a name that is not UTF-8"))?
+            .into();
+        match row.try_get::<_, i16>(1)? {
+            -4 => {
+                let text = "the store's rows in store_journal are missing; restore a backup";
+                return Err(Failure::found(Failed, text));
+            }
+            -3 => found.reached = position,
+            -2 => return Err(right.superseded(sequence.map_or(0, signed))),
+            -1 => (found.header, commits) = (Some(bytes(6)?.into()), sequence.unwrap_or(0)),
+            0 => found.journals.push(JournalRow {
+                number: journal,
+                name,
+                created: position,
+                erased: sequence,
+            }),
+            kind => found.entries.push(Entry {
+                journal,
+                kind: *EntryKind::ALL
+                    .get(kind as usize - 1)
+                    .ok_or_else(|| unexpected("an unknown kind of entry"))?,
+                sequence: sequence.unwrap_or(0),
+                position,
+                name,
+                payload: bytes(6)?.into(),
+                written_ms: long(7)?.unwrap_or(0),
+                ordinal: short(8)?,
+                version: short(9)?,
+                checksum: short(10)?,
+            }),
+        }
+    }
+    Ok((found, commits))
+}
+
+pub(super) fn delete(
+    store: &Arc<str>,
+    (right, commits): (Right, i64),
+    Garbage { key, spans }: Garbage,
+) -> (Vec<Argument>, usize) {
+    let count = spans.as_ref().map_or(-1, |spans| spans.len() as i64);
+    let numbers = spans.iter().flatten().flat_map(numbers_of).collect();
+    (
+        vec![
+            Text(store.clone()),
+            Number(right.epoch),
+            Number(commits),
+            Number(signed(key)),
+            Number(count),
+            Numbers(numbers),
+        ],
+        RESPONSE_BYTES,
+    )
+}
+
+pub(super) fn deleted(rows: &[Row], right: Right) -> Result<usize, Failure> {
+    let row = rows.first().ok_or_else(|| unexpected("no outcome"))?;
+    match row.try_get::<_, Option<i64>>(1)? {
+        Some(done) => Ok(done as usize),
+        None => Err(right.superseded(row.try_get(2)?)),
+    }
+}

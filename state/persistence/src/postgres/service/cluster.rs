@@ -1,0 +1,248 @@
+//! The [table](crate::storage::cluster_table) of an app's replicas in PostgreSQL.
+//!
+//! Its statements have a dedicated connection and thread, so a renewal never waits behind commits.
+//! Like those of the stores, they run only on the database that the service has verified.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use futures_util::future::join3;
+use tokio::time::timeout;
+use tokio_postgres::Client;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::types::Type;
+use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+
+use super::{Guard, PostgresService, RECORD, Service};
+use crate::postgres::failure::Failure;
+use crate::postgres::format1::{DURABLY, transaction};
+use crate::postgres::link::Link;
+use crate::postgres::pool::Limits;
+use crate::postgres::rows::tables::has_all;
+use crate::postgres::schema::Schema;
+use crate::postgres::server::Server;
+use crate::storage::StorageError;
+use crate::storage::StorageErrorKind::Failed;
+use crate::storage::cluster_table::{Entry, Request, SECRETS};
+
+/// Adds the tables to the first schema of the search path, or updates them while replicas run.
+pub(in super::super) const CLUSTER_TABLE: &str = include_str!("cluster.sql");
+
+const LIMITS: Limits = Limits {
+    connections: 1,
+    idle_timeout: Duration::from_secs(600),
+};
+const BEGIN: &str =
+    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '2s'";
+/// A statement that takes longer is cancelled.
+const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl PostgresService {
+    /// Verifies the schema, and creates or updates the table. `url` is that of the service.
+    pub async fn open_cluster_table(&self, url: &str) -> Result<(), StorageError> {
+        let server = Server::dedicated(url, LIMITS).map_err(|failure| self.0.error(failure))?;
+        self.0.cluster_server.get_or_init(|| server);
+        let service = self.0.clone();
+        let opening = self.0.link.request(move |_| {
+            let service = service.clone();
+            async move {
+                service.verified().await?;
+                create(&service.link).await
+            }
+        });
+        opening.await.map_err(|failure| self.0.error(failure))
+    }
+
+    /// Executes the requests in one statement, and returns the entries of each. `highest` is the
+    /// highest revision that this process has seen. After an error, the outcome is unknown.
+    pub async fn exchange(
+        &self,
+        requests: Vec<Request>,
+        highest: u64,
+    ) -> Result<Vec<Vec<Entry>>, StorageError> {
+        let failed = |text| self.0.error(Failure::found(Failed, text));
+        let server = self
+            .0
+            .cluster_server
+            .get()
+            .ok_or_else(|| failed("the table of the replicas is not open"))?;
+        let trusted = self.0.state.locked().trusted_guard();
+        if trusted.is_none() {
+            self.check().await?;
+        }
+        let service = self.0.clone();
+        let own = server.clone();
+        let running = task::spawn_on(&server.runtime, async move {
+            service.exchange(&own, &requests, highest).await
+        });
+        let result = running
+            .await
+            .map_err(|_| failed("the request has panicked"))?;
+        result.map_err(|failure| self.0.error(failure))
+    }
+}
+
+impl Service {
+    async fn exchange(
+        &self,
+        server: &Server,
+        requests: &[Request],
+        highest: u64,
+    ) -> Result<Vec<Vec<Entry>>, Failure> {
+        let guard = self.state.locked().trusted_guard().ok_or_else(changed)?;
+        let client = server.pool.get().await?;
+        let calling = async {
+            let schema = &self.link.schema;
+            let alone = || call(&client, schema, &guard, requests, highest);
+            if !self.needs_isolation.load(Relaxed) {
+                match alone().await {
+                    Err(failure) if failure.is(&SqlState::T_R_SERIALIZATION_FAILURE) => {}
+                    result => return result,
+                }
+                self.needs_isolation.store(true, Relaxed);
+            }
+            // The three statements are sent together, so no lock waits for this process.
+            let (begun, replies, committed) = join3(
+                client.batch_execute(BEGIN),
+                alone(),
+                client.batch_execute("COMMIT"),
+            )
+            .await;
+            begun?;
+            let replies = replies?;
+            committed?;
+            Ok(replies)
+        };
+        let silent = |_| Failure::Unready("the server does not respond".into());
+        let result = timeout(STATEMENT_TIMEOUT, client.watch(calling))
+            .await
+            .map_err(silent)?;
+
+        if let Err(Failure::Unverified(_)) = result {
+            let mut state = self.state.locked();
+            state.is_doubted |= state
+                .guard
+                .as_ref()
+                .is_some_and(|held| Arc::ptr_eq(held, &guard));
+        }
+        result
+    }
+}
+
+fn changed() -> Failure {
+    Failure::Unverified("the database was restarted or replaced".into())
+}
+
+async fn call(
+    client: &Client,
+    schema: &Schema,
+    guard: &Guard,
+    requests: &[Request],
+    highest: u64,
+) -> Result<Vec<Vec<Entry>>, Failure> {
+    let Some(instance) = &guard.instance else {
+        return Err(Failure::found(
+            Failed,
+            "the schema has tables of format 1; run `treewarden store migrate`",
+        ));
+    };
+    // The function recognizes the statements of dead replicas by the start of this text.
+    let select = format!(
+        "SELECT * FROM {schema}.cluster_exchange($1, {DURABLY} AND {instance} AND \
+         $2 = (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}'), $2, $3, $4, $5, $6, $7, $8)"
+    );
+    let each = || requests.iter();
+    let verbs: Vec<_> = each()
+        .map(|request| format!("{:?}", request.verb))
+        .collect();
+    let names: Vec<_> = each().map(|request| &*request.name).collect();
+    let contents: Vec<_> = each().map(|request| &*request.value).collect();
+    let revisions: Vec<_> = each()
+        .map(|request| request.revision.map(u64::cast_signed))
+        .collect();
+    let millis: Vec<_> = each()
+        .map(|request| request.ttl.as_micros().div_ceil(1000) as i64)
+        .collect();
+    let values = [
+        (&schema.name() as _, Type::TEXT),
+        (&guard.timeline as _, Type::INT8),
+        (&highest.cast_signed() as _, Type::INT8),
+        (&verbs as _, Type::TEXT_ARRAY),
+        (&names as _, Type::TEXT_ARRAY),
+        (&contents as _, Type::BYTEA_ARRAY),
+        (&revisions as _, Type::INT8_ARRAY),
+        (&millis as _, Type::INT8_ARRAY),
+    ];
+    let rows = client.query_typed(&select, &values).await?;
+    let (_confirmation, rows) = rows.split_last().ok_or_else(changed)?;
+    let mut replies = vec![Vec::new(); requests.len()];
+    for row in rows {
+        replies[row.try_get::<_, i64>(0)? as usize - 1].push(Entry {
+            name: row.try_get(1)?,
+            revision: row.try_get::<_, i64>(2)?.cast_unsigned(),
+            value: row.try_get(3)?,
+        });
+    }
+    Ok(replies)
+}
+
+async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
+    has_all(client, schema, &["cluster_entry"]).await
+}
+
+/// Returns whether the schema has both tables, and a newer function than that of release 0.1.5.
+async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
+    let select = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
+                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<unfinished>>'";
+    let name = [(&schema.name() as _, Type::TEXT)];
+    Ok(client.execute_typed(select, &name).await? > 0
+        && has_all(client, schema, &["cluster_entry", "cluster_renewal"]).await?)
+}
+
+async fn create(link: &Link) -> Result<(), Failure> {
+    let schema = &link.schema;
+    let client = link.server.pool.get().await?;
+    let creating = transaction(&client, async {
+        let lock = format!(
+            "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.cluster_entry', 0)), {DURABLY}"
+        );
+        client.batch_execute(&lock).await?;
+        if !is_current(&client, schema).await? {
+            let create = format!("SET LOCAL search_path = {schema}; {CLUSTER_TABLE}");
+            client.batch_execute(&create).await?;
+        }
+        Ok(())
+    });
+    match client.watch(creating).await {
+        Err(failure) if failure.is_rejection() && !failure.may_pass() => {
+            let reason = format!(
+                "{}; apply the output of `treewarden store schema --replicas --schema {} --role \
+                 ROLE` as an administrator",
+                failure.text(),
+                schema.name()
+            );
+            if !client.watch(exists(&client, schema)).await? {
+                let text = format!("failed to create the table for replicas: {reason}");
+                return Err(Failure::Refused(text));
+            }
+            // The functions of earlier releases have the same arguments and results.
+            tracing::warn!(
+                "failed to update the table for replicas, which therefore lacks the fixes of this \
+                 release: {reason}"
+            );
+            Ok(())
+        }
+        created => created,
+    }
+}
+
+/// Deletes the secrets, so that the next owner of the schema shares none with the previous one.
+pub(super) async fn forget_secrets(client: &Client, schema: &Schema) -> Result<(), Failure> {
+    if exists(client, schema).await? {
+        let delete = format!("DELETE FROM {schema}.cluster_entry WHERE name = '{SECRETS}'");
+        client.batch_execute(&delete).await?;
+    }
+    Ok(())
+}
