@@ -21,6 +21,7 @@
 #![forbid(unsafe_code)]
 
 mod error;
+mod issuer;
 mod spread;
 
 use std::{
@@ -102,7 +103,9 @@ impl Authority {
             .iter()
             .find(|certificate| certificate.windows(public.len()).any(|part| part == public))
             .ok_or(CertsError::OtherKey)?;
-        let issuer = Issuer::from_ca_cert_der(own, key).map_err(CertsError::Issue)?;
+
+        let params = issuer::params(own).map_err(CertsError::Issue)?;
+        let issuer = Issuer::new(params, key);
         Ok(Self { issuer, issued })
     }
 
