@@ -23,6 +23,8 @@ const OUTAGE_AFTER: Duration = Duration::from_secs(3);
 const SLOW_CHECK: Duration = Duration::from_secs(1);
 /// How long a rollback or a failover stays in the health and in the gauges.
 const REPORTED_FOR: Duration = Duration::from_secs(3600);
+const UNANSWERED: &str = "the server responds to checks, but other statements get no response; \
+                          check the proxies and firewalls on the route to it";
 
 pub(super) struct DatabaseMonitor {
     pub(super) app: String,
@@ -97,12 +99,24 @@ impl DatabaseMonitor {
             let started = Instant::now();
             self.findings.locked().waiting_since.get_or_insert(started);
             self.findings.locked().doubted_since.get_or_insert(started);
-            let error = self.service.check().await.err();
+            let error = self.check().await.err();
             let has_passed = error.is_none() && started.elapsed() < SLOW_CHECK;
             self.findings.locked().doubted_since.take_if(|_| has_passed);
-            self.record(error.map(|error| error.to_string()));
+            self.record(error);
             sleep(if has_passed { interval } else { CHECK_EVERY }).await;
         }
+    }
+
+    /// A server that responds to the check is of no use while the commits do not reach it.
+    async fn check(&self) -> Result<(), String> {
+        self.service
+            .check()
+            .await
+            .map_err(|error| error.to_string())?;
+        if self.service.status().has_unanswered_requests {
+            return Err(UNANSWERED.into());
+        }
+        Ok(())
     }
 
     /// Returns whether the checks have been failing or slow for a second.
@@ -132,6 +146,8 @@ impl DatabaseMonitor {
         let findings = self.findings.locked();
         let component = &*format!("app/{}/database", self.app);
         let mut problems = Vec::new();
+
+        // One cause can meet several of these conditions, so only the most severe is reported.
         if let Some(refusal) = status.refusal {
             let reason = "this process must not use its database";
             problems.push(HealthProblem::not_ready(component, reason).with_detail(refusal));
@@ -156,11 +172,14 @@ impl DatabaseMonitor {
             let reason = "PostgreSQL refuses new connections; the existing ones still work";
             problems.push(HealthProblem::degraded(component, reason).with_detail(cause));
         }
+
+        // Lost commits matter even if the database is available again.
         if findings.rollbacks.has_increased() {
             let reason = "PostgreSQL was rolled back within the last hour, and has lost acknowledged commits";
             let detail = "the service continues with the remaining data; see DatabaseRolledBack in the runbook";
             problems.push(HealthProblem::degraded(component, reason).with_detail(detail));
         }
+
         problems
     }
 

@@ -56,6 +56,8 @@ pub(crate) struct SchemaStatus {
     pub(crate) rollbacks: u64,
     /// Why the last attempt to open a connection has failed, if it was recent.
     pub(crate) connect_error: Option<String>,
+    /// Whether a request is being repeated because it got no response.
+    pub(crate) has_unanswered_requests: bool,
 }
 
 /// The test kit sets this. It connects to a schema by its URL and name, within a simulation.

@@ -102,6 +102,7 @@ impl Address {
     ) -> Result<Self, AddressError> {
         let config = config(parameters)?;
         let servers = servers(parameters)?;
+
         if !matches!(
             parameters.get("gssencmode"),
             None | Some("disable" | "prefer")
@@ -119,23 +120,24 @@ impl Address {
                 ));
             }
         };
-        let (directory, default_passfile) = if cfg!(windows) {
-            let directory =
-                environment("APPDATA").map(|directory| PathBuf::from(directory).join("postgresql"));
-            (
-                directory.clone(),
-                directory.map(|directory| directory.join("pgpass.conf")),
-            )
+
+        // These are the locations of libpq, so that the files for `psql` work here too.
+        let directory;
+        let default_passfile;
+        if cfg!(windows) {
+            directory = environment("APPDATA").map(|data| PathBuf::from(data).join("postgresql"));
+            default_passfile = directory.as_ref().map(|path| path.join("pgpass.conf"));
         } else {
-            (
-                home.as_ref().map(|home| home.join(".postgresql")),
-                home.map(|home| home.join(".pgpass")),
-            )
-        };
+            directory = home.as_ref().map(|home| home.join(".postgresql"));
+            default_passfile = home.map(|home| home.join(".pgpass"));
+        }
         let passfile = parameters.get("passfile").map(PathBuf::from);
+
+        // This form of the address appears in messages, so it omits the password and the options.
         let hosts: Vec<_> = servers.iter().map(Server::to_string).collect();
         let database = config.get_dbname().or(config.get_user());
         let place = format!("postgres://{}/{}", hosts.join(","), database.unwrap_or(""));
+
         Ok(Self {
             tls: Tls::new(parameters, directory)?,
             passfile: passfile.or(default_passfile),
@@ -197,6 +199,7 @@ impl fmt::Display for Server {
 }
 
 fn config(parameters: &Parameters) -> Result<Config, AddressError> {
+    // tokio-postgres validates these values itself when it parses its `name='value'` format.
     let mut text = String::new();
     for name in CLIENT_PARAMETERS.into_iter().chain(KEEPALIVE_PARAMETERS) {
         if let Some(value) = parameters.get(name) {
@@ -209,12 +212,15 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
     if let Some(password) = &parameters.password {
         config.password(password);
     }
+
     // Stores and leases need the primary, whatever `target_session_attrs` is.
     config.target_session_attrs(TargetSessionAttrs::ReadWrite);
     if config.get_application_name().is_none() {
         let fallback = parameters.get("fallback_application_name");
         config.application_name(fallback.unwrap_or("treewarden"));
     }
+
+    // With the defaults of the operating system, a dead server would go unnoticed for a long time.
     if config.get_tcp_user_timeout().is_none() {
         config.tcp_user_timeout(TCP_USER_TIMEOUT);
     }
@@ -224,6 +230,7 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
             .keepalives_interval(KEEPALIVE_INTERVAL)
             .keepalives_retries(KEEPALIVE_RETRIES);
     }
+
     // This is libpq's name for `keepalives_retries`. Its 0 selects a default.
     match parameters.get("keepalives_count").map(str::parse) {
         None | Some(Ok(0)) => {}
@@ -245,6 +252,7 @@ fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
     if hosts.len() != ips.len() && !hosts.is_empty() && !ips.is_empty() {
         return Err(AddressError::new("it needs one hostaddr for each host"));
     }
+
     let mut ports = parameters.list("port");
     if ports.len() > count {
         // In `//db/shop?port=6432`, the option replaces the port that the host omits.
@@ -255,6 +263,8 @@ fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
             "it needs one port, or one port for each host",
         ));
     }
+
+    // The lists are matched by position, except that a single port applies to all hosts.
     let server = |at: usize| {
         let ip = ips.get(at).map(|ip| ip.parse()).transpose();
         let ip = ip.map_err(|_| AddressError::new("hostaddr must be an IP address"))?;
@@ -264,6 +274,7 @@ fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
                 .parse()
                 .map_err(|_| AddressError::new("a port must be a number up to 65535"))?,
         };
+
         let host = hosts.get(at).filter(|host| !host.is_empty());
         let host = host.or(ips.get(at)).unwrap_or(&"localhost").to_string();
         if host.starts_with('@') {

@@ -203,6 +203,7 @@ impl Address {
         use ConnectErrorKind::{Certificate, Denied, Other, Transient};
         let text = describe(error);
         let code = error.code().map(|code| code.code());
+
         let (kind, remedy) = match (code, tls_error(error)) {
             (_, Some(rustls::Error::InvalidCertificate(error))) => {
                 (Certificate, self.certificate_remedy(error))
@@ -211,6 +212,8 @@ impl Address {
                 Certificate,
                 "check that the server trusts the client certificate (sslcert)".into(),
             ),
+
+            // The server has rejected the connection with an SQLSTATE code.
             (Some("28P01"), _) => (Denied, "check the user and the password".into()),
             (Some("28000"), _) => (
                 Denied,
@@ -229,6 +232,8 @@ impl Address {
                  up to Postgres::max_connections"
                     .into(),
             ),
+
+            // tokio-postgres raises these two errors itself, and gives them no code.
             (None, _) if text.contains("password missing") => (
                 Denied,
                 "set a password in the address, in PGPASSWORD or in the password file".into(),
@@ -238,9 +243,11 @@ impl Address {
                 "the server is a standby, so name the primary in the address, or all servers"
                     .into(),
             ),
+
             _ if has_transient_code(error) => (Transient, String::new()),
             _ => (Other, String::new()),
         };
+
         let text = if remedy.is_empty() {
             text
         } else {

@@ -143,13 +143,18 @@ impl Parameters {
                     "an option has no value; write options as name=value, and an & in a value as %26",
                 ));
             };
+
+            // An unsupported option is accepted if its value asks for nothing.
             let decoded = percent_decode_str(name).decode_utf8_lossy();
             let unsupported = UNSUPPORTED.iter().find(|option| option.0 == decoded);
             let is_neutral =
                 |(_, neutral): &(_, &[_])| value.is_empty() || neutral.contains(&value);
+
             match known(&decoded) {
                 Some(name) => self.set(name, value)?,
                 None if IGNORED.contains(&&*decoded) || unsupported.is_some_and(is_neutral) => {}
+
+                // This message omits the name, which may be a part of the password.
                 None if follows_password && unsupported.is_none() => {
                     return Err(AddressError::new(
                         "an option after the password is not supported; write an & in a password as %26",
@@ -199,10 +204,13 @@ impl Parameters {
     /// Otherwise a variable that is meant for `psql` could make a service open a new, empty store.
     pub(crate) fn add_defaults(&mut self, environment: Environment<'_>) {
         let variable = |name| environment(name).filter(|value| !value.is_empty());
+
+        // These describe the URL alone, so they are determined before any variable is added.
         let names_host = self.get("host").or(self.get("hostaddr")).is_some();
         // The default database is named after the user.
         let names_database = self.get("dbname").is_some();
         let follows_libpq = matches!(self.flag("uselibpqcompat"), Ok(Some(true)));
+
         for &(name, source) in PARAMETERS {
             let Some((source, value)) = source.zip(source.and_then(variable)) else {
                 continue;
@@ -211,6 +219,7 @@ impl Parameters {
                 self.password.get_or_insert(value.into_bytes());
                 continue;
             }
+
             let is_verified = matches!(self.get("sslmode"), Some("verify-ca" | "verify-full"));
             let is_missing = || !Path::new(&value).exists();
             let ignored = match name {
@@ -232,9 +241,11 @@ impl Parameters {
                 warn_once(format!("ignoring {source} because {reason}"));
                 continue;
             }
+
             self.values.insert(name, value);
             self.variables.push(source);
         }
+
         for name in UNSUPPORTED_VARIABLES {
             if variable(name).is_some() {
                 warn_once(format!("ignoring {name} because it is not supported"));

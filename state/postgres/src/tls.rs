@@ -58,6 +58,7 @@ impl Tls {
             Some("system") => Roots::System,
             Some(file) => Roots::File(file.into()),
         };
+
         // Anyone can get a certificate from a public CA, so libpq always checks its host name.
         let needs_name = is_libpq && matches!(roots, Roots::System);
         let mode = match parameters.get("sslmode") {
@@ -79,6 +80,7 @@ impl Tls {
                 ));
             }
         };
+
         Ok(Self {
             mode,
             // `allow` accepts plaintext from any server, so stricter checks would protect nothing.
@@ -133,6 +135,8 @@ impl Tls {
             Roots::System => None,
             Roots::File(file) => Some(file.clone()),
         };
+
+        // Only libpq's rules allow less than a full verification.
         let check = match (self.mode, &file) {
             (Mode::VerifyFull, _) => Check::ChainAndName,
             _ if !self.is_libpq => Check::ChainAndName,
@@ -144,6 +148,7 @@ impl Tls {
             }
             (_, None) => Check::Nothing,
         };
+
         let trusted = file.as_deref().map(tls::certificates).transpose();
         let trusted = match trusted.map_err(failed) {
             // The system's trust store still verifies the server.
@@ -153,6 +158,8 @@ impl Tls {
             }
             trusted => trusted?.unwrap_or_default(),
         };
+
+        // An explicit file replaces the system's trust store, whereas the default file adds to it.
         let uses_system = check == Check::ChainAndName && !matches!(self.roots, Roots::File(_));
         let system = uses_system.then(|| self.system_roots.clone());
         Ok(Verifier::new(check, trusted, system))

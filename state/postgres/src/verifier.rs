@@ -74,16 +74,19 @@ impl Verifier {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(self.trusted.iter().cloned());
         let chain = self.verify_chain(der, intermediates, &roots, now);
+
+        // libpq accepts two forms that rustls can reject: a self-signed certificate that is itself
+        // in the file, and a certificate of version 1.
         if let Err(error) = chain {
             let certificate = parse(der)?;
             let tbs = &certificate.tbs_certificate;
-            let is_pinned =
-                tbs.subject == tbs.issuer && self.trusted.iter().any(|trusted| trusted == der);
+            let is_self_issued = tbs.subject == tbs.issuer;
+            let is_pinned = is_self_issued && self.trusted.iter().any(|trusted| trusted == der);
             let is_version_1 = tbs.version == Version::V1 && tbs.extensions.is_none();
             let is_trusted = is_pinned || is_version_1 && self.has_issuer_of(&certificate);
             if !is_trusted {
                 // rustls would complain about the certificate's form, which is not the cause.
-                return Err(if is_version_1 || tbs.subject == tbs.issuer {
+                return Err(if is_version_1 || is_self_issued {
                     CertificateError::UnknownIssuer.into()
                 } else {
                     error
@@ -91,15 +94,17 @@ impl Verifier {
             }
             check_validity(&certificate, now)?;
         }
+
         if self.check == Check::Chain || verify_name(der, name).is_ok() {
             return Ok(());
         }
+
         // rustls has not checked the common name against name constraints.
         let mut issuers = self.trusted.iter().chain(intermediates);
-        let is_free = issuers.all(|issuer| {
+        let is_unconstrained = issuers.all(|issuer| {
             parse(issuer).is_ok_and(|certificate| !has_name_constraints(&certificate))
         });
-        if is_free && has_legacy_name(&parse(der)?, &name.to_str()) {
+        if is_unconstrained && has_legacy_name(&parse(der)?, &name.to_str()) {
             Ok(())
         } else {
             Err(CertificateError::NotValidForName.into())

@@ -176,8 +176,8 @@ impl DatabaseAccess {
             Standing::Serving => None,
             Standing::WorseOff => {
                 let reason = "this node cannot use the database, but other nodes can";
-                let detail = "it has given up its ranges; check its route to PostgreSQL, its \
-                              credentials and the limits on connections";
+                let detail = "it has given up its ranges; check its route to PostgreSQL and its \
+                              MTU, its credentials and the limits on connections";
                 Some(HealthProblem::not_ready(&*self.name, reason).with_detail(detail))
             }
             Standing::OnProbation => Some(HealthProblem::degraded(

@@ -89,14 +89,19 @@ impl Session {
         parameters: &[Parameter<'_>],
     ) -> Result<Vec<Row>, Error> {
         let querying = client.query_typed(text, parameters);
+
+        // Behind a pooler, the next query may reach a session that lacks the prepared statement.
         if !self.is_direct() {
             return querying.await;
         }
+
         // The three requests are sent together, in this order.
         let types: Vec<_> = parameters.iter().map(|(_, kind)| kind.clone()).collect();
         let preparing = client.prepare_typed(text, &types);
         let (set, prepared, rows) =
             join3(client.batch_execute(SETTINGS), preparing, querying).await;
+
+        // The query does not use the prepared statement, so its result stands in every case.
         match set.and(prepared) {
             Ok(statement) => {
                 let mut statements = self.statements.locked();

@@ -37,6 +37,8 @@ pub(super) const RECHECK_EVERY: Duration = Duration::from_millis(200);
 const UNANSWERED_MIN: u32 = 2;
 /// A statement that begins this soon after one was given up may be its repetition.
 const REPEATED_WITHIN: Duration = Duration::from_secs(5);
+/// The longest silence of a repetition. It bounds the recovery from a long fault.
+const LIMIT_MAX: Duration = Duration::from_secs(32);
 
 /// The start time of the server, which identifies it.
 pub(super) const INSTANCE: &str =
@@ -127,7 +129,9 @@ impl Watchdog {
     /// repetition gets twice the time, so that one of them completes.
     fn silence_limit(&self, begun: Instant) -> Duration {
         match *self.last_silence.locked() {
-            Some((at, limit)) if (at..at + REPEATED_WITHIN).contains(&begun) => 2 * limit,
+            Some((at, limit)) if (at..at + REPEATED_WITHIN).contains(&begun) => {
+                LIMIT_MAX.min(2 * limit)
+            }
             _ => LIMIT,
         }
     }
