@@ -18,12 +18,11 @@ impl AppConfig {
     pub fn show(&self) -> Result<String, AppError> {
         self.check()?;
         Deployment::check(self)?;
+        let logs = Logs::builder(&self.name).levels(&self.settings.log);
+        drop(logs.map_err(AppError::invalid)?);
+
+        // These defaults are computed at the start, and the operator needs the effective values.
         let mut settings = self.settings.clone();
-        drop(
-            Logs::builder(&self.name)
-                .levels(&settings.log)
-                .map_err(AppError::invalid)?,
-        );
         settings.data_dir = Some(self.dir());
         settings.notice = Some(Time(notice(&settings)));
         (settings.entity_memory_mib).get_or_insert_with(|| default_budget() >> 20);
@@ -33,6 +32,7 @@ impl AppConfig {
             settings.database_connections = Some(self.connections());
             settings.database_schema = Some(self.schema());
         }
+
         // This fails for a path that is not UTF-8.
         let settings = serde_json::to_value(settings).map_err(AppError::invalid)?;
         let line = |(name, value): (&String, &Value)| {

@@ -231,6 +231,7 @@ impl AppConfig {
             .map(|(name, value)| (name.into(), value.into()))
             .collect();
         let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
+
         // Ignoring such a variable could start the app without its data or its backups.
         for selector in Settings::variable_names() {
             let wrong = format!("{PREFIX}_{selector}");
@@ -241,6 +242,7 @@ impl AppConfig {
                 )));
             }
         }
+
         let mut sources = Sources::new();
         if let Some((_, file)) = value_of(FILE_VARIABLE) {
             sources = sources.file(file);
@@ -524,6 +526,16 @@ impl AppConfig {
     /// Rejects settings that are empty, or that would have no effect without another one.
     pub(crate) fn check(&self) -> Result<(), AppError> {
         check_name("app", &self.name)?;
+        self.check_not_empty()?;
+        self.check_paths()?;
+
+        match self.deployment_problem().or_else(|| self.value_problem()) {
+            Some(problem) => Err(AppError::Invalid(format!("the setting {problem}"))),
+            None => Ok(()),
+        }
+    }
+
+    fn check_not_empty(&self) -> Result<(), AppError> {
         let settings = &self.settings;
         let is_empty_path = |path: &Option<PathBuf>| *path == Some(PathBuf::new());
         let is_empty = |text: &Option<String>| text.as_ref().is_some_and(|text| text.trim() == "");
@@ -537,19 +549,26 @@ impl AppConfig {
             ("database_url", is_empty(&settings.database_url)),
             ("database_schema", is_empty(&settings.database_schema)),
         ];
+
         if let Some((setting, _)) = empty.iter().find(|(_, is_empty)| *is_empty) {
             return Err(AppError::Invalid(format!(
                 "the setting {setting} is empty; give it a value, or remove it"
             )));
         }
-        let archives = [
-            ("backup_dir", &settings.backup_dir),
-            ("restore_from", &settings.restore_from),
-        ];
+        Ok(())
+    }
+
+    fn check_paths(&self) -> Result<(), AppError> {
+        let settings = &self.settings;
         super::typed_paths::check("data_dir", &self.dir(), false)?;
         if let Some(dir) = &settings.backup_dir {
             super::typed_paths::check("backup_dir", dir, true)?;
         }
+
+        let archives = [
+            ("backup_dir", &settings.backup_dir),
+            ("restore_from", &settings.restore_from),
+        ];
         for (setting, dir) in archives {
             if let Some(Err(error)) = dir.as_ref().map(|dir| Archive::at(dir).check()) {
                 return Err(AppError::Invalid(format!(
@@ -557,15 +576,21 @@ impl AppConfig {
                 )));
             }
         }
+        Ok(())
+    }
+
+    /// Returns the first problem of the settings that select the cluster and the storage.
+    fn deployment_problem(&self) -> Option<&'static str> {
+        let settings = &self.settings;
         let is_cluster = settings.node_file.is_some();
         #[cfg(feature = "cluster")]
         let is_cluster = is_cluster || self.node.is_some();
         let has_database = settings.database_url.is_some();
-        let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
         let configures_replica = settings.cluster_listen.is_some()
             || settings.cluster_advertise.is_some()
             || settings.cluster_secrets.is_some();
         let is_postgres = |value: &String| value.trim().eq_ignore_ascii_case(ON_POSTGRES);
+
         let problem = match settings.replicas {
             _ if !settings.cluster.as_ref().is_none_or(is_postgres) => {
                 "cluster must be \"postgres\"; a cluster with voters is selected by node_file"
@@ -596,6 +621,17 @@ impl AppConfig {
             _ if settings.database_schema.is_some() && !has_database => {
                 "database_schema is set, but database_url is not; set both, or neither"
             }
+            _ => return None,
+        };
+        Some(problem)
+    }
+
+    /// Returns the first problem of the settings that apply to every deployment.
+    fn value_problem(&self) -> Option<&'static str> {
+        let settings = &self.settings;
+        let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
+
+        let problem = match settings {
             _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
             _ if settings.index_cache_kib == Some(0) => "index_cache_kib is 0; it must be positive",
             _ if settings.entity_memory_mib == Some(0) => {
@@ -627,9 +663,9 @@ impl AppConfig {
             _ if settings.http_connections_max == Some(0) => {
                 "http_connections_max is 0; it must be positive"
             }
-            _ => return Ok(()),
+            _ => return None,
         };
-        Err(AppError::Invalid(format!("the setting {problem}")))
+        Some(problem)
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use treewarden_base::sort;
 use treewarden_operate::internal::memory_limits;
 
 /// The default budget is this fraction of the memory that the process may use.
@@ -52,12 +51,13 @@ pub(crate) fn divide(budget: u64, used: &[u64]) -> Vec<u64> {
             .collect();
     }
     let mut ascending = used.to_vec();
-    sort::ascending(&mut ascending);
+    ascending.sort();
     let mut left = budget;
     let mut sharing = count;
     for used in ascending {
         if used <= left / sharing {
-            (left, sharing) = (left - used, sharing - 1);
+            left -= used;
+            sharing -= 1;
         }
     }
     vec![left / sharing; used.len()]

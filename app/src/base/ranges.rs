@@ -4,11 +4,11 @@
 //! and a single process has one store for all of them. Data of the app that is not an entity is kept
 //! in [journals of a range](Range::journal), so a backup can be restored into any deployment.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use treewarden_base::env::PerProcess;
-use treewarden_base::sorted::SortedMap;
 use treewarden_entities::{SHARDS, ShardId};
 
 pub(crate) const RANGES: u16 = 256;
@@ -54,7 +54,7 @@ impl Range {
     /// Returns a key that belongs to this range.
     pub(crate) fn key(self) -> String {
         static KEYS: PerProcess<Vec<String>> = PerProcess::new(|| {
-            let mut keys = SortedMap::new();
+            let mut keys = BTreeMap::new();
             let mut candidates = (0_u32..).map(|number| number.to_string());
             while keys.len() < range_count().into() {
                 let key = candidates.next().expect("the candidates do not end");

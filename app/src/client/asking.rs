@@ -10,7 +10,8 @@ use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
 
 use super::caller::{Caller, with_caller};
 use super::heartbeat::Heartbeat;
-use super::retrying::{Retries, Safeguard, with_retries};
+use super::retry_state::Safeguard;
+use super::retrying::{Retries, with_retries};
 use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
 use crate::protocol::{
@@ -84,12 +85,14 @@ pub(crate) fn call<'a>(
         let supervision = shared.get::<Supervision>();
         let pending = to.calls.start(key);
         let (context, deadline) = context_of(shared, &options);
+
         if let Some(caller) = Caller::outside_of(entity_type, key)
             && let Err(error) = Box::pin(caller.check(shared, deadline)).await
         {
             pending.finish(Some(&error));
             return Err(error);
         }
+
         // A handler's call finishes work that was already admitted.
         let admitted = if is_in_handler() {
             Ok(None)
@@ -99,6 +102,8 @@ pub(crate) fn call<'a>(
                 .enter(key, Some(context.criticality()), deadline)
                 .await
         };
+
+        // This loop runs at most twice, because the second request carries no deadline.
         let command = &command;
         let context = &context;
         let send = move |mut origin: Option<Origin>| async move {
@@ -113,6 +118,8 @@ pub(crate) fn call<'a>(
                 }
             }
         };
+
+        // `admitted` is only borrowed, so that one permit covers all attempts.
         let deadline_ms = shared.profile.repeats_calls.then(|| unix_ms_of(deadline));
         let retries = Retries {
             calls: &to.calls,
@@ -152,6 +159,7 @@ pub(crate) fn call<'a>(
                 Err(error) => Err(error.into()),
             },
         };
+
         if let Err(CallError::Ask(error)) = result {
             supervision.stopping.note_error(error);
         }
@@ -228,6 +236,7 @@ async fn ask(
     if !shared.get::<Supervision>().admits_request() {
         return Err(AskError::Dead);
     }
+
     let ask = to.requests.ask(key, |reply| Request {
         command,
         headers,
@@ -240,6 +249,7 @@ async fn ask(
         begun.elapsed() < SHED_WITHIN
             || deadline.is_some_and(|at| at < Instant::now() + SHED_WITHIN)
     };
+
     match ask.context(context.clone()).await {
         // The next owner can handle the request, as after the loss of the node.
         Ok(Err(refusal)) if refusal.is_interrupted() => Err(AskError::Disconnected),

@@ -3,6 +3,7 @@
 mod asking;
 mod caller;
 mod heartbeat;
+mod retry_state;
 mod retrying;
 
 pub use self::asking::*;

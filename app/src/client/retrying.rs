@@ -1,44 +1,22 @@
-//! Repeats a call until its deadline.
+//! Repeats a call until its deadline, as the driver of [`RetryState`].
 //!
 //! A failover of the entity's range starts the next attempt at once. Any other further attempt needs
 //! the retry budget, and is postponed while that is spent. A call that was shed is not repeated.
 
 use std::future::ready;
 use std::pin::pin;
-use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio::time::{Instant, sleep_until};
-use treewarden_base::backoff::grown;
 use treewarden_runtime::AskError;
 
+use super::retry_state::{RetryState, Safeguard};
 use crate::base::CallError;
 use crate::protocol::Response;
 use crate::supervision::Calls;
-
-/// The first and the longest pause between the attempts of a call.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
-/// A call is repeated if it has no response after this share of its timeout.
-const ATTEMPTS: u32 = 4;
-/// A crash may be that of another command or of the store, so it is retried this often.
-const CRASHES_MAX: u32 = 2;
-/// After a refusal by the entity, the attempts that have joined get this long to confirm it.
-const CONFIRM_WITHIN: Duration = Duration::from_secs(1);
-
-/// What keeps a repeated call from taking effect twice.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Safeguard {
-    /// An idempotency key. All attempts get the same reply, so a silent attempt is kept beside the
-    /// next one.
-    Key,
-    /// A call ID. An attempt that changes nothing is not recorded, so only the latest one counts.
-    Id,
-    /// The call is repeated only while it has certainly not started.
-    None,
-}
 
 /// The surroundings of a call.
 pub(super) struct Retries<'a> {
@@ -59,21 +37,21 @@ pub(super) async fn with_retries<F>(
 where
     F: Future<Output = Result<Response, AskError>>,
 {
-    let &Retries {
-        calls, deadline, ..
-    } = retries;
-    let begun = Instant::now();
-    let has_key = safeguard == Safeguard::Key;
-    calls.earn_retry(begun);
-    let silence = ((deadline - begun) / if has_key { ATTEMPTS } else { 1 }).max(BACKOFF.0);
+    let mut state = {
+        let now = Instant::now();
+        retries.calls.earn_retry(now);
+        RetryState::new(safeguard, now, retries.deadline)
+    };
     let mut failover = (retries.failover)();
+
     // Nearly all calls end here, without the allocations and extra polls of a set of attempts.
     let mut first = pin!(Some(attempt(false)));
     let ended = tokio::select! {
         biased;
         ended = first.as_mut().as_pin_mut().expect("it was just set") => Some(ended),
-        () = sleep_until(begun + silence), if has_key => None,
-        () = &mut failover, if safeguard != Safeguard::None => {
+        () = sleep_until(state.next_at()), if state.keeps_attempts() => None,
+        () = &mut failover, if state.repeats_on_failover(true) => {
+            // The loop below handles this failover, and must not poll a completed future.
             failover = Box::pin(ready(()));
             None
         }
@@ -81,12 +59,12 @@ where
     if let Some(Ok(Ok(reply))) = ended {
         return Ok(reply);
     }
+
+    // The first attempt joins the set, so that the loop handles all outcomes in one place.
     let mut pending = FuturesUnordered::new();
-    let mut is_in_doubt = false;
-    let mut is_refused = false;
     match ended {
         Some(ended) => pending.push(ready(ended).left_future().left_future()),
-        None if has_key => pending.extend(
+        None if state.keeps_attempts() => pending.extend(
             first
                 .as_pin_mut()
                 .map(|attempt| attempt.right_future().left_future()),
@@ -101,94 +79,50 @@ where
             );
         }
     }
-    let mut next_at = begun + silence;
-    let mut pauses = 0;
-    let mut crashes = 0;
-    let mut error = CallError::Ask(AskError::Timeout);
-    let mut after_pause = || {
-        pauses += 1;
-        Instant::now() + grown(BACKOFF.0, BACKOFF.1, 2.0, pauses)
-    };
-    while !pending.is_empty() || (!is_refused && next_at < deadline) {
-        let may_repeat = !is_refused && (safeguard != Safeguard::None || pending.is_empty());
-        let ended = tokio::select! {
+
+    while !state.has_failed(!pending.is_empty()) {
+        let may_repeat = state.repeats_on_failover(!pending.is_empty());
+        tokio::select! {
+            // An outcome comes first, because it can make another attempt unnecessary.
             biased;
-            Some(ended) = pending.next() => ended,
+            Some(ended) = pending.next() => match ended {
+                Ok(Ok(reply)) => return Ok(reply),
+                Ok(Err(refusal)) => state.on_refusal(refusal.into(), Instant::now()),
+                Err(failure) => state.on_failure(failure, retries.is_stopping, Instant::now),
+            },
             () = &mut failover, if may_repeat => {
                 failover = (retries.failover)();
-                if !has_key {
-                    is_in_doubt |= !pending.is_empty();
+                state.on_failover(!pending.is_empty());
+                if !state.keeps_attempts() {
                     pending.clear();
                 }
-                calls.note_retry();
-                pending.push(attempt(is_in_doubt).right_future());
-                next_at = Instant::now() + silence;
-                continue;
-            }
-            () = sleep_until(next_at), if next_at < deadline => {
-                if is_refused {
-                    break;
-                } else if calls.spend_retry(Instant::now()) {
-                    pending.push(attempt(is_in_doubt).right_future());
-                    next_at = Instant::now() + silence;
-                } else {
-                    next_at = after_pause();
-                }
-                continue;
-            }
-        };
-        let failure = match ended {
-            Ok(Ok(reply)) => return Ok(reply),
-            Ok(Err(refusal)) => {
-                (error, is_refused) = (refusal.into(), true);
-                next_at = Instant::now() + CONFIRM_WITHIN;
-                continue;
-            }
-            Err(failure) => failure,
-        };
-        is_in_doubt |= !denies_effect(&failure.into());
-        crashes += u32::from(failure == AskError::CrashedWhileHandling);
-        let may_pass = match failure {
-            _ if is_refused => continue,
-            _ if is_in_doubt && safeguard == Safeguard::None => false,
-            AskError::Dead if !has_key && (retries.is_stopping)() => false,
-            AskError::CrashedWhileHandling => crashes <= CRASHES_MAX,
-            // Before the deadline, it has broken a deadlock.
-            AskError::Timeout => has_key,
-            AskError::Disconnected | AskError::NoReply => true,
-            AskError::Shed | AskError::SelfAsk | AskError::Incompatible => false,
-            _ => failure.is_safe_to_retry(),
-        };
-        error = failure.into();
-        next_at = if may_pass { after_pause() } else { deadline };
-    }
-    // The error must not claim that the command has had no effect if an attempt may have had one.
-    if (is_in_doubt || !pending.is_empty()) && denies_effect(&error) {
-        tracing::debug!(
-            target: "treewarden::app",
-            %error, "an attempt of a call has failed, but another one may take effect"
-        );
-        return Err(AskError::Timeout.into());
-    }
-    Err(error)
-}
 
-/// Returns whether an error says that its attempt has changed nothing, although another attempt
-/// could. A reused key is not such an error, because it refuses every attempt.
-fn denies_effect(error: &CallError) -> bool {
-    use AskError::{NotEncoded, TooLarge, TooMany};
-    error.is_safe_to_retry()
-        || matches!(
-            error,
-            CallError::Rejected(_)
-                | CallError::Cancelled(_)
-                | CallError::Ask(TooLarge { .. } | TooMany { .. } | NotEncoded)
-        )
+                retries.calls.note_retry();
+                pending.push(attempt(state.is_in_doubt()).right_future());
+                state.on_attempt(Instant::now());
+            }
+            () = sleep_until(state.next_at()), if state.has_timer() => {
+                if state.is_refused() {
+                    break;
+                }
+
+                if retries.calls.spend_retry(Instant::now()) {
+                    pending.push(attempt(state.is_in_doubt()).right_future());
+                    state.on_attempt(Instant::now());
+                } else {
+                    state.back_off(Instant::now());
+                }
+            }
+        }
+    }
+
+    Err(state.into_error(!pending.is_empty()))
 }
 
 #[cfg(test)]
 mod tests {
     use std::cell::Cell;
+    use std::time::Duration;
 
     use futures_util::future::join_all;
     use tokio::time::sleep;

@@ -109,6 +109,7 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         let error = "this program does not have the type of its entity";
         return failure(Cause::Unsupported, error);
     }
+
     let run = &link.run;
     let reporter = Reporter::new(
         attempt.shared.clone(),
@@ -125,12 +126,14 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         started_ms,
         reporter,
     };
+
     let attempted = tokio::select! {
         biased;
         () = run.ended.notified() => Attempted::Delivered,
         attempted = activity.follow_move() => attempted,
         attempted = activity.run() => attempted.err().unwrap_or(Attempted::Delivered),
     };
+
     match (&attempted, link.queue.upgrade()) {
         (Attempted::Failed(_, error, _), _) => run.note_error(error.clone()),
         // The entity has ended the record, so the dispatcher needs no commit for that.
@@ -138,6 +141,20 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         _ => {}
     }
     attempted
+}
+
+/// The slots and the data that an attempt has once it may call the function.
+struct Admitted<L, T> {
+    /// The node's slot, which is held until the call ends.
+    local: L,
+    /// The slot of `cluster_concurrency`.
+    slot: Option<Slot>,
+    /// The turn at the rate limit, which is held until the call starts.
+    turn: Option<T>,
+    input: Bytes,
+    /// The time until the total timeout.
+    left: Duration,
+    saved: Option<Saved>,
 }
 
 struct Activity<'a> {
@@ -206,6 +223,7 @@ impl Activity<'_> {
             timer: name,
             ..
         } = &self.reporter.started;
+
         let drain = &attempt.shared.get::<Messaging>().drain;
         // A handler that kills the process must not count against the function.
         if attempt.suspicion != Suspicion::None
@@ -215,6 +233,7 @@ impl Activity<'_> {
         {
             return None;
         }
+
         let timers = self.link.timers.upgrade()?;
         let id = timers.with(|queue, _| queue.timers().timer(entity, name))?;
         let timer = stored_timer(&timers, entity, name).await.ok()??;
@@ -234,11 +253,13 @@ impl Activity<'_> {
             command: timer.with_outcome(outcome).command,
             origin,
         };
+
         tokio::select! {
             biased;
             _ = attempt.send(request) => {}
             () = drain.until(|phase| phase >= Phase::Draining) => {}
         }
+
         // The entity also acknowledges a timer that was replaced, so only the queue shows the effect.
         let queue = self.link.queue.upgrade()?;
         queue.catch_up().await.ok()?;
@@ -319,6 +340,7 @@ impl Activity<'_> {
             while self.is_breaker_open() {
                 sleep(PAUSE).await;
             }
+
             let slot = self.cluster_slot().await?;
             let input = self.input().await?;
             let (mut left, saved) = self.stored().await?;
@@ -329,12 +351,29 @@ impl Activity<'_> {
                 self.permit(rate).await?;
                 left = left.saturating_sub(begun.elapsed()).max(self.extension());
             }
-            Ok((local, slot, turn, input, (left, saved)))
+            Ok(Admitted {
+                local,
+                slot,
+                turn,
+                input,
+                left,
+                saved,
+            })
         };
+
         let mut report = None;
         let mut called_at = Instant::now();
         let reported = &mut report;
-        let call = |(local, slot, turn, input, (left, saved)): (_, _, _, _, (Duration, _))| {
+        let call = |admitted: Admitted<_, _>| {
+            let Admitted {
+                local,
+                slot,
+                turn,
+                input,
+                left,
+                saved,
+            } = admitted;
+
             // Until now no other attempt could take a permit, so a delay has not collected any.
             drop(turn);
             called_at = Instant::now();
@@ -348,6 +387,7 @@ impl Activity<'_> {
             }
             .boxed()
         };
+
         let attempted = attempt.call_outside(Some(run), admission, call).await;
         Ok((report.ok_or(attempted)?, called_at.elapsed()))
     }
@@ -392,6 +432,7 @@ impl Activity<'_> {
         if let Some(queue) = self.link.queue.upgrade() {
             queue.with(|queue, _| queue.stop_waiting(begin.id));
         }
+
         let cx = ActivityContext::new(self.reporter.clone(), self.key, begin.attempt, saved);
         let calling = match (self.function.call)(cx, &input) {
             Ok(calling) => calling,
@@ -400,6 +441,8 @@ impl Activity<'_> {
                 return failure(Cause::Unsupported, error);
             }
         };
+
+        // The lease is polled first, so the function does not continue once its slot is lost.
         let lost = async {
             match &mut slot {
                 Some(slot) if slot.is_valid() => slot.lost().await,
@@ -439,6 +482,7 @@ impl Activity<'_> {
         let now = || Instant::now().into_std();
         let breaker = options.breaker.as_deref();
         let limit = options.attempt_timeout;
+
         let is_probe =
             breaker.is_some_and(|breaker| matches!(breaker.state(), State::Open | State::HalfOpen));
         let Ok(permit) = breaker
@@ -447,6 +491,7 @@ impl Activity<'_> {
         else {
             return Attempted::NotStarted;
         };
+
         let caller = Caller {
             entity: self.reporter.started.entity.clone(),
             queue: self.attempt.queue.clone(),
@@ -461,6 +506,7 @@ impl Activity<'_> {
             () = sleep(limit) => Err(("attempt_timeout", limit)),
             limit = self.silent() => Err(("heartbeat_timeout", limit)),
         };
+
         let is_late = ended.is_err();
         let has_panicked = matches!(ended, Ok(Err(_)));
         let result = match ended {
@@ -473,6 +519,8 @@ impl Activity<'_> {
                 "{NO_RESULT} {option} of {limit:?}"
             ))),
         };
+
+        // Unreadable progress says nothing about the called service, so the breaker gets no result.
         if let (Err(error), Some(cause)) = (&result, &*self.reporter.undecodable.locked())
             && (error.is_format_error || has_panicked)
         {
@@ -481,6 +529,7 @@ impl Activity<'_> {
                 format!("failed to decode its progress: {cause}"),
             );
         }
+
         if let Some(permit) = permit {
             permit.finish(result.as_ref().is_err_and(|error| !error.is_permanent), now);
         }
@@ -491,6 +540,7 @@ impl Activity<'_> {
             }
             Err(error) => error,
         };
+
         self.function.failures.fetch_add(1, Ordering::Relaxed);
         let text = abbreviated(&error.cause, ERROR_BYTES_MAX);
         let attempts = self.attempt.begin.attempt;
@@ -499,8 +549,11 @@ impl Activity<'_> {
         } else {
             self.attempt.failures + 1
         };
-        let counts = !is_probe && error.retry_after.is_none();
-        if error.is_permanent || (counts && failures >= options.attempts_max) {
+
+        // Neither a probe of the breaker nor a requested delay uses up an attempt.
+        let uses_attempt = !is_probe && error.retry_after.is_none();
+        let is_exhausted = uses_attempt && failures >= options.attempts_max;
+        if error.is_permanent || is_exhausted {
             tracing::warn!(
                 target: "treewarden::app",
                 activity = self.function.name(), entity = self.reporter.started.entity,
@@ -515,6 +568,7 @@ impl Activity<'_> {
                 )
             });
         }
+
         let cause = if is_probe {
             Cause::Probe
         } else if is_late {

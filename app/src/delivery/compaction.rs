@@ -12,10 +12,20 @@ use crate::protocol::{Envelope, Note, envelope};
 use crate::tables::maintenance::delete_to;
 use crate::tables::{Queue, append};
 
-/// Finished events are deleted when there are this many, or after this time.
-const DELETE_AFTER: (u64, Duration) = (1024, Duration::from_secs(60));
+/// Finished events are deleted when there are this many.
+const DELETE_AFTER_EVENTS: u64 = 1024;
+/// Fewer finished events are deleted after this time.
+const DELETE_AFTER: Duration = Duration::from_secs(60);
 /// The size at which one round of compaction stops copying records.
 const COPIED_BYTES: usize = 1 << 20;
+
+/// A pending record that keeps old events from being deleted.
+struct OldRecord {
+    /// The sequence number of the event that has its payload.
+    sequence: u64,
+    id: u64,
+    attempts: u32,
+}
 
 pub(super) struct Compactor<'a> {
     pub(super) queue: &'a Queue,
@@ -30,6 +40,8 @@ impl Compactor<'_> {
         let journal = &self.queue.journal;
         let copies = self.copies().await?;
         if !copies.is_empty() {
+            // The events with a record's sender and retries will be deleted too, so they are
+            // written again in the same append as its copy.
             let mut notes: Vec<_> = self.note_for(&copies).encode().into_iter().collect();
             let now = Now::read();
             self.queue.with(|queue, _| {
@@ -39,6 +51,7 @@ impl Compactor<'_> {
                         .filter_map(|copy| queue.tried_event(Envelope::take(copy)?.id, now)),
                 )
             });
+
             let events = copies
                 .iter()
                 .map(|copy| NewEvent::new(QUEUED, VERSION, copy));
@@ -49,6 +62,7 @@ impl Compactor<'_> {
             // There may be more to copy, and records may have arrived.
             self.queue.wake();
         }
+
         let (stale, needless) = self.queue.with(|queue, read| {
             let stale = queue.stale_copies.iter().map(|&id| numbers(&[id]));
             let stale: Vec<_> = stale.collect();
@@ -60,6 +74,8 @@ impl Compactor<'_> {
             self.queue
                 .with(|queue, _| drop(queue.stale_copies.drain(written)));
         }
+
+        // Deletions are batched unless they are urgent.
         let count = (needless + 1).saturating_sub(self.first);
         let now = Instant::now();
         let is_urgent = self.queue.with(|queue, _| {
@@ -67,13 +83,15 @@ impl Compactor<'_> {
         });
         if count == 0 {
             self.delete_at = None;
-        } else if is_urgent || count >= DELETE_AFTER.0 || self.delete_at.is_some_and(|at| at <= now)
+        } else if is_urgent
+            || count >= DELETE_AFTER_EVENTS
+            || self.delete_at.is_some_and(|at| at <= now)
         {
             delete_to(journal, needless).await?;
             self.first = journal.first_sequence();
             self.delete_at = None;
         } else {
-            self.delete_at.get_or_insert(now + DELETE_AFTER.1);
+            self.delete_at.get_or_insert(now + DELETE_AFTER);
         }
         Ok(())
     }
@@ -88,31 +106,42 @@ impl Compactor<'_> {
         })
     }
 
+    /// Returns the `queued` payloads that move old records to the end of the journal.
     async fn copies(&mut self) -> Result<Vec<Vec<u8>>, Failure> {
-        let old: Vec<(u64, u64, u32)> = self.queue.with(|queue, read| {
+        let old: Vec<OldRecord> = self.queue.with(|queue, read| {
             let mut old = queue.records.to_carry(read);
             if old.is_empty() {
                 old = queue.records.to_carry_past(queue.purge_to);
             }
             let old = old.into_iter();
-            old.filter_map(|id| Some((queue.records.find(id)?.0, id, queue.records.attempts(id))))
-                .collect()
+            old.filter_map(|id| {
+                Some(OldRecord {
+                    sequence: queue.records.find(id)?.0,
+                    id,
+                    attempts: queue.records.attempts(id),
+                })
+            })
+            .collect()
         });
+
         let mut copies = Vec::new();
         let mut bytes = 0;
         let (Some(first), Some(last)) = (old.first(), old.last()) else {
             return Ok(copies);
         };
+
+        // `copy` returns whether the replay should continue.
         let mut failure = None;
         let mut copy = |sequence: u64, payload: Result<&[u8], Failure>| {
-            let Ok(at) = old.binary_search_by_key(&sequence, |old| old.0) else {
+            let Ok(at) = old.binary_search_by_key(&sequence, |old| old.sequence) else {
                 return true;
             };
-            let (_, id, attempts) = old[at];
+            let OldRecord { id, attempts, .. } = old[at];
             let mut copy = Vec::new();
             match payload.and_then(|payload| envelope(payload).map_err(Failure::boxed)) {
                 Ok(mut record) => {
-                    (record.id, record.attempts) = (id, attempts);
+                    record.id = id;
+                    record.attempts = attempts;
                     record.put(&mut copy);
                 }
                 Err(error) => failure = Some(error),
@@ -121,17 +150,19 @@ impl Compactor<'_> {
             copies.push(copy);
             failure.is_none() && bytes < COPIED_BYTES
         };
+
         let queue = self.queue;
         let journal = &self.queue.journal;
         journal
-            .replay_past_damage(first.0..=last.0, &mut |piece| match piece {
+            .replay_past_damage(first.sequence..=last.sequence, &mut |piece| match piece {
                 Ok(events) => events
                     .iter()
                     .all(|event| copy(event.sequence, Ok(event.payload))),
                 Err((sequence, error)) => {
-                    let record = old.iter().find(|old| old.0 == sequence);
+                    // A damaged event can still be copied if its payload is in memory.
+                    let record = old.iter().find(|old| old.sequence == sequence);
                     let kept = record
-                        .and_then(|old| queue.with(|pending, _| pending.records.find(old.1))?.1);
+                        .and_then(|old| queue.with(|pending, _| pending.records.find(old.id))?.1);
                     let kept = kept.as_deref().ok_or_else(|| read_failure(journal, error));
                     copy(sequence, kept)
                 }

@@ -101,6 +101,7 @@ pub(super) async fn run(
         queue.restart(Instant::now().into_std());
         (queue.kind, queue.name.clone(), queue.terms)
     });
+
     let mut dispatcher = Dispatcher {
         shared,
         state,
@@ -139,18 +140,14 @@ impl Dispatcher<'_> {
         let is_external = self.terms.is_external;
         holds.load().await?;
         queue.settle().await?;
+
         let mut compactor = Compactor {
             queue,
             first: queue.journal.first_sequence(),
             delete_at: None,
         };
-        if self.terms.has_dead_letters {
-            match plumbing::count_dead(&self.journals).await {
-                Ok(dead) => queue.with(|queue, _| queue.dead_letters = dead),
-                // The pending records do not need the dead letters.
-                Err(error) => damage::report_dead(self.state, &self.name, error)?,
-            }
-        }
+        self.count_dead_letters().await?;
+
         let drain = &self.shared.get::<Messaging>().drain;
         // Its deadline rarely changes, so it is not registered again in each iteration.
         let mut timer = Box::pin(sleep_until(Instant::now()));
@@ -162,6 +159,7 @@ impl Dispatcher<'_> {
             if is_external && self.departure.has_started() {
                 return Box::pin(self.hand_over()).await;
             }
+
             let is_draining = is_external && drain.has_started();
             let is_paused =
                 is_external && holds.read(|holds| holds.stored.paused.contains(&*self.name));
@@ -169,6 +167,7 @@ impl Dispatcher<'_> {
             if may_begin {
                 self.begin().await?;
             }
+
             let now = Instant::now();
             let delivered = self.delivered.take_due(now);
             self.write(delivered, now);
@@ -176,15 +175,21 @@ impl Dispatcher<'_> {
                 Some(mover) => (mover.step(self.dice.roll()).await?, !mover.may_evict),
                 None => (None, false),
             };
+
+            // Returning the error would drop the running activities, so compaction is retried
+            // later.
             match compactor.compact().await {
                 Err(_) if self.has_long_attempts() => {
                     compactor.delete_at = Some(Instant::now() + PAUSE)
                 }
                 compacted => compacted?,
             }
+
             if self.attempts.is_empty() && !self.unwritten.is_writing() {
                 self.busy = None;
             }
+
+            // A record that may not start must not set the timer, or the loop would spin.
             let next_at = queue.with(|queue, _| queue.next_at());
             let next_at = next_at.filter(|_| may_begin).map(Instant::from_std);
             let write_at = [self.delivered.due_at(), self.unwritten.next_at()];
@@ -193,6 +198,7 @@ impl Dispatcher<'_> {
             if let Some(at) = wake_at.filter(|at| *at != timer.deadline()) {
                 timer.as_mut().reset(at);
             }
+
             tokio::select! {
                 Some(ended) = self.attempts.join_next() => {
                     let (id, attempted) = ended?;
@@ -222,6 +228,19 @@ impl Dispatcher<'_> {
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
         }
+    }
+
+    /// Reads the number of dead letters, if this kind of queue has any.
+    async fn count_dead_letters(&mut self) -> Result<(), Failure> {
+        let queue = self.queue;
+        if self.terms.has_dead_letters {
+            match plumbing::count_dead(&self.journals).await {
+                Ok(dead) => queue.with(|queue, _| queue.dead_letters = dead),
+                // The pending records do not need the dead letters.
+                Err(error) => damage::report_dead(self.state, &self.name, error)?,
+            }
+        }
+        Ok(())
     }
 
     /// Queues the changed retries for writing, and drops the calls that an operator has interrupted.
@@ -332,12 +351,14 @@ impl Dispatcher<'_> {
             queued => queued?,
         };
         let Some(queued) = queued else {
+            // The record has ended, but the scheduler has begun its round, which needs an outcome.
             if let Some((round, ..)) = selected.round {
                 let step = Step::only(round, id, Attempted::Cancelled);
                 self.continue_round(step).await?;
             }
             return Ok(());
         };
+
         if self.terms.is_external && self.busy.is_none() {
             self.busy = Some(self.shared.get::<Messaging>().drain.calling());
         }
@@ -355,6 +376,7 @@ impl Dispatcher<'_> {
             after: None,
             progress: Progress::default(),
         };
+
         match selected.round {
             Some((round, first, ahead)) => self.start_round(attempt, round, first, ahead).await?,
             None if self.terms.is_external => {
@@ -385,12 +407,15 @@ impl Dispatcher<'_> {
         let work = self.work;
         let state = self.state;
         let prepare = |attempt| work.attempt(attempt, state);
+
         if round.ahead.is_empty() {
             let attempt = prepare(Attempt { progress, ..first });
             self.rounds
                 .spawn(attempt.map(move |outcome| Step::only(round, id, outcome)));
             return Ok(());
         }
+
+        // Each message names its predecessor, so the receiver can decline one that arrives early.
         let mut after = id;
         let mut bytes = first.queued.len();
         let mut attempts = Attempts::new();
@@ -414,6 +439,8 @@ impl Dispatcher<'_> {
                 ..first.clone()
             }));
         }
+
+        // The round must not wait for the outcomes of messages that did not fit.
         round.ahead.truncate(attempts.len() - 1);
         self.rounds.spawn(Step::next(round, id, attempts));
         Ok(())
@@ -437,7 +464,9 @@ impl Dispatcher<'_> {
                 self.rounds.spawn(Step::next(step.round, id, rest));
                 return Ok(());
             };
-            (step.id, step.attempted, step.rest) = (id, known, Some(rest));
+            step.id = id;
+            step.attempted = known;
+            step.rest = Some(rest);
         }
     }
 

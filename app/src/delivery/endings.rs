@@ -64,12 +64,16 @@ pub(super) async fn may_fire(
         // A moved attempt has stopped by then, and a function that blocks its thread may never stop.
         let _ = timeout(MOVED_LEASE, stopped(&attempt.holds, queue, function, timer)).await;
     }
+
     // An unreadable queue is reported, and must not keep its activities from timing out.
     if timer.stage != ActivityStage::Running
         || (queue.catch_up().await.is_err() && !timer.is_cleanup())
     {
         return Ok(true);
     }
+
+    // The total timeout is due. A report replaces the timer if the timeout is extended, if the
+    // outcome must include the last error, or if the entity has been deleted.
     let (started_ms, error) = queue.with(|queue, _| match queue.id_of_key(timer.key) {
         Some(id) => (queue.records.queued_ms(id), queue.returned_error(id)),
         None => (None, None),
@@ -82,6 +86,7 @@ pub(super) async fn may_fire(
         None if error.is_some() || timer.is_cleanup() => timed_out(error),
         None => return Ok(true),
     };
+
     let origin = Origin::Report {
         timer: timer.to_string(),
     };
@@ -106,6 +111,8 @@ async fn stopped(
                 .await,
         );
     }
+
+    // An attempt on an earlier owner is visible only through its handover.
     let mut moved = holds.read(|holds| {
         let handovers = holds
             .stored
@@ -114,6 +121,7 @@ async fn stopped(
             .filter(|handover| *handover.outbox == *name);
         handovers.map(|handover| handover.id).collect::<Vec<_>>()
     });
+
     // The ID of a record that has ended is unknown, so this waits for all such records.
     if !moved.is_empty() && queue.catch_up().await.is_ok() {
         queue.with(|pending, _| {
@@ -122,6 +130,7 @@ async fn stopped(
             })
         });
     }
+
     holds
         .until(|holds| !moved.iter().any(|&id| holds.awaits_call(&name, id)))
         .await;

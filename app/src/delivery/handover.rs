@@ -33,6 +33,7 @@ pub(super) async fn outcome(
     let outcome = loop {
         let known = holds.read(|state| state.handover(outbox, id).cloned())?;
         let wait = known.remaining(now_ms(), shared.get::<Messaging>().started.elapsed());
+
         // The lease of an activity does not depend on the wall clock.
         let lease = || {
             let run = activity.filter(|_| known.outcome.is_none());
@@ -42,17 +43,22 @@ pub(super) async fn outcome(
             })
         };
         let wait = wait.max(lease());
+
+        // The lease is read again after the wait, because it may have been renewed in the meantime.
         let changed = holds.until(|state| state.handover(outbox, id) != Some(&known));
-        if (wait.is_zero() || timeout(wait, changed).await.is_err()) && lease().is_zero() {
+        let has_elapsed = wait.is_zero() || timeout(wait, changed).await.is_err();
+        if has_elapsed && lease().is_zero() {
             break known.outcome.clone();
         }
     };
+
     // A failover of the database may have lost the outcome that the entity has acknowledged. The next
     // attempt reads the activity's timer, and ends without a call if that is gone.
     let outcome = match outcome {
         Some(Attempted::Delivered) if activity.is_some() => Some(Attempted::NotStarted),
         outcome => outcome,
     };
+
     // The dispatcher removes the handover of a delivered record after its `done` event.
     if outcome != Some(Attempted::Delivered) {
         holds.change(|state| state.remove_handover(outbox, id));
@@ -75,6 +81,7 @@ pub(super) async fn finish(
     if own.is_empty() {
         return;
     }
+
     // An earlier release repeats the calls at once, and continues with the next ones. A call that
     // kept running here could then arrive out of order.
     let empty: Report = (outbox.clone(), Vec::new());
@@ -87,12 +94,14 @@ pub(super) async fn finish(
         );
         return;
     }
+
+    // Attempts that have ended together share one report.
     while let Some(first) = attempts.join_next().await {
         let others = std::iter::from_fn(|| attempts.try_join_next());
         let ended = std::iter::once(first).chain(others).flatten();
         let report: Report = (
             outbox.clone(),
-            ended.filter(|attempt| own.contains(&attempt.0)).collect(),
+            ended.filter(|(id, _)| own.contains(id)).collect(),
         );
         if !report.1.is_empty()
             && let Err(error) = shared.notify_range(range, REPORT, &report).await
@@ -111,18 +120,21 @@ pub(super) fn serve(wiring: &mut Wiring) {
         wiring,
         REPORT,
         |shared, state, (outbox, ended): Report| async move {
+            // An empty report only checks whether this release supports handovers.
             if ended.is_empty() {
                 return Ok(());
             }
+
             let queue = state.added_queue(shared.get(), &outbox.as_str().into());
             for (id, _) in ended
                 .iter()
-                .filter(|attempt| attempt.1 == Attempted::Cancelled)
+                .filter(|(_, outcome)| *outcome == Attempted::Cancelled)
             {
                 if state.holds.read(|holds| holds.awaits_call(&outbox, *id)) {
                     queue.with(|queue, _| queue.note_interruption(*id));
                 }
             }
+
             state.holds.change(|holds| {
                 for (id, outcome) in ended {
                     if holds.handover(&outbox, id).is_some() {

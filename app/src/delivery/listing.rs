@@ -60,6 +60,8 @@ impl RangeState {
                 .collect()
         });
         let mut listing = self.list(&self.timers, ids, has_content).await?;
+
+        // Timers on disk all count towards the total, but only the earliest ones are read.
         rows.sort_by_key(|row| row.place.due_ms);
         let kind = QueueKind::Timers;
         let mut listed = Vec::new();
@@ -74,6 +76,7 @@ impl RangeState {
                 });
             }
         }
+
         listing.add(Listing {
             total: rows.len(),
             listed,
@@ -119,6 +122,9 @@ impl RangeState {
             listing.add(self.list(&outbox, ids, has_content).await?);
             outboxes.push(outbox.with(|queue, _| (queue.kind, queue.name.clone())));
         }
+
+        // Stuck messages are read individually, so they are listed even if the scan below times
+        // out.
         let stuck: Vec<u64> = self
             .messages
             .with(|queue, _| queue.stuck().take(STUCK_MAX).map(|stuck| stuck.0).collect());
@@ -133,9 +139,11 @@ impl RangeState {
                 listed,
             });
         }
+
         let mut ids = self.messages_from(entity).await?;
         ids.retain(|id| !stuck.contains(id));
         listing.add(self.list(&self.messages, ids, has_content).await?);
+
         for (kind, queue) in outboxes {
             listing.add(
                 self.dead_letters_of(kind, &queue, &name, has_content)
@@ -165,6 +173,7 @@ impl RangeState {
                     events => events?,
                 };
                 let Some(events) = events else { break 'start };
+
                 for event in events.iter().filter(|event| event.name == QUEUED) {
                     let unreadable = |cause| messages.unreadable(event.sequence, &cause);
                     let record = envelope(event.payload).map_err(unreadable)?;
@@ -174,6 +183,8 @@ impl RangeState {
                 }
             }
         }
+
+        // The journal also contains messages that have been delivered.
         messages.with(|queue, _| ids.retain(|&id| queue.records.contains(id)));
         Ok(ids.into_iter().collect())
     }
@@ -190,6 +201,7 @@ impl RangeState {
         };
         let mut found = self.find_dead(queue, &is_wanted).await?;
         found.retain(|_, is_wanted| *is_wanted);
+
         let journal = self.dead_journal(queue);
         let total = found.len();
         let mut listed = Vec::new();
@@ -279,18 +291,22 @@ impl RangeState {
         let Some(queued) = payload(queue, id).await? else {
             return Ok(None);
         };
+
         let (kind, name, sender) =
             queue.with(|queue, _| (queue.kind, queue.name.clone(), queue.sender(id)));
         let listed = envelope(&queued)
             .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
         let mut listed = listed.map_err(Failure::boxed)?;
+
         if kind == QueueKind::Activity
             && let Some(saved) = self.progress(&queued).await?
         {
             let bulk = BulkProgress::decode(BulkProgress::NAME, 1, &saved.value);
-            (listed.progress_at, listed.counts) =
-                (saved.at_ms, bulk.ok().map(|bulk| bulk.to_string()));
+            listed.progress_at = saved.at_ms;
+            listed.counts = bulk.ok().map(|bulk| bulk.to_string());
         }
+
+        // The record may have ended during the reads above, so the queue is checked again.
         let is_paused = self
             .holds
             .read(|holds| holds.stored.paused.contains(&*name));

@@ -1,10 +1,10 @@
 //! The metrics and the health check. They cover the ranges of this node.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use tokio::time::Instant;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{HealthProblem, MetricFamily};
@@ -39,7 +39,7 @@ pub(super) fn register(shared: &Shared, messaging: &Arc<Messaging>, functions: A
 }
 
 /// Returns the names of the queues, including outboxes that this release does not have.
-pub(crate) fn queue_names(messaging: &Messaging) -> SortedSet<String> {
+pub(crate) fn queue_names(messaging: &Messaging) -> BTreeSet<String> {
     let fixed = [QueueKind::Messages, QueueKind::Timers].map(|kind| kind.queue(""));
     let known = fixed.iter().chain(messaging.declared.queues.keys());
     known
@@ -51,7 +51,7 @@ pub(crate) fn queue_names(messaging: &Messaging) -> SortedSet<String> {
 /// Describes the holds of all ranges.
 #[derive(Default)]
 struct Held {
-    paused: SortedSet<String>,
+    paused: BTreeSet<String>,
     quarantined: Vec<String>,
     waiting: Vec<String>,
 }
@@ -81,8 +81,8 @@ fn timers_on_disk(messaging: &Messaging) -> usize {
         .sum()
 }
 
-fn totals(messaging: &Messaging) -> SortedMap<String, Totals> {
-    let mut queues = SortedMap::<String, Totals>::new();
+fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
+    let mut queues = BTreeMap::<String, Totals>::new();
     for queue in messaging.served().flat_map(|state| state.queues()) {
         queue.with(|queue, _| {
             let name = &*queue.name;
@@ -90,6 +90,7 @@ fn totals(messaging: &Messaging) -> SortedMap<String, Totals> {
                 queues.insert(name.into(), Totals::default());
             }
             let totals = queues.get_mut(name).expect("it was inserted");
+
             totals.pending += queue.records.len();
             totals.stuck += queue.stuck_count();
             totals.dead += queue.dead_letters;
@@ -101,6 +102,8 @@ fn totals(messaging: &Messaging) -> SortedMap<String, Totals> {
             }
         });
     }
+
+    // The scheduler of timers counts only those in memory.
     if let Some(timers) = queues.get_mut(&*QueueKind::Timers.queue("")) {
         for state in messaging.served() {
             let unreadable = state.disk_timers.unreadable();
@@ -131,10 +134,13 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
             "Dead letters that wait for an operator.",
         ),
     ];
+
     let of_activities = functions.metrics(app);
     let of_schedules = messaging.declared.schedules.metrics(app);
     let app = ("app", app.to_owned().into());
     let now_ms = now_ms();
+
+    // The values are in the order of `families`.
     for (queue, totals) in totals(messaging) {
         let age_ms = totals
             .oldest_ms
@@ -145,6 +151,7 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
             family.push([Clone::clone(&app), ("queue", queue.clone().into())], value);
         }
     }
+
     families.extend(of_activities.into_iter().chain(of_schedules));
     let held = held(messaging);
     let backlog = &messaging.backlog;
@@ -183,6 +190,7 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
         ),
     ];
     families.extend(gauges.map(|(family, count)| family.sample([app.clone()], count as f64)));
+
     let refused = MetricFamily::counter(
         "app_backlog_refusals_total",
         "Commands that were refused because they send to a full backlog.",
@@ -193,100 +201,141 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
     families
 }
 
+/// The health problems of one app.
+struct Problems<'a> {
+    app: &'a str,
+    found: Vec<HealthProblem>,
+}
+
 fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
-    let mut problems = Vec::new();
-    // `listed` is the part whose action `list` shows the affected work.
-    let mut add = |part: &str, reason: &str, detail: &str, listed: Option<&str>| {
+    let mut problems = Problems {
+        app,
+        found: Vec::new(),
+    };
+    problems.check_queues(messaging);
+    problems.check_schedules(messaging);
+    problems.check_holds(messaging);
+    problems.check_backlog(messaging);
+    problems.check_tables(messaging);
+    problems.found
+}
+
+impl Problems<'_> {
+    /// Adds a problem. `listed` is the part whose action `list` shows the affected work.
+    fn add(&mut self, part: &str, reason: &str, detail: &str, listed: Option<&str>) {
+        let app = self.app;
         let problem = HealthProblem::degraded(format!("app/{app}/{part}"), reason.to_owned());
         let problem = problem.with_detail(detail);
-        problems.push(match listed {
+        self.found.push(match listed {
             Some(listed) => problem.with_action(format!("app/{app}/{listed}"), "list"),
             None => problem,
         });
-    };
-    for (queue, totals) in totals(messaging) {
-        let stuck = totals.stuck;
-        let dead = totals.dead;
-        if let Some(example) = totals.example {
-            let detail = format!("{example}; use the actions list, retry and discard");
-            let reason = format!("deliveries that keep failing: {stuck}");
-            add(&queue, &reason, &detail, Some(&queue));
+    }
+
+    fn check_queues(&mut self, messaging: &Messaging) {
+        for (queue, totals) in totals(messaging) {
+            let stuck = totals.stuck;
+            let dead = totals.dead;
+            if let Some(example) = totals.example {
+                let detail = format!("{example}; use the actions list, retry and discard");
+                let reason = format!("deliveries that keep failing: {stuck}");
+                self.add(&queue, &reason, &detail, Some(&queue));
+            }
+            if dead > 0 {
+                let detail = "use the actions list, retry and discard";
+                let reason = format!("dead letters: {dead}");
+                self.add(&queue, &reason, detail, Some(&queue));
+            }
         }
-        if dead > 0 {
-            let detail = "use the actions list, retry and discard";
-            let reason = format!("dead letters: {dead}");
-            add(&queue, &reason, detail, Some(&queue));
+    }
+
+    fn check_schedules(&mut self, messaging: &Messaging) {
+        let app = self.app;
+        let overlapping = messaging
+            .served()
+            .flat_map(|state| state.overlaps(|overlaps| overlaps.clone()));
+        let overlapping: Vec<_> = overlapping
+            .filter(|overlap| overlap.1 >= OVERLAPS_REPORTED)
+            .collect();
+
+        if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|overlap| overlap.1)
+            && let Some(activity) = ActivityTimer::parse(timer)
+        {
+            let name = activity.name;
+            let queue = activity.queue();
+            let detail = format!(
+                "{name:?} of {entity:?} has skipped {count} runs, because its activity has not \
+                 ended; use the action list on app/{app}/{queue}"
+            );
+            self.add(
+                "schedules",
+                &format!("schedules that skip their runs: {}", overlapping.len()),
+                &detail,
+                Some(&queue),
+            );
         }
     }
-    let overlapping = messaging
-        .served()
-        .flat_map(|state| state.overlaps(|overlaps| overlaps.clone()));
-    let overlapping: Vec<_> = overlapping
-        .filter(|overlap| overlap.1 >= OVERLAPS_REPORTED)
-        .collect();
-    if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|overlap| overlap.1)
-        && let Some(activity) = ActivityTimer::parse(timer)
-    {
-        let name = activity.name;
-        let queue = activity.queue();
-        let detail = format!(
-            "{name:?} of {entity:?} has skipped {count} runs, because its activity has not ended; \
-             use the action list on app/{app}/{queue}"
-        );
-        add(
-            "schedules",
-            &format!("schedules that skip their runs: {}", overlapping.len()),
-            &detail,
-            Some(&queue),
-        );
+
+    fn check_holds(&mut self, messaging: &Messaging) {
+        let held = held(messaging);
+        if let Some(first) = held.paused.first() {
+            let detail = format!("{first:?}; use the actions list and resume");
+            let reason = format!("paused by an operator: {}", held.paused.len());
+            self.add("deliveries", &reason, &detail, Some("deliveries"));
+        }
+
+        if let Some(first) = held.quarantined.first() {
+            let detail = format!("{first}; deploy a fix, and use the actions list and release");
+            let reason = format!(
+                "work that keeps killing its process: {}",
+                held.quarantined.len()
+            );
+            self.add("quarantine", &reason, &detail, Some("quarantine"));
+        }
+
+        if let Some(first) = held.waiting.first() {
+            let reason = format!("suspects of a crash that wait: {}", held.waiting.len());
+            self.add("quarantine", &reason, first, None);
+        }
     }
-    let held = held(messaging);
-    if let Some(first) = held.paused.first() {
-        let detail = format!("{first:?}; use the actions list and resume");
-        let reason = format!("paused by an operator: {}", held.paused.len());
-        add("deliveries", &reason, &detail, Some("deliveries"));
+
+    fn check_backlog(&mut self, messaging: &Messaging) {
+        for (id, count, entity) in messaging.backlog.runaways() {
+            let detail = format!(
+                "{count} are pending, for example at {entity:?}; to end the loop, discard \
+                 loop:{id:08x}"
+            );
+            self.add("messages", "messages keep multiplying", &detail, None);
+        }
+
+        if let Some(receiver) = messaging.backlog.last_refused(Instant::now().into_std()) {
+            let detail = format!(
+                "for example to {receiver:?}; repair the slow receiver, or raise backlog_max"
+            );
+            self.add(
+                "backlog",
+                "commands that send to a full backlog are refused",
+                &detail,
+                None,
+            );
+        }
     }
-    if let Some(first) = held.quarantined.first() {
-        let detail = format!("{first}; deploy a fix, and use the actions list and release");
-        let reason = format!(
-            "work that keeps killing its process: {}",
-            held.quarantined.len()
-        );
-        add("quarantine", &reason, &detail, Some("quarantine"));
+
+    fn check_tables(&mut self, messaging: &Messaging) {
+        let mut states = messaging.served();
+        let failed = states.find_map(|state| state.problems.locked().values().next().cloned());
+        if let Some(error) = failed {
+            self.add("messaging", "a journal cannot be processed", &error, None);
+        }
+
+        if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max {
+            let detail = "raise idempotency_keys_max, or lower idempotency_retention";
+            self.add(
+                "idempotency",
+                "calls with new keys are refused",
+                detail,
+                None,
+            );
+        }
     }
-    if let Some(first) = held.waiting.first() {
-        let reason = format!("suspects of a crash that wait: {}", held.waiting.len());
-        add("quarantine", &reason, first, None);
-    }
-    for (id, count, entity) in messaging.backlog.runaways() {
-        let detail = format!(
-            "{count} are pending, for example at {entity:?}; to end the loop, discard loop:{id:08x}"
-        );
-        add("messages", "messages keep multiplying", &detail, None);
-    }
-    if let Some(receiver) = messaging.backlog.last_refused(Instant::now().into_std()) {
-        let detail =
-            format!("for example to {receiver:?}; repair the slow receiver, or raise backlog_max");
-        add(
-            "backlog",
-            "commands that send to a full backlog are refused",
-            &detail,
-            None,
-        );
-    }
-    let mut states = messaging.served();
-    let failed = states.find_map(|state| state.problems.locked().values().next().cloned());
-    if let Some(error) = failed {
-        add("messaging", "a journal cannot be processed", &error, None);
-    }
-    if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max {
-        let detail = "raise idempotency_keys_max, or lower idempotency_retention";
-        add(
-            "idempotency",
-            "calls with new keys are refused",
-            detail,
-            None,
-        );
-    }
-    problems
 }

@@ -18,8 +18,10 @@ use crate::node::Shared;
 use crate::protocol::{NO_REPLY, Origin, declared_name};
 use crate::tables::{Declared, Messaging, Schedules, stored_timer};
 
-/// The first pause after an error, and the time between checks.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(60));
+/// The first pause after an error.
+const RETRY_PAUSE_MIN: Duration = Duration::from_millis(100);
+/// The time between checks, which is also the longest pause after an error.
+const CHECK_EVERY: Duration = Duration::from_secs(60);
 /// This many failures take longer than a failover.
 const UNLOGGED_MAX: u32 = 8;
 
@@ -29,14 +31,14 @@ impl Declared {
         loop {
             let Err(error) = self.check(timer, shared, store).await else {
                 failures = 0;
-                sleep(PAUSE.1).await;
+                sleep(CHECK_EVERY).await;
                 continue;
             };
             failures += 1;
             if failures > UNLOGGED_MAX {
                 tracing::warn!(target: "treewarden::app", schedule = declared_name(timer), %error, "failed to set a schedule; retrying");
             }
-            sleep(grown(PAUSE.0, PAUSE.1, 2.0, failures)).await;
+            sleep(grown(RETRY_PAUSE_MIN, CHECK_EVERY, 2.0, failures)).await;
         }
     }
 

@@ -20,8 +20,10 @@ use crate::node::Shared;
 use crate::protocol::{SLOTS, SlotOperation, hash};
 use crate::tables::{Holds, Messaging, State, serve_range};
 
-/// How long the owner keeps a slot without a renewal, and how long its holder uses it.
-const LEASE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(28));
+/// How long the owner keeps a slot without a renewal.
+const OWNER_LEASE: Duration = Duration::from_secs(30);
+/// How long the holder uses a slot without a renewal. It stops before the owner frees the slot.
+const HOLDER_LEASE: Duration = Duration::from_secs(28);
 const RENEW_EVERY: Duration = Duration::from_secs(3);
 /// How long a request waits for a free slot.
 const WAIT: Duration = Duration::from_secs(2);
@@ -79,7 +81,7 @@ impl Holder {
             .shared
             .call_range_within(home, SLOTS, &request, REQUEST_TIMEOUT)
             .await?;
-        Ok(is_held.then_some(sent + LEASE.1))
+        Ok(is_held.then_some(sent + HOLDER_LEASE))
     }
 
     async fn hold(
@@ -96,6 +98,7 @@ impl Holder {
             }
         };
         drop(turn);
+
         let _busy = self.shared.get::<Messaging>().drain.calling();
         match taken {
             Ok(until) => {
@@ -109,7 +112,8 @@ impl Holder {
             // The slot may have been granted nevertheless.
             Err(error) => drop(grant.send(Err(error))),
         }
-        // Otherwise the lease expires.
+
+        // If the release fails, the lease expires instead.
         drop(self.ask(SlotOperation::Release).await);
     }
 
@@ -139,7 +143,7 @@ impl State {
     fn expire_slots(&mut self, opened: Instant, now: Instant) {
         let slots = &mut self.stored.slots;
         let renewed = &mut self.slots_renewed;
-        slots.retain(|token, _| now < *renewed.get(token).unwrap_or(&opened) + LEASE.0);
+        slots.retain(|token, _| now < *renewed.get(token).unwrap_or(&opened) + OWNER_LEASE);
         renewed.retain(|token, _| slots.contains_key(token));
     }
 }
@@ -154,6 +158,7 @@ async fn operate(
     if let SlotOperation::Take(limit) = operation {
         let _ = timeout(WAIT, holds.until(|holds| holds.slots_of(&queue) < limit)).await;
     }
+
     let is_held = holds.change(|state| {
         let now = Instant::now();
         match operation {
@@ -170,10 +175,13 @@ async fn operate(
         state.slots_renewed.extend(is_held.then_some((token, now)));
         is_held
     });
-    if matches!(
+
+    // Renewals need no write, because the next owner counts inherited slots as just renewed.
+    let must_save = matches!(
         (operation, is_held),
         (SlotOperation::Take(_), true) | (SlotOperation::Release, _)
-    ) {
+    );
+    if must_save {
         holds.save().await?;
     }
     Ok(is_held)

@@ -24,8 +24,9 @@ use crate::node::Shared;
 use crate::protocol::QueueKind;
 use crate::tables::{Followed, Messaging, RangeState, Table, damage, maintenance};
 
-/// The first and the longest pause before work restarts whose journal cannot be read or written.
-const RESTART: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(2));
+/// The first pause before work restarts whose journal cannot be read or written.
+const RESTART_PAUSE_MIN: Duration = Duration::from_millis(100);
+const RESTART_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// How long restarted work must run until its problem counts as solved.
 const RECOVERED_AFTER: Duration = Duration::from_secs(10);
 
@@ -45,6 +46,8 @@ async fn supervise<'a, T: Table>(
             () = departure.started() => return Ok(()),
             () = followed.until_used() => {}
         }
+
+        // The timeout does not cancel the work. It marks the point at which the work has recovered.
         let mut working = work();
         let ended = match Box::pin(timeout(RECOVERED_AFTER, &mut working)).await {
             Ok(ended) => ended,
@@ -55,15 +58,17 @@ async fn supervise<'a, T: Table>(
             }
         };
         drop(working);
+
         let Err(error) = ended else {
             return Ok(());
         };
         if state.store.has_failed() || departure.has_started() {
             return Err(error);
         }
+
         state.report(journal, &error);
         failures += 1;
-        let pause = grown(RESTART.0, RESTART.1, 2.0, failures);
+        let pause = grown(RESTART_PAUSE_MIN, RESTART_PAUSE_MAX, 2.0, failures);
         let _ = Box::pin(timeout(pause, departure.started())).await;
         followed.wake();
     }
@@ -84,12 +89,14 @@ impl Worker {
         let state = &*self.0;
         let shared = &shared;
         let departure = &departure;
+
         // This stores what an aborting node has reported. A dispatcher retries and reports an
         // error.
         match state.holds.load().await {
             Ok(()) => drop(Box::pin(state.holds.save()).await),
             Err(_) => state.messages.wake(),
         }
+
         let outboxes = state.added_queues();
         let dispatch = |queue| {
             supervise(state, Arc::as_ref(queue), departure, move || {
@@ -109,6 +116,8 @@ impl Worker {
                 .map(|result| result.map(drop))
                 .boxed()
         };
+
+        // On departure, the outboxes must finish their handover. The other work is dropped at once.
         let outboxes: Vec<_> = outboxes.iter().map(dispatch).collect();
         let others = async {
             let others = try_join5(
@@ -134,14 +143,8 @@ impl Drop for Worker {
     }
 }
 
-/// Serves the ranges of one store, until the store fails or its range leaves.
-pub(super) async fn serve(
-    shared: Arc<Shared>,
-    ranges: Ranges,
-    store: Store,
-    departure: Departure,
-) -> Result<(), Failure> {
-    let messaging = shared.get::<Messaging>();
+/// Returns the names of the outboxes and activity queues that are declared or stored.
+fn added_queue_names(messaging: &Messaging, store: &Store) -> Vec<Arc<str>> {
     let mut outboxes: Vec<Arc<str>> = messaging.declared.queues.keys().cloned().collect();
     // Messages in an outbox that this version does not have are reported as stuck.
     for journal in store.resident_journals(Range::JOURNAL_PREFIX) {
@@ -152,6 +155,19 @@ pub(super) async fn serve(
             outboxes.push(name.into());
         }
     }
+    outboxes
+}
+
+/// Serves the ranges of one store, until the store fails or its range leaves.
+pub(super) async fn serve(
+    shared: Arc<Shared>,
+    ranges: Ranges,
+    store: Store,
+    departure: Departure,
+) -> Result<(), Failure> {
+    let messaging = shared.get::<Messaging>();
+    let outboxes = added_queue_names(messaging, &store);
+
     let worker = |range| {
         let state = messaging.range(range, &store);
         for name in &outboxes {
@@ -169,6 +185,7 @@ pub(super) async fn serve(
         }
         Worker::new(state).run(shared.clone(), departure.clone())
     };
+
     let work = async {
         if let Ranges::One(range) = ranges {
             return worker(range).await;

@@ -17,8 +17,10 @@ use crate::base::{Formats, Ranges, add_check};
 /// The number of stores that a process converts at a time.
 const CONCURRENCY: usize = 2;
 
-/// The first and the longest pause before an interrupted conversion continues.
-const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+/// The first pause before an interrupted conversion continues.
+const BACKOFF_MIN: Duration = Duration::from_secs(1);
+/// The longest pause before an interrupted conversion continues.
+const BACKOFF_MAX: Duration = Duration::from_secs(30);
 
 struct Conversions {
     formats: Formats,
@@ -69,7 +71,7 @@ impl Conversions {
             _reported = Some(self.report(&error));
             match error {
                 ConvertError::Interrupted(_) => {
-                    sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await
+                    sleep(grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures)).await
                 }
                 ConvertError::Rejected(_) => break,
             }

@@ -19,8 +19,10 @@ const RANGES: &str = "ranges/";
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 const START_PAUSE: Duration = Duration::from_millis(500);
 
-/// After this many bytes of changes, a single process or a range deletes its replaced rows.
-const SEGMENT_BYTES: (u64, u64) = (2 << 20, 128 << 10);
+/// After this many bytes of changes, a single process deletes its replaced rows.
+const SINGLE_SEGMENT_BYTES: u64 = 2 << 20;
+/// After this many bytes of changes, a range deletes its replaced rows.
+const RANGE_SEGMENT_BYTES: u64 = 128 << 10;
 
 /// Returns the name of a range's store, in PostgreSQL and in volumes.
 pub(super) fn store_name(range: u16) -> String {
@@ -58,7 +60,7 @@ impl Database {
         self.storage(
             String::new(),
             self.formats.starts_upgraded(),
-            SEGMENT_BYTES.0,
+            SINGLE_SEGMENT_BYTES,
         )
     }
 
@@ -66,7 +68,7 @@ impl Database {
         self.storage(
             store_name(range),
             self.formats.is_upgraded(),
-            SEGMENT_BYTES.1,
+            RANGE_SEGMENT_BYTES,
         )
     }
 
@@ -116,6 +118,7 @@ impl Database {
         if mode == Mode::ClusterOnPostgres {
             self.until_available().await?;
         }
+
         let names = self.store_names().await?;
         if mode == Mode::Postgres && names.is_empty() && fs::exists(&dir.record_file()) {
             return Err(AppError::OtherData(format!(
@@ -125,21 +128,23 @@ impl Database {
                 dir.record_file().display()
             )));
         }
-        let found = names.iter().filter_map(|name| match &**name {
+
+        // The store of a single process has the empty name.
+        let mut stored_modes = names.iter().filter_map(|name| match &**name {
             "" => Some(Mode::Postgres),
             name => name.starts_with(RANGES).then_some(Mode::ClusterOnPostgres),
         });
-        match found.into_iter().find(|found| *found != mode) {
-            Some(found) => Err(AppError::OtherData(format!(
+        if let Some(found) = stored_modes.find(|found| *found != mode) {
+            return Err(AppError::OtherData(format!(
                 "the PostgreSQL schema {} {}",
                 self.schema,
                 mode.conflict_with(found)
-            ))),
-            None => self
-                .service
-                .conflict()
-                .await?
-                .map_or(Ok(()), |refusal| Err(AppError::OtherData(refusal))),
+            )));
+        }
+
+        match self.service.conflict().await? {
+            Some(refusal) => Err(AppError::OtherData(refusal)),
+            None => Ok(()),
         }
     }
 }

@@ -29,8 +29,10 @@ use crate::base::data_dir::{self, DataDir, Mode};
 use crate::base::{AppConfig, AppError, Formats, Ranges, backups, range_count};
 use crate::node::{StoreOf, disk};
 
-/// The first and the longest pause before failed work restarts.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// The first pause before failed work restarts.
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+/// The longest pause before failed work restarts.
+const BACKOFF_MAX: Duration = Duration::from_secs(10);
 /// The longest pause during a storage outage, which bounds the delay after its end.
 const OUTAGE_PAUSE: Duration = Duration::from_secs(1);
 /// How often an unused store is checked for a failure.
@@ -72,6 +74,7 @@ impl Single {
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
         }
+
         let database_monitor = database
             .as_ref()
             .map(|database| DatabaseMonitor::register(system, &config.name, database, false));
@@ -89,20 +92,8 @@ impl Single {
             is_taken_over: AtomicBool::new(false),
             problem: Mutex::default(),
         });
-        let weak = Arc::downgrade(&store);
-        let component = format!("app/{}", config.name);
-        system.health().add(move || {
-            let store = weak.upgrade()?;
-            if store.is_restoring.load(Ordering::Relaxed) {
-                let reason = "the store is being restored from a backup";
-                return Some(vec![HealthProblem::not_ready(&*component, reason)]);
-            }
-            let problem = store.problem.locked().clone();
-            let problem = problem.map(|problem| {
-                HealthProblem::not_ready(&*component, "the store has failed").with_detail(problem)
-            });
-            Some(problem.into_iter().collect())
-        });
+        store.add_health_check(system);
+
         Ok(Self {
             store,
             database_monitor,
@@ -174,6 +165,25 @@ impl Drop for Withdraw<'_> {
 }
 
 impl SingleStore {
+    /// Reports the process as not ready while the store is being restored or has failed.
+    fn add_health_check(self: &Arc<Self>, system: &System) {
+        let weak = Arc::downgrade(self);
+        let component = format!("app/{}", self.name);
+        system.health().add(move || {
+            let store = weak.upgrade()?;
+            if store.is_restoring.load(Ordering::Relaxed) {
+                let reason = "the store is being restored from a backup";
+                return Some(vec![HealthProblem::not_ready(&*component, reason)]);
+            }
+
+            let problem = store.problem.locked().clone();
+            let problem = problem.map(|problem| {
+                HealthProblem::not_ready(&*component, "the store has failed").with_detail(problem)
+            });
+            Some(problem.into_iter().collect())
+        });
+    }
+
     /// The failure is not marked as permanent, because a supervisor would then leave the app stopped
     /// in a running process. Instead, every restart fails, and the failure escalates.
     fn taken_over(&self) -> Failure {
@@ -227,6 +237,7 @@ impl SingleStore {
             self.dir.record().await?;
             return Ok(store);
         };
+
         let opened = match options.clone().open(database.single()).await {
             // An opening fails if the previous process switches the store to rows at that moment.
             Err(OpenError::Storage(error)) if error.kind != StorageErrorKind::Fenced => {
@@ -240,6 +251,7 @@ impl SingleStore {
             }
             opened => opened?,
         };
+
         // The record only guards against a later start without the URL. The file system of a
         // process on PostgreSQL may be read-only.
         if let Err(error) = self.dir.record().await {
@@ -290,6 +302,8 @@ impl SingleStore {
         if self.is_taken_over.load(Ordering::Relaxed) {
             return Err(self.taken_over());
         }
+
+        // Opening creates a missing store, so its existence is checked first.
         let _withdraw = Withdraw(&self);
         let is_new = !self.exists().await?;
         let mut store = self.open().await?;
@@ -301,9 +315,11 @@ impl SingleStore {
                 Err(error) => return Err(Failure::permanent(error)),
             },
         }
+
         let is_new = is_new || self.is_restoring.load(Ordering::Relaxed);
         self.formats.read(&store, is_new).await?;
         self.is_restoring.store(false, Ordering::Relaxed);
+
         loop {
             store.register_metrics(cx.system(), "app");
             *self.problem.locked() = None;
@@ -317,6 +333,8 @@ impl SingleStore {
                 () = self.until_failed(&store) => {}
                 () = store.revoked() => {}
             }
+
+            // The failed store is withdrawn first, so that callers wait for its successor.
             self.open.send_replace(None);
             let cause = match store.revocation().cloned() {
                 Some(error) if error.kind == StorageErrorKind::Fenced => {
@@ -328,6 +346,8 @@ impl SingleStore {
             *self.problem.locked() = cause.as_ref().map(AppendError::to_string);
             // The store has logged its failure, which is also the result of closing it.
             drop(store.close().await);
+
+            // Reopening a fenced store would take it back from the process that now owns it.
             if let Some(AppendError::Fenced(_)) = cause {
                 return Err(self.taken_over());
             }
@@ -350,7 +370,7 @@ impl SingleStore {
         let mut failures = 0;
         loop {
             failures += 1;
-            sleep(grown(BACKOFF.0, OUTAGE_PAUSE, 2.0, failures)).await;
+            sleep(grown(BACKOFF_MIN, OUTAGE_PAUSE, 2.0, failures)).await;
             let opening = async {
                 let store = self.open().await?;
                 // The failed write may have been that of the level, or a database may have lost it.
@@ -392,7 +412,9 @@ impl SingleStore {
                 },
                 _ = open.changed() => continue,
             };
-            failures = if begun.elapsed() > BACKOFF.1 {
+
+            // Work that has run for a while starts again with the shortest pause.
+            failures = if begun.elapsed() > BACKOFF_MAX {
                 1
             } else {
                 failures + 1
@@ -401,12 +423,15 @@ impl SingleStore {
                 target: "treewarden::app",
                 what, %error, "background work has failed; restarting it"
             );
+
+            // A reopened store ends the pause early, because it may have removed the cause.
             let longest = if error.chain().any(Store::is_outage) {
                 OUTAGE_PAUSE
             } else {
-                BACKOFF.1
+                BACKOFF_MAX
             };
-            let _ = timeout(grown(BACKOFF.0, longest, 2.0, failures), open.changed()).await;
+            let pause = grown(BACKOFF_MIN, longest, 2.0, failures);
+            let _ = timeout(pause, open.changed()).await;
         }
     }
 }

@@ -5,7 +5,6 @@
 use std::any::{Any, TypeId};
 use std::sync::Arc;
 
-use treewarden_base::sort;
 use treewarden_runtime::System;
 use treewarden_supervisor::Child;
 
@@ -79,7 +78,7 @@ impl Wiring {
         let mut children = self.children;
         let calls = deployment.add(self.services.into_kind(deployment.store_of()));
         let calls = calls.expect("no other entity type has a $ in its name");
-        sort::by_key(&mut children, |(order, _)| *order);
+        children.sort_by_key(|(order, _)| *order);
         match &mut deployment {
             // The background work of its store stops before the drain, too.
             Deployment::Single(single) => {

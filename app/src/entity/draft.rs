@@ -116,7 +116,8 @@ impl Draft {
         if self.rolls_back {
             self.effects.clear();
             self.broadcasts.clear();
-            (self.deletes, self.rejection) = (false, None);
+            self.deletes = false;
+            self.rejection = None;
         }
         let reply = self.reply.take().transpose().unwrap_or_else(|error| {
             self.reject(format_args!("failed to encode the reply: {error}"));

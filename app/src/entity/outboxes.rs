@@ -1,10 +1,10 @@
 //! The outboxes of an app: [`App::outbox`](crate::App::outbox).
 
 use std::any::{TypeId, type_name};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use treewarden_base::sorted::SortedMap;
 
 use treewarden_persistence::actor::Stored;
 use treewarden_persistence::outbox::plumbing::{Outcome, Rules, attempt, rules_of};
@@ -56,8 +56,8 @@ pub(crate) struct Registered {
 /// The outboxes by their names, which have the form `outbox/NAME`.
 #[derive(Default)]
 pub(crate) struct Outboxes {
-    by_name: SortedMap<Arc<str>, Registered>,
-    names: SortedMap<TypeId, Arc<str>>,
+    by_name: BTreeMap<Arc<str>, Registered>,
+    names: BTreeMap<TypeId, Arc<str>>,
 }
 
 impl Outboxes {

@@ -103,22 +103,24 @@ fn backward<'a>(
 ) -> BoxFuture<'a, Encoded> {
     Box::pin(async move {
         check_limit(limit)?;
+
+        // The page is counted back from the end of the journal, which only the owner knows.
         let journal = format!("{entity_type}/{key}").into();
         let is_state = false;
         let request = (Source { journal, is_state }, Start::End);
         let head = shared
             .query_range::<Page>(Range::of(&key.into()), READ, &request)
             .await;
-        let head = head.and_then(|head| {
-            head.end.map_or(Ok(head.position), |end| {
-                Err(SubscriptionError::from(end).into())
-            })
+        let head = head.and_then(|head| match head.end {
+            Some(end) => Err(SubscriptionError::from(end).into()),
+            None => Ok(head.position),
         });
         let last = head
             .map_err(|error| unavailable("read a history", &error))?
             .sequence;
         let end = before.unwrap_or(u64::MAX).min(last + 1);
         let start = end.saturating_sub(limit as u64).max(1);
+
         let mut events = VecDeque::new();
         let mut bytes = 0;
         let mut has_older = false;
@@ -133,12 +135,14 @@ fn backward<'a>(
                 while bytes > PAGE_BYTES
                     && let Some(StoredEvent { payload, .. }) = events.pop_front()
                 {
-                    (bytes, has_older) = (bytes - payload.len(), true);
+                    bytes -= payload.len();
+                    has_older = true;
                 }
                 events.push_back(event);
             }
             next = page.next;
         }
+
         let next = events
             .front()
             .filter(|_| has_older)

@@ -80,6 +80,8 @@ impl Guard {
         if !self.has_started && request.is_pipelined() {
             return refuse(request, Refusal::declined());
         }
+
+        // A deletion needs no state, so it is accepted even if the recovery is held.
         if !self.has_started
             && let Err(held) = Box::pin(self.recover(&mut actor)).await?
         {
@@ -96,6 +98,9 @@ impl Guard {
                 .change(|holds| holds.release(&Subject::recovery(&self.entity)));
             Box::pin(self.range.holds.save()).await?;
         }
+
+        // Without the holds, a pause or a quarantine is unknown. A delivery can wait, because its
+        // sender repeats it, but calls stay available.
         let holds = &self.range.holds;
         if let Err(error) = holds.load().await {
             return if is_delivery {
@@ -110,6 +115,7 @@ impl Guard {
         {
             return refuse(request, Refusal::paused());
         }
+
         let entity = self.entity.clone();
         let command = request.command.clone();
         let subject = move || Subject::command(&entity, &command);
@@ -129,6 +135,8 @@ impl Guard {
                 Err(held) => return refuse(request, refusal(&held, is_delivery)),
             }
         }
+
+        // If the actor fails, the trial is dropped without clearing the suspect.
         watched(holds, subject, actor.handle(request)).await?;
         trial.unwrap_or_default().survived();
         Ok(())

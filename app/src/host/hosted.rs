@@ -87,6 +87,8 @@ async fn dispatch<E: DurableEntity>(
         encoded: encoded.clone(),
         source: Source::of(origin),
     };
+
+    // The block ends the handler's borrows of `cx` and `trace`.
     let mut trace = None;
     {
         let handler = pin!(async {
@@ -101,6 +103,7 @@ async fn dispatch<E: DurableEntity>(
         });
         Running::start(&entity.shared, command, handler)?.await?;
     }
+
     if cx.draft.rolls_back {
         cx.events.clear();
     }
@@ -132,8 +135,13 @@ impl<E: DurableEntity> Hosted<E> {
         let steps = &mut self.incarnation;
         let command = &request.command;
         let caller = split_activity(&request.headers);
-        let headers = caller.as_ref().map_or(&request.headers, |caller| &caller.1);
+        let headers = caller
+            .as_ref()
+            .map_or(&request.headers, |(_, headers)| headers);
         let mut origin = read_origin(E::NAME, headers)?;
+
+        // Deduplication comes first: a request that has taken effect must get its stored reply,
+        // even if a later check would now refuse it.
         if let Some(origin) = &origin {
             let admitting = steps.admit(
                 entity,
@@ -155,9 +163,13 @@ impl<E: DurableEntity> Hosted<E> {
             let checking = steps.check_caller(entity, &|| store_of(effects), activity);
             checking.await?;
         }
+
+        // A message that completes a request is replaced by the command that awaits the outcome.
         let concluding = steps.conclude(entity, &|| store_of(effects), command, &mut origin);
         let concluded = OptionFuture::from(concluding).await.transpose()?.flatten();
         let to_run = concluded.as_ref().map_or(command, |ended| &ended.command);
+
+        // A message that needs no handler still has its origin recorded, like any other.
         let bypassing = steps.bypass(entity, &|| store_of(effects), to_run, &mut asker);
         if let Some(effect) = OptionFuture::from(bypassing).await.transpose()?.flatten() {
             let handled = Handled {
@@ -172,11 +184,13 @@ impl<E: DurableEntity> Hosted<E> {
             write(recording.await?, effects);
             return Ok(NO_REPLY);
         }
+
         if entity.key.is_none() && *command != DELETE {
             return Err(invalid_key(entity).into());
         }
         steps.check_failure(&request)?;
         let (decoded, names) = decode::<E>(to_run, origin.as_ref())?;
+
         let mut cx = Context::new(self.identity.clone());
         cx.draft.is_answered = asker.is_some();
         steps.prepare(entity, &mut cx.draft, origin.as_ref(), to_run);
@@ -194,18 +208,23 @@ impl<E: DurableEntity> Hosted<E> {
             Ok(trace) => trace,
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };
+
         let writes =
             origin.as_ref().is_some_and(Origin::is_always_recorded) || !cx.events.is_empty();
         let reply = match steps.finish(entity, &mut cx.draft, writes) {
             Ok(reply) => reply,
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };
+
         if let Some(Concluded { timer, .. }) = concluded {
             // It precedes the handler's effects, so that `cancel_activity` no longer finds it.
             cx.draft.effects.insert(0, Effect::Timer(timer, None));
         }
         let answer = asker.map(|asker| asker.answer(&reply, cx.draft.rolls_back).into());
         cx.draft.effects.extend(answer);
+
+        // The origin, the effects and the events share one transaction, so a repeated request finds
+        // all of them or none.
         if (writes && origin.is_some()) || !cx.draft.effects.is_empty() {
             let handled = Handled {
                 command,
@@ -296,11 +315,14 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
             headers,
             has_joined,
         };
+
         let response = match self.respond(request, state, effects).await {
             Ok(reply) => Ok(reply),
             Err(Abort::Refuse(refusal)) => Err(refusal),
             Err(Abort::StoreFailed) => return Err(Failure::msg("the store has failed")),
         };
+
+        // The failure ends this incarnation, so the response cannot wait in `effects`.
         let failure = self.incarnation.failure.as_deref();
         if failure.is_some_and(LastFailure::is_outdated) {
             reply.send(response);
@@ -308,6 +330,7 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
                 "the entity is unreadable; its recovery is repeated",
             ));
         }
+
         // Even a repeated reply waits until the entity's earlier writes are durable.
         effects.reply(reply, response);
         Ok(())

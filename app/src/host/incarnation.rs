@@ -175,17 +175,21 @@ impl Incarnation {
         if let Some(answer) = Answer::of_command(command) {
             return Some(Box::pin(async { Ok(Some(Effect::TakeAnswer(answer))) }));
         }
-        asker
-            .as_ref()
-            .filter(|asker| matches!(asker.part, Part::Bulk(_)))?;
-        let known = self.exists;
+
+        if !matches!(asker.as_ref()?.part, Part::Bulk(_)) {
+            return None;
+        }
+
+        // The entity may have been deleted, or have left the index range, since it was selected.
+        let exists = self.exists;
         let journal = store().journal(entity.address());
         Some(Box::pin(async move {
             let last = journal
                 .load()
                 .await
                 .map_err(|error| Refusal::overload(error.to_string()))?;
-            let mut is_selected = known.unwrap_or(last > 0);
+            let mut is_selected = exists.unwrap_or(last > 0);
+
             let within = asker.as_mut().and_then(|asker| asker.within.take());
             if let Some(range) = within.filter(|_| is_selected) {
                 let checks = entity.shared().get::<IndexChecks>();
@@ -195,6 +199,7 @@ impl Incarnation {
                     Refusal::overload(format!("failed to check the selection: {error:#}"))
                 })?;
             }
+
             let skipped = asker.take_if(|_| !is_selected);
             let result = Answered::Skipped;
             Ok(skipped.map(|to| Answer { to: *to, result }.into()))

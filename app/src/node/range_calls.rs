@@ -21,10 +21,15 @@ use crate::base::backups::STORES;
 use crate::base::{Range, deadline};
 use crate::protocol::{RangeCall, RangeError, RangeErrorKind};
 
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+/// The first pause between the attempts to notify an owner.
+const BACKOFF_FIRST: Duration = Duration::from_millis(50);
+/// The longest pause between the attempts to notify an owner.
+const BACKOFF_MAX: Duration = Duration::from_secs(2);
 const QUERY_PAUSE: Duration = Duration::from_millis(200);
-/// The timeout of one attempt to notify an owner, and of all attempts.
-const NOTIFY_TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
+/// The timeout of one attempt to notify an owner.
+const NOTIFY_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The timeout of all attempts to notify an owner.
+const NOTIFY_TOTAL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the store of a shard that this process owns with this fencing token.
 pub(crate) type StoreOf =
@@ -221,15 +226,16 @@ impl Shared {
             let started = Instant::now();
             let mut failures = 0;
             loop {
-                let calling = self.call_encoded(range, service, request.clone(), NOTIFY_TIMEOUT.0);
+                let calling =
+                    self.call_encoded(range, service, request.clone(), NOTIFY_ATTEMPT_TIMEOUT);
                 match calling.await {
                     Err(error)
                         if !RangeErrorKind::UnknownService.matches(&error)
-                            && started.elapsed() < NOTIFY_TIMEOUT.1 => {}
+                            && started.elapsed() < NOTIFY_TOTAL_TIMEOUT => {}
                     result => return result,
                 }
                 failures += 1;
-                sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+                sleep(grown(BACKOFF_FIRST, BACKOFF_MAX, 2.0, failures)).await;
             }
         })
     }

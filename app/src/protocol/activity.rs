@@ -211,7 +211,8 @@ impl Timer {
             self.command = [&self.command[..start], outcome, &self.command[end..]]
                 .concat()
                 .into();
-            (awaited.outcome.1, awaited.progress) = (start + outcome.len(), None);
+            awaited.outcome.1 = start + outcome.len();
+            awaited.progress = None;
         }
         self
     }

@@ -105,21 +105,25 @@ fn with_plain_weekdays(expression: &str) -> Option<String> {
         "FRIDAY",
         "SATURDAY",
     ];
+
     let (others, days) = expression.trim_end().rsplit_once(char::is_whitespace)?;
     let days = DAYS.iter().fold(days.to_ascii_uppercase(), |days, name| {
         days.replace(name, &name[..3])
     });
+
     let number = |day: &str| {
         DAYS.iter()
             .position(|name| name[..3] == *day)
             .or(day.parse().ok().filter(|number| *number <= 7))
     };
+
+    // For example, `FRI-MON` becomes `FRI,SAT,SUN,MON`. A part that does not wrap gives `None`.
     let unwrapped = |part: &str| {
         let (range, step) = part.split_once('/').unwrap_or((part, "1"));
         let (first, last) = range.split_once('-')?;
         let (first, last) = number(first)
             .zip(number(last))
-            .filter(|span| span.0 > span.1)?;
+            .filter(|(first, last)| first > last)?;
         let days = (first..=last + 7).step_by(step.parse().ok().filter(|step| *step > 0)?);
         Some(
             days.map(|day| &DAYS[day % 7][..3])
@@ -127,6 +131,7 @@ fn with_plain_weekdays(expression: &str) -> Option<String> {
                 .join(","),
         )
     };
+
     let parts = days
         .split(',')
         .map(|part| unwrapped(part).unwrap_or_else(|| part.into()));

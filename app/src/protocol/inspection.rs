@@ -1,7 +1,6 @@
 //! What the owner of a range reports to an operator. The dashboard gets these fields as JSON.
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sort;
 use treewarden_entities::admin::payload_json;
 
 use super::Trace;
@@ -69,7 +68,7 @@ impl Listing {
     pub(crate) fn add(&mut self, other: Self) {
         self.total += other.total;
         self.listed.extend(other.listed);
-        sort::by_key(&mut self.listed, |listed| (listed.stage, listed.at));
+        self.listed.sort_by_key(|listed| (listed.stage, listed.at));
         self.listed.truncate(LISTED_MAX);
     }
 }

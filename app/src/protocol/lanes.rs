@@ -10,7 +10,6 @@ use std::fmt;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sorted::SortedMap;
 
 use super::{Record, TimerSet};
 use crate::base::{DELAY_MAX, Now};
@@ -27,7 +26,7 @@ pub(crate) const MOVED_MAX: usize = 256;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Lanes {
-    lanes: SortedMap<u8, Lane>,
+    lanes: BTreeMap<u8, Lane>,
     /// The rows that have failed to return, by ID.
     #[serde(skip)]
     pub(crate) unreadable: BTreeMap<u64, Unreadable>,
@@ -194,22 +193,26 @@ impl Lanes {
             lead_ms: 0,
             idle_until: None,
         };
+
         let fits = |lane: &Lane| {
             lane.is_absolute == own.is_absolute
                 && lane.unix_ms(now).abs_diff(own.unix_ms(now)) <= DRIFT_MAX_MS
                 && lane.wait(due_ms, now) > DISTANT / 2
         };
-        let lanes_max = LANES_MAX
-            / if own.unix_ms(now) == now.unix_ms {
-                1
-            } else {
-                2
-            };
+
+        // Half of the lanes are reserved for timers that agree with the current wall clock.
+        let agrees_with_clock = own.unix_ms(now) == now.unix_ms;
+        let lanes_max = if agrees_with_clock {
+            LANES_MAX
+        } else {
+            LANES_MAX / 2
+        };
         let number = match self.lanes.iter().find(|(_, lane)| fits(lane)) {
             _ if !fits(&own) => return None,
             Some((&number, _)) => number,
             None => (0..lanes_max as u8).find(|lane| !self.lanes.contains_key(lane))?,
         };
+
         let lane = self.lanes.entry(number).or_insert(own);
         lane.count += 1;
         lane.first_ms = lane.first_ms.min(due_ms);
@@ -249,7 +252,8 @@ impl Lanes {
         };
         let idle = next_ms.map_or(pause, |due_ms| lane.wait(due_ms, now).min(pause));
         lane.idle_until = unreadable_ms.map(|_| now.instant + idle);
-        (lane.first_ms, lane.count) = (first_ms, lane.count.max(1));
+        lane.first_ms = first_ms;
+        lane.count = lane.count.max(1);
     }
 }
 

@@ -1,16 +1,16 @@
 //! What identical replicas store in their table, as JSON. New fields must be optional.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sorted::SortedSet;
 
 /// What a replica publishes about itself.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
     pub(crate) address: SocketAddr,
     /// The replicas with a row that it does not reach.
-    pub(crate) unreached: SortedSet<String>,
+    pub(crate) unreached: BTreeSet<String>,
     /// It is `None` for a replica of release 0.1.4.
     #[serde(default)]
     pub(crate) standing: Option<Standing>,

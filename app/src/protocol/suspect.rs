@@ -18,7 +18,8 @@ const KEPT_MS: u64 = 7 * 24 * 3600 * 1000;
 const RECOVERY: &str = "recovery";
 
 /// The text around the number of events in the name of a batch.
-const BATCH: (&str, &str) = ("batch of ", " events");
+const BATCH_PREFIX: &str = "batch of ";
+const BATCH_SUFFIX: &str = " events";
 
 /// Identifies a piece of work in every process and release.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -50,14 +51,14 @@ impl Subject {
 
     /// Returns the work of a read model's batch with this many events.
     pub(crate) fn batch(events: usize) -> String {
-        format!("{}{events}{}", BATCH.0, BATCH.1)
+        format!("{BATCH_PREFIX}{events}{BATCH_SUFFIX}")
     }
 
     /// Returns the number of events, if this is a [batch](Self::batch).
     pub(crate) fn batch_events(&self) -> Option<usize> {
         self.work
-            .strip_prefix(BATCH.0)?
-            .strip_suffix(BATCH.1)?
+            .strip_prefix(BATCH_PREFIX)?
+            .strip_suffix(BATCH_SUFFIX)?
             .parse()
             .ok()
     }
@@ -156,7 +157,8 @@ impl Suspect {
     }
 
     pub(crate) fn release(&mut self, now_ms: u64) {
-        (self.is_released, self.at_ms) = (true, now_ms);
+        self.is_released = true;
+        self.at_ms = now_ms;
     }
 
     pub(crate) fn has_expired(&self, now_ms: u64) -> bool {

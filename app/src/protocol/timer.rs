@@ -54,6 +54,7 @@ impl Timer {
         // The clock is rounded down, and a timer must not fire early.
         let is_due = self.delay.is_zero() && self.period.is_none();
         let delay_ms = millis(self.delay) + u64::from(!is_due);
+
         let schedule = self.cron.map(|cron| Recurring {
             cron: *cron,
             set_ms: now_ms,
@@ -73,6 +74,7 @@ impl Timer {
             // A round time and a sequence number can be the same in two apps.
             cause: self.cause.or_else(|| self.at_ms.map(|_| CauseId::random())),
         };
+
         let due_ms = self.at_ms.unwrap_or(now_ms + delay_ms);
         let compact = is_compact.then(|| set.compact(due_ms)).flatten();
         compact.unwrap_or_else(|| set.queued("", due_ms))

@@ -3,6 +3,7 @@
 //! A token is created after its write is durable. A read model that catches up with those ranges at
 //! any later time therefore has the write, whichever node, release or store then has them.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::fmt;
 use std::str::FromStr;
@@ -11,7 +12,6 @@ use axum::extract::{FromRequestParts, Query};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, IntoResponseParts, Response, ResponseParts};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use treewarden_base::sorted::SortedSet;
 
 use crate::base::{RANGES, Range, ReadModelError};
 
@@ -30,7 +30,7 @@ const FORMAT: &str = "w1";
 ///
 /// [`Call::with_token`]: crate::Call::with_token
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct WriteToken(pub(crate) SortedSet<Range>);
+pub struct WriteToken(pub(crate) BTreeSet<Range>);
 
 impl WriteToken {
     pub(crate) fn of(key: &String) -> Self {
@@ -54,7 +54,7 @@ impl FromStr for WriteToken {
     type Err = ReadModelError;
 
     fn from_str(text: &str) -> Result<Self, ReadModelError> {
-        let mut ranges = SortedSet::new();
+        let mut ranges = BTreeSet::new();
         for token in text
             .split(',')
             .map(str::trim)

@@ -46,11 +46,13 @@ impl Scheduler {
         let now = now.instant;
         let planned = self.check_clock_at.filter(|at| *at > now);
         self.check_clock_at = follows_clock.then(|| planned.unwrap_or(now + CHECK_CLOCK_EVERY));
+
         while let Some(begin) = self.begin_fairly(now, random) {
             let id = begin.id;
             if !self.policy.admit(&mut self.pending, id, now) {
                 continue;
             }
+
             self.note_attempt(id, now);
             if self.continue_wait(id, now) {
                 continue;
@@ -59,6 +61,7 @@ impl Scheduler {
                 self.park(id, now);
                 return Next::Parked;
             }
+
             return Next::Attempt(Selected {
                 begin,
                 failures: self.failures(id),
@@ -128,7 +131,8 @@ impl Scheduler {
             is_waiting: false,
             blocked: None,
         });
-        (tried.is_in_flight, tried.is_parked) = (true, false);
+        tried.is_in_flight = true;
+        tried.is_parked = false;
     }
 
     /// Starts the round of a record that has just begun, if its queue has rounds.

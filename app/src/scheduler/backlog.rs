@@ -108,6 +108,17 @@ pub(crate) fn sender_id(sender: &str) -> u32 {
     hash(sender, "")
 }
 
+/// The limit that one account places on a new message.
+struct Limit<'a> {
+    balance: Option<&'a Balance>,
+    /// The account is full at this multiple of the remaining capacity.
+    multiple: usize,
+    /// Above this count, a full account also blocks commands that are themselves messages.
+    blocks_above: usize,
+    /// Whether the sending command is itself part of the account.
+    is_own: bool,
+}
+
 impl Backlog {
     pub(crate) fn new(capacity: usize) -> Self {
         Self {
@@ -120,9 +131,12 @@ impl Backlog {
     pub(crate) fn admit(&self, sending: Sending<'_>, now: Instant) -> Result<(), u8> {
         let mut counts = self.counts.locked();
         let left = self.capacity.saturating_sub(counts.total);
+
+        // No account can be full while less than half of the capacity is used.
         if counts.total < left {
             return Ok(());
         }
+
         let Sending {
             sender,
             receiver,
@@ -132,40 +146,47 @@ impl Backlog {
         let get = |account| counts.accounts.get(&account);
         let least = self.capacity / SIGNIFICANT;
         let is_own_flow = relays == Some(flow);
-        // Each row has an account, its multiple of the remaining capacity, the count above which it
-        // blocks messages too, and whether the command is itself part of it.
-        let accounts = [
-            (
-                counts.by_receiver.get(receiver),
-                1,
-                least,
-                sender == receiver,
-            ),
-            (
-                get(Account::BlockedSender(flow, sender_id(sender))),
-                1,
-                least,
-                false,
-            ),
-            (get(Account::BlockedFlow(flow)), 2, least, is_own_flow),
-            (
-                get(Account::Flow(flow)),
-                8,
-                self.capacity / 4 * 3,
-                is_own_flow,
-            ),
+        let limits = [
+            Limit {
+                balance: counts.by_receiver.get(receiver),
+                multiple: 1,
+                blocks_above: least,
+                is_own: sender == receiver,
+            },
+            Limit {
+                balance: get(Account::BlockedSender(flow, sender_id(sender))),
+                multiple: 1,
+                blocks_above: least,
+                is_own: false,
+            },
+            Limit {
+                balance: get(Account::BlockedFlow(flow)),
+                multiple: 2,
+                blocks_above: least,
+                is_own: is_own_flow,
+            },
+            Limit {
+                balance: get(Account::Flow(flow)),
+                multiple: 8,
+                blocks_above: self.capacity / 4 * 3,
+                is_own: is_own_flow,
+            },
         ];
-        let full = accounts
-            .into_iter()
-            .filter_map(|(balance, multiple, least, is_own)| {
-                let balance = balance.filter(|balance| balance.count / multiple >= left)?;
-                let distance = balance.distance(now) + 1;
-                let blocks = balance.count > least && !is_own && distance <= DISTANCE_MAX;
-                (relays.is_none() || blocks).then_some(distance)
-            });
+
+        // A message is never blocked by its own account, which could then not drain.
+        let full = limits.into_iter().filter_map(|limit| {
+            let balance = limit
+                .balance
+                .filter(|balance| balance.count / limit.multiple >= left)?;
+            let distance = balance.distance(now) + 1;
+            let blocks =
+                balance.count > limit.blocks_above && !limit.is_own && distance <= DISTANCE_MAX;
+            (relays.is_none() || blocks).then_some(distance)
+        });
         let Some(distance) = full.min().or((left == 0 && relays.is_none()).then_some(1)) else {
             return Ok(());
         };
+
         counts.refusals += 1;
         counts.last_refused = Some((receiver.into(), now));
         Err(distance)

@@ -14,9 +14,11 @@ const STUCK_AFTER: Duration = Duration::from_secs(30);
 const STUCK_LONG_ATTEMPTS: u32 = 3;
 /// After this time without progress, one failure less suffices, because the attempts may hang.
 const STUCK_LONG_AFTER: Duration = Duration::from_secs(600);
-/// After this many attempts, a receiver that is only unavailable is retried at a steady interval
-/// in this range of milliseconds, so that deliveries resume soon after an outage.
-const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
+/// After this many attempts, a receiver that is only unavailable is retried at a steady interval,
+/// so that deliveries resume soon after an outage.
+const STEADY_RETRY_AFTER: u32 = 5;
+/// The range from which that interval is drawn.
+const STEADY_RETRY_MS: std::ops::Range<u64> = 1500..3000;
 /// Only another release can run an unsupported activity, and that one starts without this delay.
 const UNSUPPORTED_RETRY: Duration = Duration::from_secs(3600);
 const ERROR_BYTES_MAX: usize = 512;
@@ -46,6 +48,12 @@ pub(crate) enum ToStore {
     },
 }
 
+/// The state of a record after a failed attempt.
+struct RecordedFailure {
+    after: AfterFailure,
+    has_become_stuck: bool,
+}
+
 impl Scheduler {
     /// Applies the outcome of an attempt. `sender` is the [ID](super::backlog::sender_id) of a
     /// blocked message's sender.
@@ -60,6 +68,7 @@ impl Scheduler {
         let terms = self.terms;
         let mut decision = Decision::default();
         self.shares.remove(id);
+
         match attempted {
             // The record may have been cancelled or discarded during the attempt.
             _ if !self.records.contains(id) => {}
@@ -74,6 +83,7 @@ impl Scheduler {
                 let done = ToStore::Done { may_wait: true };
                 decision.store = (!terms.is_ended_by_receiver).then_some(done);
             }
+
             Attempted::NotStarted => self.put_back(id, now),
             Attempted::Cancelled => {
                 self.put_back(id, now);
@@ -88,12 +98,16 @@ impl Scheduler {
                 self.put_back(id, now);
                 self.records.pause(now + wait.unwrap_or(BREAKER_PAUSE));
             }
+
             Attempted::Failed(cause @ Cause::Probe, _, wait) => {
                 self.put_back(id, now);
                 self.records.put_off(id, cause.failed(wait), now, random);
             }
             Attempted::Failed(cause, error, wait) => {
-                let (after, has_become_stuck) = self.failed(id, cause, &error, wait, now, random);
+                let RecordedFailure {
+                    after,
+                    has_become_stuck,
+                } = self.record_failure(id, cause, &error, wait, now, random);
                 if let Cause::Blocked(distance) = cause {
                     self.blocked(id, sender, distance, now);
                 }
@@ -108,9 +122,8 @@ impl Scheduler {
         decision
     }
 
-    /// Records a failed attempt of a record that has not ended. Also returns whether the record has
-    /// just become stuck.
-    fn failed(
+    /// Records a failed attempt of a record that has not ended.
+    fn record_failure(
         &mut self,
         id: u64,
         cause: Cause,
@@ -118,7 +131,7 @@ impl Scheduler {
         retry_after: Option<Duration>,
         now: Instant,
         random: u64,
-    ) -> (AfterFailure, bool) {
+    ) -> RecordedFailure {
         // A record that was held has not run, and must not use up its attempts.
         let is_held = matches!(
             cause,
@@ -128,6 +141,7 @@ impl Scheduler {
             cause,
             Cause::Certain | Cause::Quarantined | Cause::Looping | Cause::Unsupported
         );
+
         let terms = self.terms;
         let attempts = self.records.attempts(id);
         let after = if is_held {
@@ -138,6 +152,7 @@ impl Scheduler {
             self.records
                 .failed(id, cause.failed(retry_after), now, random)
         };
+
         let mut has_become_stuck = false;
         let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];
         // Requested delays use no attempts, but are reported if they do not end.
@@ -153,6 +168,9 @@ impl Scheduler {
                 Cause::Interrupted if terms.is_long => false,
                 _ => is_held || cause == Cause::Interrupted,
             };
+
+            // A failure that is certain to repeat is reported at once, and any other only if it
+            // lasts.
             let is_slow = now >= tried.since + STUCK_LONG_AFTER;
             let is_lasting = now >= tried.since + STUCK_AFTER
                 && (!terms.is_long
@@ -162,24 +180,33 @@ impl Scheduler {
                 has_become_stuck = tried.stuck.replace(error.into()).is_none();
                 self.pending.stuck += usize::from(has_become_stuck);
             }
+
             if terms.is_external && !is_held {
                 let stuck = tried.stuck.clone();
                 let retry = &mut self.change_retry(id).stored;
-                (retry.stuck, retry.error) = (stuck, terms.is_long.then(|| error.into()));
+                retry.stuck = stuck;
+                retry.error = terms.is_long.then(|| error.into());
                 retry.is_timeout = terms.is_long.then_some(cause == Cause::Interrupted);
             }
+
             if cause == Cause::Unsupported {
                 self.records.retry_at(id, now + UNSUPPORTED_RETRY);
-            } else if is_held || (attempts >= STEADY_RETRY.0 && !is_certain && !terms.is_external) {
+            } else if is_held
+                || (attempts >= STEADY_RETRY_AFTER && !is_certain && !terms.is_external)
+            {
                 self.retry_steadily(id, now, random);
             }
         }
+
         self.policy.release(&mut self.pending, id, now);
-        (after, has_become_stuck)
+        RecordedFailure {
+            after,
+            has_become_stuck,
+        }
     }
 
     fn retry_steadily(&mut self, id: u64, now: Instant, random: u64) {
-        let (_, interval) = STEADY_RETRY;
+        let interval = STEADY_RETRY_MS;
         let pause = interval.start + random % (interval.end - interval.start);
         self.records
             .retry_at(id, now + Duration::from_millis(pause));
@@ -204,7 +231,8 @@ impl Scheduler {
     /// Sets a record aside until [`resume`](Self::resume). A timer keeps the slot of its entity.
     pub(super) fn park(&mut self, id: u64, now: Instant) {
         if let Some(tried) = self.tried.get_mut(&id) {
-            (tried.is_in_flight, tried.is_parked) = (false, true);
+            tried.is_in_flight = false;
+            tried.is_parked = true;
         }
         self.records.schedule(id, now + DELAY_MAX);
     }
@@ -213,7 +241,8 @@ impl Scheduler {
     pub(crate) fn resume(&mut self, now: Instant) {
         let parked = self.tried.iter_mut().filter(|(_, tried)| tried.is_parked);
         let unpark = |(&id, tried): (&u64, &mut Tried)| {
-            (tried.is_parked, tried.since) = (false, now);
+            tried.is_parked = false;
+            tried.since = now;
             id
         };
         for id in parked.map(unpark).collect::<Vec<_>>() {

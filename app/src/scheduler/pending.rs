@@ -105,6 +105,7 @@ impl Pending {
         if !self.records.contains(id) {
             return;
         }
+
         if let Some(ended) = &mut self.ended {
             ended.insert(id);
         }
@@ -112,6 +113,7 @@ impl Pending {
             self.backlog.remove(account, tag);
         }
         policy.remove(self, id, now);
+
         if let Some(tried) = self.tried.remove(&id) {
             self.stuck -= usize::from(tried.stuck.is_some());
             self.finished += 1;
@@ -125,6 +127,8 @@ impl Pending {
             self.retries.remove(&id);
             self.recalled.remove(&id);
         }
+
+        // The record is removed last, because the steps above read its tag and its receiver.
         let receiver = self.receiver(id).cloned();
         self.records.done(id);
         if let Some(receiver) = receiver.filter(|receiver| !self.records.has_order(receiver)) {

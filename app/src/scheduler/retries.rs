@@ -76,8 +76,9 @@ impl Pending {
         self.records.tried(id, attempts);
         self.records.retry_at(id, due);
         let retry = self.change_retry(id);
-        (retry.due, retry.stored.excused, retry.stored.interruptions) =
-            (Some(due), attempts - failures, 0);
+        retry.due = Some(due);
+        retry.stored.excused = attempts - failures;
+        retry.stored.interruptions = 0;
         AfterFailure::Retry { attempts }
     }
 
@@ -166,7 +167,8 @@ impl Pending {
         let Some((due, tried)) = due.zip(self.tried.get_mut(&id)) else {
             return false;
         };
-        (tried.is_in_flight, tried.is_suspect) = (false, false);
+        tried.is_in_flight = false;
+        tried.is_suspect = false;
         self.shares.remove(id);
         self.records.retry_at(id, due);
         true

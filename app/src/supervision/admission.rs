@@ -65,7 +65,8 @@ impl Limiter {
         let (by_hash, all) = &mut self.recent;
         let own = &mut by_hash
             [BuildHasherDefault::<DefaultHasher>::new().hash_one(key) as usize % HASHES];
-        (*own, *all) = (*own + 1, *all + 1);
+        *own += 1;
+        *all += 1;
         match class {
             Criticality::Default if *own > *all / 8 + 8 => Criticality::Sheddable,
             class => class,
@@ -98,12 +99,16 @@ impl Admission {
         criticality: Option<Criticality>,
         deadline: Instant,
     ) -> Result<Option<Permit<'_>>, AskError> {
+        // Epochs are not measured while the node is idle, so the first arrival resumes them.
         if self.arrivals.fetch_add(1, Ordering::Relaxed) == 0 {
             self.arrived.notify_one();
         }
         if !self.is_limited() {
             return Ok(None);
         }
+
+        // If the limiter was removed in the meantime, `update` drops the waiter, which admits the
+        // request.
         let (waiter, admitted) = oneshot::channel();
         self.update(|limiter, shed| {
             let terms = Terms {
@@ -116,6 +121,7 @@ impl Admission {
                 .waiting
                 .push(Instant::now().into_std(), waiter, terms, shed);
         });
+
         match timeout_at(deadline, admitted).await {
             Ok(Ok(Some(epoch))) => Ok(Some(Permit(self, epoch))),
             Ok(Ok(None)) | Err(_) => Err(AskError::Shed),
@@ -161,20 +167,29 @@ impl Admission {
                 waiting: Backlog::new(Instant::now().into_std(), QUEUE_MAX),
             }));
         }
+
+        // The peak is halved instead of the limit, which may be far above the load. The limit grows
+        // only while requests reach it.
         let mut is_over = false;
         self.update(|limiter, _| {
             if is_saturated {
-                (limiter.limit, limiter.calm_epochs) = (LIMIT_MIN.max(limiter.peak / 2), 0);
+                limiter.limit = LIMIT_MIN.max(limiter.peak / 2);
+                limiter.calm_epochs = 0;
             } else if limiter.peak >= limiter.limit {
-                (limiter.limit, limiter.calm_epochs) = (limiter.limit + limiter.limit / 4 + 1, 0);
+                limiter.limit += limiter.limit / 4 + 1;
+                limiter.calm_epochs = 0;
             } else {
                 limiter.calm_epochs += 1;
             }
-            (limiter.epoch, limiter.in_progress, limiter.peak) = (limiter.epoch + 1, 0, 0);
+
+            limiter.epoch += 1;
+            limiter.in_progress = 0;
+            limiter.peak = 0;
             limiter.recent.0.iter_mut().for_each(|count| *count /= 2);
             limiter.recent.1 /= 2;
             is_over = limiter.calm_epochs >= CALM_EPOCHS;
         });
+
         if is_over {
             self.set(None);
         }

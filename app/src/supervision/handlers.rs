@@ -15,7 +15,6 @@ use bytes::Bytes;
 use dashmap::DashMap;
 use tokio::time::{Instant, Sleep, sleep_until};
 use tracing::Span;
-use treewarden_base::sort;
 use treewarden_runtime::plumbing::spans;
 use treewarden_runtime::{Failure, MessageContext, Panic};
 
@@ -120,7 +119,7 @@ impl Handlers {
                 found.push((entry.since, entry.command.clone(), value));
             }
         }
-        sort::by(&mut found, |a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
+        found.sort_by(|a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
         found
             .into_iter()
             .map(|handler| (handler.1, handler.2))
@@ -194,9 +193,12 @@ impl<'a> Running<'a> {
         if supervision.stopping.is_closed() {
             return Err(stopping::refusal());
         }
+
         let entity_type = &supervision.types[name];
         let since = Instant::now();
         let (span, traced) = span(name, &command);
+
+        // An entity runs one handler at a time, so its address identifies the entry.
         let handlers = &entity_type.handlers;
         let id = Arc::as_ptr(&command.entity).addr();
         let entry = Entry {
@@ -208,6 +210,8 @@ impl<'a> Running<'a> {
         };
         handlers.running.insert(id, entry);
         supervision.note_activity();
+
+        // A timeout too long to represent means no deadline.
         let deadline = handlers
             .timeout
             .and_then(|timeout| since.checked_add(timeout));
@@ -274,6 +278,7 @@ impl<'a> Running<'a> {
         let elapsed = entry.since.elapsed();
         let entity = format!("{name}/{}", command.key());
         self.span.record("otel.status_code", "ERROR");
+
         let reason = match ended {
             Err(reason) => reason,
             Ok(error) => {
@@ -288,12 +293,14 @@ impl<'a> Running<'a> {
                 return Refusal::failed(format!("the handler has failed: {error}"));
             }
         };
+
         handlers.cancelled[reason as usize].fetch_add(1, Ordering::Relaxed);
         tracing::warn!(
             target: "treewarden::app",
             entity, %command, ?elapsed, reason = CANCELLATIONS[reason as usize],
             "a handler was cancelled; nothing was changed"
         );
+
         let by = match reason {
             Cancellation::Operator => "an operator",
             Cancellation::Timeout => "handler_timeout",

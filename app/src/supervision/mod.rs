@@ -19,7 +19,6 @@ use std::time::Duration;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::internal::Protection;
 use treewarden_runtime::{HandlerBudget, System};
@@ -46,7 +45,7 @@ const UNREADABLE_MAX: usize = 1000;
 /// The state of one process.
 #[derive(Default)]
 pub(crate) struct Supervision {
-    pub(crate) types: SortedMap<&'static str, EntityType>,
+    pub(crate) types: BTreeMap<&'static str, EntityType>,
     pub(crate) admission: Admission,
     pub(crate) call_ids: CallIds,
     pub(crate) stopping: Stopping,

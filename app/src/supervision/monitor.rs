@@ -17,8 +17,10 @@ use crate::deployment::{StartOrder, Wiring};
 use crate::node::Shared;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
-/// A handler counts as hung after the app's `call_timeout`, within these bounds.
-const HUNG_AFTER: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+/// A handler counts as hung after the app's `call_timeout`, but not before this time.
+const HUNG_AFTER_MIN: Duration = Duration::from_secs(1);
+/// A handler counts as hung after this time, even if the `call_timeout` is longer.
+const HUNG_AFTER_MAX: Duration = Duration::from_secs(30);
 /// The most hung handlers of one type that are named in its health, or logged by one check.
 const NAMED_MAX: usize = 10;
 
@@ -38,7 +40,7 @@ pub(super) fn install(wiring: &mut Wiring, supervision: &mut Supervision) {
 }
 
 pub(crate) fn hung_after(shared: &Shared) -> Duration {
-    shared.call_timeout.clamp(HUNG_AFTER.0, HUNG_AFTER.1)
+    shared.call_timeout.clamp(HUNG_AFTER_MIN, HUNG_AFTER_MAX)
 }
 
 async fn run(shared: Arc<Shared>) {
@@ -97,35 +99,35 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
     let Some(supervision) = shared.try_get::<Supervision>() else {
         return Vec::new();
     };
+
     let mut calls =
         MetricFamily::counter("app_calls_total", "Calls from this process, by outcome.");
     let mut cancelled = MetricFamily::counter(
         "app_handlers_cancelled_total",
         "Handlers that were cancelled, by reason.",
     );
-    let mut families = vec![
-        MetricFamily::counter("app_call_retries_total", "Further attempts of calls."),
-        MetricFamily::counter(
-            "app_call_retries_delayed_total",
-            "Attempts that were postponed because the retry budget was spent.",
-        ),
-        MetricFamily::counter(
-            "app_handlers_failed_total",
-            "Handlers that have failed or panicked.",
-        ),
-        MetricFamily::gauge(
-            "app_handlers_hung",
-            "Handlers that are running for too long.",
-        ),
-        MetricFamily::gauge(
-            "app_entities_unreadable",
-            "Entities whose stored data has recently failed to recover.",
-        ),
-        MetricFamily::gauge(
-            "app_transient_states",
-            "Active entities that have transient state.",
-        ),
-    ];
+    let mut retries = MetricFamily::counter("app_call_retries_total", "Further attempts of calls.");
+    let mut delayed = MetricFamily::counter(
+        "app_call_retries_delayed_total",
+        "Attempts that were postponed because the retry budget was spent.",
+    );
+    let mut failed = MetricFamily::counter(
+        "app_handlers_failed_total",
+        "Handlers that have failed or panicked.",
+    );
+    let mut hung = MetricFamily::gauge(
+        "app_handlers_hung",
+        "Handlers that are running for too long.",
+    );
+    let mut unreadable = MetricFamily::gauge(
+        "app_entities_unreadable",
+        "Entities whose stored data has recently failed to recover.",
+    );
+    let mut transients = MetricFamily::gauge(
+        "app_transient_states",
+        "Active entities that have transient state.",
+    );
+
     let app = || ("app", shared.name.clone().into());
     let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
     for (&name, entity_type) in &supervision.types {
@@ -139,18 +141,17 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
         {
             cancelled.push([app(), kind(), ("reason", reason.into())], read(count));
         }
-        let values = [
-            read(&entity_type.calls.retries),
-            read(&entity_type.calls.delayed_retries),
-            read(&entity_type.handlers.failed),
-            entity_type.handlers.running_for(hung_after(shared)).len() as f64,
-            entity_type.unreadable.locked().len() as f64,
-            entity_type.transients.get() as f64,
-        ];
-        for (family, value) in families.iter_mut().zip(values) {
-            family.push([app(), kind()], value);
-        }
+
+        let labels = || [app(), kind()];
+        retries.push(labels(), read(&entity_type.calls.retries));
+        delayed.push(labels(), read(&entity_type.calls.delayed_retries));
+        failed.push(labels(), read(&entity_type.handlers.failed));
+        let hung_count = entity_type.handlers.running_for(hung_after(shared)).len();
+        hung.push(labels(), hung_count as f64);
+        unreadable.push(labels(), entity_type.unreadable.locked().len() as f64);
+        transients.push(labels(), entity_type.transients.get() as f64);
     }
+
     let budget = MetricFamily::gauge(
         "app_entity_memory_budget_bytes",
         "The memory that active entities may use.",
@@ -159,27 +160,33 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
         "app_node_saturated",
         "1 while this node limits new requests because its runtime is saturated.",
     );
-    families.extend([
+    vec![
+        retries,
+        delayed,
+        failed,
+        hung,
+        unreadable,
+        transients,
         saturated.sample([app()], f64::from(supervision.admission.is_limited())),
         calls,
         cancelled,
         budget.sample([app()], supervision.memory_budget as f64),
-    ]);
-    families
+    ]
 }
 
 /// None of the problems makes the node unready, because other nodes would have them too.
 fn problems(shared: &Shared) -> Vec<HealthProblem> {
+    let Some(supervision) = shared.try_get::<Supervision>() else {
+        return Vec::new();
+    };
+
     let mut problems = Vec::new();
-    for (name, entity_type) in shared
-        .try_get::<Supervision>()
-        .iter()
-        .flat_map(|supervision| &supervision.types)
-    {
+    for (name, entity_type) in &supervision.types {
         let path = format!("entities/{name}");
         let problem = |reason: String, detail: String| {
             HealthProblem::degraded(&path, reason).with_detail(detail)
         };
+
         let hung = entity_type.handlers.running_for(hung_after(shared));
         if !hung.is_empty() {
             let named = hung.iter().take(NAMED_MAX).map(|(command, elapsed)| {
@@ -194,6 +201,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
             );
             problems.push(hung.with_action(&path, "cancel"));
         }
+
         let mut add = |reason: String, detail: String| problems.push(problem(reason, detail));
         let unreadable = entity_type.unreadable.locked();
         if let Some((_, (_, error))) = unreadable.first_key_value() {
@@ -202,6 +210,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
                 format!("{error}; deploy a version that can read the entity, or delete it"),
             );
         }
+
         if let Some(key) = entity_type.calls.abandoned() {
             add(
                 "callers give up on slow calls".into(),

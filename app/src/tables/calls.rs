@@ -23,8 +23,10 @@ use super::{Followed, Table, is_outage};
 use crate::base::Now;
 use crate::protocol::{CALLED, CALLS_EXPIRED, CallId, Refusal, take_sized, unknown_format};
 
-/// The bounds of the retention, which is the app's call timeout.
-const RETENTION: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
+/// The lower bound of the retention, which is the app's call timeout.
+const RETENTION_MIN: Duration = Duration::from_secs(30);
+/// The upper bound of the retention.
+const RETENTION_MAX: Duration = Duration::from_secs(120);
 /// A record expires early once this many others have followed it.
 const FOLLOWERS_MAX: u64 = 16_384;
 /// The most calls in one event. Each has an ID and the length of its reply.
@@ -146,6 +148,7 @@ impl Followed<RecentCalls> {
                 undecidable()
             }
         };
+
         // A call moves from its mark to the header, and from there to the journal.
         let marked = self.view(writer, |_, marks| {
             let marked = marks.filter(|mark| mark.0 == id).last();
@@ -156,6 +159,7 @@ impl Followed<RecentCalls> {
         if let Some(reply) = marked.or(gathered.flatten()) {
             return Ok(Some(reply));
         }
+
         let is_behind = || self.journal.last_sequence() > self.with(|_, read| read);
         if !*is_loaded || (may_have_moved && is_behind()) {
             Box::pin(self.catch_up()).await.map_err(refusal)?;
@@ -164,11 +168,11 @@ impl Followed<RecentCalls> {
         let Some(sequence) = self.with(|calls, _| calls.find(id))? else {
             return Ok(None);
         };
+
+        // The call has taken effect. If its reply is missing, `None` would let it run again.
         let reading = self.read(sequence, |event| {
-            Ok((
-                event.name == GATHERED,
-                Bytes::copy_from_slice(event.payload),
-            ))
+            let is_gathered = event.name == GATHERED;
+            Ok((is_gathered, Bytes::copy_from_slice(event.payload)))
         });
         let reply = match Box::pin(reading).await.map_err(refusal)? {
             Some((true, calls)) => find_gathered(&calls, id),
@@ -193,7 +197,7 @@ impl Followed<RecentCalls> {
 
     /// Deletes the records as they expire.
     pub(crate) async fn maintain(&self, call_timeout: Duration) -> Result<Infallible, Failure> {
-        let retention = call_timeout.clamp(RETENTION.0, RETENTION.1);
+        let retention = call_timeout.clamp(RETENTION_MIN, RETENTION_MAX);
         loop {
             match self.settle().await {
                 // No call is repeated until the damaged records have expired.
@@ -205,11 +209,15 @@ impl Followed<RecentCalls> {
                 }
                 settled => settled?,
             }
+
             let (known, last) = self.with(|calls, read| (calls.sequences.len(), read));
             if known == 0 && !self.has_gathered() {
                 self.woken().await;
                 continue;
             }
+
+            // The records up to `last` expire early if many calls follow them, which bounds the
+            // table's memory.
             let due = Instant::now() + retention;
             let mut left = FOLLOWERS_MAX;
             while Instant::now() < due && left > 0 {
@@ -219,6 +227,7 @@ impl Followed<RecentCalls> {
                 let followers = self.with(|calls, _| calls.sequences.len().saturating_sub(known));
                 left = FOLLOWERS_MAX.saturating_sub(followers as u64);
             }
+
             // The two writes share a commit.
             match try_join(self.expire(last), self.flush()).await {
                 // A later expiry includes these records.

@@ -17,8 +17,10 @@ use treewarden_persistence::Store;
 use crate::node::AnyEntity;
 use crate::protocol::broadcasts::{Cursor, Item, Publish, Publisher};
 
-/// The most bytes for one entity, and for all entities that have subscribers.
-const BYTES_MAX: (usize, usize) = (1 << 20, 64 << 20);
+/// The most bytes for one entity.
+const ENTITY_BYTES_MAX: usize = 1 << 20;
+/// The most bytes for all entities that have subscribers.
+const TOTAL_BYTES_MAX: usize = 64 << 20;
 /// The most bytes for all other entities. Their items serve a subscriber that follows a move.
 const UNWATCHED_BYTES_MAX: usize = 16 << 20;
 /// What an item costs beside its value.
@@ -114,7 +116,7 @@ impl Buffer {
             };
         self.end.next += 1;
         loop {
-            if self.bytes + bytes <= BYTES_MAX.0
+            if self.bytes + bytes <= ENTITY_BYTES_MAX
                 && let Ok(permit) = memory.clone().try_acquire_many_owned(bytes as u32)
             {
                 self.bytes += bytes;
@@ -168,7 +170,7 @@ impl Channels {
     pub(crate) fn new() -> Self {
         Self {
             buffers: Arc::default(),
-            memory: Arc::new(Semaphore::new(BYTES_MAX.1)),
+            memory: Arc::new(Semaphore::new(TOTAL_BYTES_MAX)),
             unwatched_memory: Arc::new(Semaphore::new(UNWATCHED_BYTES_MAX)),
         }
     }
@@ -196,9 +198,17 @@ impl Channels {
             });
             return buffer.clone();
         }
+
         let buffer = watch::Sender::new(Buffer::new(store));
         buffers.insert(entity.into(), buffer.clone());
         drop(buffers);
+
+        self.spawn_expiry(entity);
+        buffer
+    }
+
+    /// Starts the task that drops the old items of a buffer, and the buffer once it is unused.
+    fn spawn_expiry(&self, entity: &str) {
         let buffers = self.buffers.clone();
         let entity = entity.to_owned();
         task::spawn(async move {
@@ -208,12 +218,10 @@ impl Channels {
                 if buffers[&entity].borrow().used_at.elapsed() >= RETENTION {
                     return drop(buffers.remove(&entity));
                 }
+
                 buffers[&entity].send_if_modified(|buffer| {
-                    while buffer
-                        .items
-                        .front()
-                        .is_some_and(|kept| kept.at.elapsed() >= RETENTION)
-                    {
+                    let is_expired = |kept: &Kept| kept.at.elapsed() >= RETENTION;
+                    while buffer.items.front().is_some_and(is_expired) {
                         buffer.pop();
                     }
                     buffer.items.shrink_to_fit();
@@ -221,7 +229,6 @@ impl Channels {
                 });
             }
         });
-        buffer
     }
 
     pub(crate) fn publish(

@@ -88,9 +88,11 @@ pub(crate) async fn repair(
 ) -> Result<usize, Failure> {
     let journal = state.store.journal(state.range.journal(name));
     let outbox = outbox_of_dead_letters(name);
+    let queue_name = outbox.as_deref().unwrap_or(name);
     let mut queues = state.queues().into_iter();
-    let queue = queues
-        .find(|queue| queue.with(|pending, _| *pending.name == *outbox.as_deref().unwrap_or(name)));
+    let queue = queues.find(|queue| queue.with(|pending, _| *pending.name == *queue_name));
+
+    // The content of these journals exists nowhere else, so every repair loses data.
     let is_data = name == IDEMPOTENCY || outbox.is_some() || name.starts_with("timer/due/");
     if is_data && !may_lose {
         return Ok(0);
@@ -99,6 +101,7 @@ pub(crate) async fn repair(
     let Some(&last) = damaged.last() else {
         return Ok(0);
     };
+
     let put = |name, payload| journal.put(Expected::At(last), NewEvent::new(name, 1, payload));
     match (name, queue) {
         // New messages would get the IDs of old ones, which their receivers ignore.
@@ -140,6 +143,7 @@ pub(crate) async fn repair(
             )));
         }
     }
+
     state.problems.locked().remove(journal.name());
     tracing::warn!(
         target: "treewarden::app",
@@ -153,14 +157,24 @@ async fn compact(queue: &Queue, damaged: &[u64], may_lose: bool) -> Result<(), F
     let journal = &queue.journal;
     let last = damaged[damaged.len() - 1];
     queue.catch_up_past(if may_lose { last } else { 0 }).await?;
+
+    // A pending record is lost only if its event is damaged and it has no copy in memory.
     let lost = queue.with(|scheduler, _| {
-let records = &scheduler.records;
-        let is_lost = |id: &u64| matches!(records.find(*id), Some((at, None)) if damaged.binary_search(&at).is_ok());
-        records.ids().filter(is_lost).map(|id| numbers(&[id])).collect::<Vec<_>>()
+        let records = &scheduler.records;
+        let is_lost = |id: &u64| match records.find(*id) {
+            Some((at, None)) => damaged.binary_search(&at).is_ok(),
+            _ => false,
+        };
+        records
+            .ids()
+            .filter(is_lost)
+            .map(|id| numbers(&[id]))
+            .collect::<Vec<_>>()
     });
     if !lost.is_empty() && !may_lose {
         return Err(Failure::msg("a pending record is unreadable"));
     }
+
     if journal.is_lost() {
         return Ok(maintenance::delete_to(journal, last).await?);
     }
@@ -168,6 +182,8 @@ let records = &scheduler.records;
         append(journal, DONE, &lost).await?;
         queue.catch_up().await?;
     }
+
+    // The lost records have ended, so the dispatcher does not try to copy them.
     queue.with(|queue, _| queue.purge_to = queue.purge_to.max(last));
     queue.wake();
     let compacted = async {

@@ -322,7 +322,8 @@ pub(crate) fn is_outage(error: &Failure) -> bool {
 
 /// A write in progress. Dropping it abandons the write.
 pub(crate) trait Writing: Send {
-    fn is_durable(&mut self);
+    /// Records that the write has been committed.
+    fn mark_durable(&mut self);
 }
 
 struct Marked<T: Table> {
@@ -331,8 +332,9 @@ struct Marked<T: Table> {
 }
 
 impl<T: Table> Writing for Marked<T> {
-    fn is_durable(&mut self) {
-        let (Some(key), followed) = (self.key.take(), &self.followed) else {
+    fn mark_durable(&mut self) {
+        let followed = &self.followed;
+        let Some(key) = self.key.take() else {
             return;
         };
         let last = followed.journal.last_sequence();
@@ -422,7 +424,7 @@ mod tests {
             assert!((&mut worker).now_or_never().is_none());
             let mut mark = table.mark(0, ());
             append(&table.journal, &[]).await.unwrap();
-            mark.is_durable();
+            mark.mark_durable();
             drop(mark);
             worker.now_or_never().is_some()
         };

@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use tokio::sync::{Mutex, OnceCell, mpsc, watch};
 use tokio::time::Instant;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::{is_same_opening, now_ms};
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
@@ -28,9 +27,9 @@ pub(crate) struct State {
     /// When each slot was last renewed at this owner.
     pub(crate) slots_renewed: BTreeMap<u64, Instant>,
     /// The suspects that are running in this process, each with the channel of its trial.
-    pub(super) on_trial: SortedMap<Subject, mpsc::WeakSender<Evidence>>,
+    pub(super) on_trial: BTreeMap<Subject, mpsc::WeakSender<Evidence>>,
     /// The suspects that had to wait, with the time and the reason of their last refusal.
-    pub(crate) waiting: SortedMap<Subject, (Instant, String)>,
+    pub(crate) waiting: BTreeMap<Subject, (Instant, String)>,
 }
 
 impl State {
@@ -59,7 +58,7 @@ pub(crate) struct Holds {
 /// A trial or a request for a slot can outlive the other state of its range. A second copy of the
 /// holds would count that trial as a crash, and overwrite the changes of the first copy.
 #[derive(Default)]
-pub(crate) struct OpenHolds(std::sync::Mutex<SortedMap<Range, Vec<Weak<Holds>>>>);
+pub(crate) struct OpenHolds(std::sync::Mutex<BTreeMap<Range, Vec<Weak<Holds>>>>);
 
 impl OpenHolds {
     pub(crate) fn get(

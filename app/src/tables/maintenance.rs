@@ -12,9 +12,11 @@ use super::{Followed, Messaging, RangeState, Receipts};
 use crate::base::DELAY_MAX;
 use crate::protocol::{KeyAges, Received, Record};
 
-/// Keys age in steps. The steps start short, so that a process that often restarts still saves most
-/// of its time, and grow to the second value. They never exceed a sixteenth of the retention.
-const EXPIRY_STEP: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
+/// Keys age in steps. The steps start this short, so that a process that often restarts still saves
+/// most of its time.
+const EXPIRY_STEP_MIN: Duration = Duration::from_secs(30);
+/// The steps grow to this length. They never exceed a sixteenth of the retention.
+const EXPIRY_STEP_MAX: Duration = Duration::from_secs(600);
 /// The receipts of a range are merged when their journal has this many events.
 const RECEIPTS_MAX: u64 = 2048;
 
@@ -29,15 +31,17 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
     let now = || messaging.key_clock();
     let keys = &state.keys;
     let started = Instant::now();
+
     let journal = state.store.journal(state.range.journal(KeyAges::NAME));
     let mut ages = match journal.snapshot(u64::MAX).await {
-        Ok(Some(it)) => {
-            KeyAges::decode(&it.name, it.version, &it.payload).map_err(Failure::boxed)?
+        Ok(Some(saved)) => {
+            KeyAges::decode(&saved.name, saved.version, &saved.payload).map_err(Failure::boxed)?
         }
         Err(failed) if !failed.error.is_damage() => return Err(failed.into()),
         // Without their ages, the keys are kept for longer. The first step replaces the record.
         _ => KeyAges::default(),
     };
+
     state.key_index.start().await?;
     loop {
         keys.settle().await?;
@@ -45,9 +49,11 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
             keys.woken().await;
             continue;
         };
+
+        // Keys age by elapsed time, so that a jump of the wall clock cannot expire them.
         ages.observe(newest);
         let observed = now();
-        let step = (started.elapsed() / 2).clamp(EXPIRY_STEP.0, EXPIRY_STEP.1);
+        let step = (started.elapsed() / 2).clamp(EXPIRY_STEP_MIN, EXPIRY_STEP_MAX);
         let due = observed + step.min(retention / 16) + Duration::from_millis(1);
         // Under steady load a notification can always be ready, and the timeout would not fire.
         while now() < due {
@@ -59,11 +65,10 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         if let Some(expired) = ages.take_expired(retention.as_millis() as u64) {
             state.key_index.expire(expired).await?;
         }
+
         let record = ages.encode();
-        match journal
-            .put(Expected::Any, NewEvent::new(KeyAges::NAME, 1, &record))
-            .await
-        {
+        let event = NewEvent::new(KeyAges::NAME, 1, &record);
+        match journal.put(Expected::Any, event).await {
             // The next step saves this one too.
             Ok(_) | Err(AppendError::Full(_)) => {}
             Err(error) => return Err(error.into()),

@@ -26,6 +26,7 @@ impl Messaging {
             }
             pause(store, deadline, "the messaging of the range is not running").await?;
         }
+
         let mut requested = Vec::new();
         for state in states {
             state.key_index.purge().await?;
@@ -35,6 +36,7 @@ impl Messaging {
                 receipts.catch_up().await?;
                 maintenance::merge(receipts).await?;
             }
+
             // A running move could still write the command of a timer that was just cancelled.
             let _moves = state.disk_timers.moves.lock().await;
             for queue in state.queues() {
@@ -49,14 +51,12 @@ impl Messaging {
                 }
             }
         }
+
+        // All compactions were requested before this wait, so they run concurrently.
         for (journal, last) in requested {
             while journal.first_sequence() <= last {
-                pause(
-                    store,
-                    deadline,
-                    &format!("{journal:?} was not compacted in time"),
-                )
-                .await?;
+                let problem = format!("{journal:?} was not compacted in time");
+                pause(store, deadline, &problem).await?;
             }
         }
         Ok(())

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::{Rules, now_ms, outbox_in, rules_of};
 use treewarden_persistence::outbox::{Outbox, SenderOptions};
@@ -22,8 +21,10 @@ use crate::node::Shared;
 use crate::protocol::{CALLS, IDEMPOTENCY, LEVEL_3, QueueKind, RECEIPTS, dead_letters};
 use crate::scheduler::{Inherited, Scheduler};
 
-/// The first and the longest pause before a message or a timer is retried.
-const RETRY: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(30));
+/// The first pause before a message or a timer is retried.
+const RETRY_FIRST: Duration = Duration::from_millis(100);
+/// The longest pause before a message or a timer is retried.
+const RETRY_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) struct RangeState {
     pub(crate) range: Range,
@@ -39,19 +40,19 @@ pub(crate) struct RangeState {
     /// It gets an event with the range's first record of format level 3.
     pub(crate) level_3: Journal,
     /// The queues that a program has added, by name.
-    added: Mutex<SortedMap<Arc<str>, Arc<Queue>>>,
+    added: Mutex<BTreeMap<Arc<str>, Arc<Queue>>>,
     /// The number of the last entity incarnation that has used this state.
     pub(crate) writers: AtomicU32,
     pub(crate) workers: AtomicU32,
     /// How many runs of a schedule were skipped for an activity, by its entity and its timer.
     overlaps: Mutex<BTreeMap<(String, String), u32>>,
     /// The errors of the journals whose work has failed.
-    pub(crate) problems: Mutex<SortedMap<Arc<str>, String>>,
+    pub(crate) problems: Mutex<BTreeMap<Arc<str>, String>>,
 }
 
 /// Returns the rules for messages and timers, which are retried without limit.
 pub(crate) fn entity_rules() -> Rules {
-    let backoff = BackoffConfig::default().first(RETRY.0).cap(RETRY.1);
+    let backoff = BackoffConfig::default().first(RETRY_FIRST).cap(RETRY_MAX);
     let backoff = backoff.jitter(Jitter::Equal).build();
     let options = SenderOptions::new()
         .attempts_max(u32::MAX)

@@ -1,6 +1,7 @@
 //! [`Receipts`]: the messages that a range has handled.
 
-use treewarden_base::sorted::SortedMap;
+use std::collections::BTreeMap;
+
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::CodecError;
 
@@ -10,7 +11,7 @@ use crate::protocol::{Progress, Received, Record};
 
 /// What one range has received, by the sending range.
 #[derive(Default)]
-pub(crate) struct Receipts(pub(crate) SortedMap<u16, Progress>);
+pub(crate) struct Receipts(pub(crate) BTreeMap<u16, Progress>);
 
 impl Receipts {
     pub(crate) fn has(&self, from: u16, receiver: &str, id: u64) -> bool {

@@ -1,10 +1,10 @@
 //! The schedules that an app declares, and the counts of all schedules.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use treewarden_base::sorted::SortedMap;
 use treewarden_runtime::MetricFamily;
 
 use crate::base::{AppError, Range, check_name};
@@ -21,7 +21,7 @@ pub(crate) struct Declared {
 /// The declared schedules by the names of their timers, and the counts of all schedules.
 #[derive(Default)]
 pub(crate) struct Schedules {
-    pub(crate) declared: SortedMap<String, Declared>,
+    pub(crate) declared: BTreeMap<String, Declared>,
     pub(crate) runs: Arc<AtomicU64>,
     pub(crate) overlaps: Arc<AtomicU64>,
     pub(crate) late_runs: Arc<AtomicU64>,

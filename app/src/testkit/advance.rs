@@ -55,8 +55,11 @@ impl<T: Send + 'static> TestCluster<T> {
         let Pace { margin, skips } = if self.is_cluster() { CLUSTER } else { SINGLE };
         let end = Instant::now() + duration;
         let mut calling_since = None;
+
         while Instant::now() < end {
             sleep(SETTLE.min(end - Instant::now())).await;
+
+            // A skip would make the running calls time out.
             let has_calls = self
                 .nodes
                 .iter()
@@ -69,25 +72,29 @@ impl<T: Send + 'static> TestCluster<T> {
             if self.is_cluster() {
                 let _ = timeout_at(end.min(Instant::now() + MOVES_MAX), self.ranges_rest()).await;
             }
+
+            // A skip ends a margin before the next timer, so that the nodes are ready to fire it.
             let running = self.nodes.iter().flat_map(|slot| &slot.running);
             let timers = running.clone().filter_map(|running| running.next_timer());
             let idle = timers.fold(end - Instant::now(), Duration::min);
-            if idle > 4 * margin {
-                let skip = (idle - margin).min(duration / skips).as_millis() as u64;
-                let mut skip = Duration::from_millis(skip);
-                if self.is_cluster() {
-                    // The newest keys start to age only when the current step ends.
-                    for part in [KEY_STEP, skip] {
-                        running
-                            .clone()
-                            .for_each(|node| node.prepare_skip(part.min(skip)));
-                        sleep(SETTLE).await;
-                        skip -= SETTLE;
-                    }
-                }
-                tokio::time::advance(skip).await;
-                sleep(margin).await;
+            if idle <= 4 * margin {
+                continue;
             }
+
+            let skip = (idle - margin).min(duration / skips).as_millis() as u64;
+            let mut skip = Duration::from_millis(skip);
+            if self.is_cluster() {
+                // The newest keys start to age only when the current step ends.
+                for part in [KEY_STEP, skip] {
+                    running
+                        .clone()
+                        .for_each(|node| node.prepare_skip(part.min(skip)));
+                    sleep(SETTLE).await;
+                    skip -= SETTLE;
+                }
+            }
+            tokio::time::advance(skip).await;
+            sleep(margin).await;
         }
     }
 

@@ -260,7 +260,8 @@ impl<T: Send + 'static> TestCluster<T> {
         )
         .await?;
         slot.address = running.address();
-        (slot.name, slot.starts) = (running.name(), slot.starts + 1);
+        slot.name = running.name();
+        slot.starts += 1;
         slot.faults.retain(|fault| *fault != NodeFault::Pause);
         self.set_running(node, Some(running));
         self.apply_partition();
@@ -378,6 +379,8 @@ impl<T: Send + 'static> TestCluster<T> {
             let unready = parts.system.health().read().into_iter();
             let unready = unready.filter(|problem| problem.blocks_readiness);
             problems.extend(unready.map(|problem| format!("node {node}: {problem}")));
+
+            // Each node must see that exactly the connected nodes own ranges, and that none moves.
             let report = running.inspect(|parts| Some(parts.sharding.as_ref()?.report()));
             let Some(report) = report else {
                 continue;
@@ -393,19 +396,20 @@ impl<T: Send + 'static> TestCluster<T> {
             if !is_settled {
                 problems.push(format!("node {node}: {report}"));
             }
+
+            // A node owns a range before it has opened the store of that range.
             let own = report
                 .ranges
                 .iter()
                 .filter(|range| range.owner.as_ref() == Some(&report.node));
             let own = own.map(|range| range.range);
-            if parts
-                .stores
-                .as_ref()
-                .is_some_and(|stores| !stores.are_open(own))
+            if let Some(stores) = &parts.stores
+                && !stores.are_open(own)
             {
                 problems.push(format!("node {node}: some of its stores are not open"));
             }
         }
+
         problems
     }
 
@@ -493,39 +497,43 @@ impl<T: Send + 'static> TestCluster<T> {
     fn config(&self, node: usize) -> Result<AppConfig, Failure> {
         let dir = self.data_dir(node);
         let mut config = AppConfig::new("test").data_dir(&dir);
-        if self.is_cluster() {
-            let slot = &self.nodes[node];
-            // No other program can take the address of a simulated node that is down.
-            let is_seed = |other: &&Slot<T>| {
-                other.running.is_some() || other.machine.is_some() && other.address != slot.address
-            };
-            let others = self.nodes.iter().filter(is_seed);
-            let settings = if let Some(url) = &self.replicas_url {
-                config = config.database_url(url).cluster_on_postgres();
-                NodeConfig::new("test", format!("{}-{}", name(node), slot.starts))
-            } else {
-                NodeConfig::new("test", name(node))
-                    .seeds(others.filter_map(|slot| slot.address))
-                    .consensus(ConsensusSettings::new(&self.voters, dir.join("consensus"))?)
-            };
-            let mut settings = settings
-                .key(Key::from_bytes(self.key))
-                .plaintext_links_on_loopback();
-            if let Some(machine) = &slot.machine {
-                let settings = settings.listen(SocketAddr::new(machine.ip, SIMULATED_PORT));
-                return Ok((self.configure)(config.node(settings)));
-            }
-            // A node keeps its address, unless another program has taken it.
-            let is_free = |&address: &SocketAddr| {
-                TcpListener::bind(address).is_ok() && UdpSocket::bind(address).is_ok()
-            };
-            if let Some(address) = slot.address.filter(is_free) {
-                settings = settings.listen(address);
-            }
-            config = config
-                .node(settings.gate(slot.gate.clone()))
-                .session(SESSION);
+        if !self.is_cluster() {
+            return Ok((self.configure)(config));
         }
+
+        let slot = &self.nodes[node];
+        // No other program can take the address of a simulated node that is down.
+        let is_seed = |other: &&Slot<T>| {
+            other.running.is_some() || other.machine.is_some() && other.address != slot.address
+        };
+        let others = self.nodes.iter().filter(is_seed);
+        let settings = if let Some(url) = &self.replicas_url {
+            config = config.database_url(url).cluster_on_postgres();
+            NodeConfig::new("test", format!("{}-{}", name(node), slot.starts))
+        } else {
+            NodeConfig::new("test", name(node))
+                .seeds(others.filter_map(|slot| slot.address))
+                .consensus(ConsensusSettings::new(&self.voters, dir.join("consensus"))?)
+        };
+        let mut settings = settings
+            .key(Key::from_bytes(self.key))
+            .plaintext_links_on_loopback();
+
+        if let Some(machine) = &slot.machine {
+            let settings = settings.listen(SocketAddr::new(machine.ip, SIMULATED_PORT));
+            return Ok((self.configure)(config.node(settings)));
+        }
+
+        // A node keeps its address, unless another program has taken it.
+        let is_free = |&address: &SocketAddr| {
+            TcpListener::bind(address).is_ok() && UdpSocket::bind(address).is_ok()
+        };
+        if let Some(address) = slot.address.filter(is_free) {
+            settings = settings.listen(address);
+        }
+        config = config
+            .node(settings.gate(slot.gate.clone()))
+            .session(SESSION);
         Ok((self.configure)(config))
     }
 
@@ -533,7 +541,9 @@ impl<T: Send + 'static> TestCluster<T> {
         for (node, slot) in self.nodes.iter().enumerate() {
             for (other, peer) in self.nodes.iter().enumerate() {
                 let is_cut = self.isolated.contains(&node) != self.isolated.contains(&other);
-                if let (Some(from), Some(to)) = (&slot.machine, &peer.machine) {
+                if let Some(from) = &slot.machine
+                    && let Some(to) = &peer.machine
+                {
                     let is_cut = is_cut
                         || slot
                             .faults

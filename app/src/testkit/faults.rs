@@ -124,6 +124,7 @@ impl<T: Send + 'static> TestCluster<T> {
         let network = &machine.world.network;
         let disk = &machine.disk;
         Simulation::note(format_args!("node {node}: {fault:?}"));
+
         match fault {
             NodeFault::Kill => self.set_running(node, None),
             NodeFault::PowerLoss => {
@@ -132,6 +133,7 @@ impl<T: Send + 'static> TestCluster<T> {
                 disk.lose_power();
             }
             NodeFault::Pause => self.running_node(node).set_paused(true),
+            // These take effect below, together with the other faults of the node.
             NodeFault::Isolated
             | NodeFault::CannotSend
             | NodeFault::CannotReceive
@@ -156,6 +158,7 @@ impl<T: Send + 'static> TestCluster<T> {
             }
             NodeFault::ClockJump(seconds) => _ = machine.clock_offset.fetch_add(seconds, Relaxed),
         }
+
         self.nodes[node].faults.push(fault);
         self.apply_partition();
         self.apply_database_faults(node);
@@ -242,6 +245,8 @@ impl<T: Send + 'static> TestCluster<T> {
         let nodes = self.running();
         let is_cluster = nodes.len() >= VOTERS;
         let last = nodes[nodes.len() - 1];
+
+        // An arm either runs a whole episode and returns, or leaves faulty nodes to repair below.
         let mut faulty = Vec::new();
         match below(16) {
             0 => {
@@ -266,9 +271,9 @@ impl<T: Send + 'static> TestCluster<T> {
             }
             5 => {
                 faulty = nodes;
-                faulty
-                    .iter()
-                    .for_each(|&node| self.inject(node, NodeFault::PowerLoss));
+                for &node in &faulty {
+                    self.inject(node, NodeFault::PowerLoss);
+                }
             }
             6 | 7 if self.database().is_some() => {
                 self.database().inspect(TestDatabase::stop);
@@ -279,11 +284,14 @@ impl<T: Send + 'static> TestCluster<T> {
             _ => faulty.push(self.inject_random().0),
         }
         sleep(random_span()).await;
+
+        // A second fault overlaps the first in a third of these episodes.
         if !self.running().is_empty() && below(3) == 0 {
             faulty.push(self.inject_random().0);
             faulty.dedup();
             sleep(random_span()).await;
         }
+
         for node in faulty {
             self.repair(node).await?;
         }

@@ -72,6 +72,7 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     async fn harsh_step(&mut self, nodes: &[usize]) {
+        // Liveness is only checked with a majority, so repairs are more likely without one.
         let repairs_in_four = match self.majority(nodes) {
             Some(_) => 1,
             None => 3,
@@ -80,10 +81,13 @@ impl<T: Send + 'static> TestCluster<T> {
         if (below(4) < repairs_in_four || peers.is_empty()) && self.repair_one(nodes).await {
             return;
         }
+
         let node = peers.remove(below(peers.len()));
         if self.replicas_url.is_some() && below(5) == 0 {
             return self.mislead_replicas(node).await;
         }
+
+        // A draw that does not apply to this cluster falls through to an ordinary fault.
         match below(15) {
             0 if self.nodes[node].faults.is_empty() => self.stop(node).await,
             1 if !peers.is_empty() => {
@@ -191,6 +195,7 @@ impl<T: Send + 'static> TestCluster<T> {
         let Some(majority) = self.majority(nodes) else {
             return Vec::new();
         };
+
         // Newcomers never displace the replicas that serve.
         let has_newcomers =
             self.replicas_url.is_some() && majority.iter().any(|node| !before.contains(node));
@@ -199,6 +204,7 @@ impl<T: Send + 'static> TestCluster<T> {
             let is_paused = self.nodes[*node].faults.contains(&NodeFault::Pause);
             has_newcomers && !majority.contains(node) && !is_paused
         });
+
         let mut faults = self.nodes.iter().flat_map(|slot| &slot.faults);
         let factor = if faults.any(is_slow) { SLOW_FACTOR } else { 1 };
         let check = async |node: usize| {
@@ -215,6 +221,7 @@ impl<T: Send + 'static> TestCluster<T> {
             let problems: Vec<_> = problems.iter().map(ToString::to_string).collect();
             Err(format!("node {node} {why}; it reports {problems:#?}"))
         };
+
         let started = Instant::now();
         let limit = SERVES_WITHIN * factor;
         while let Err(why) = try_join_all(majority.iter().map(|&node| check(node))).await {
@@ -230,6 +237,7 @@ impl<T: Send + 'static> TestCluster<T> {
             }
             sleep(RETRY_PAUSE).await;
         }
+
         let took = started.elapsed();
         Simulation::note(format_args!("nodes {majority:?} serve after {took:?}"));
         majority

@@ -116,19 +116,20 @@ impl<T: Send + 'static> Running<T> {
         build: Build<T>,
     ) -> Result<Self, Failure> {
         let runtime = OwnRuntime::start(name, machine)?;
+
+        // The app starts on the node's runtime, so that all of its tasks stop with that runtime.
         let name = name.to_owned();
         let starting = runtime.handle().spawn(erased(async move {
             let system = System::new(name);
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
+
             let node = app.node().cloned();
             let sharding = app.sharding().cloned();
-            let stores = app
-                .wiring
-                .deployment
-                .cluster()
-                .map(|cluster| cluster.stores.clone());
+            let cluster = app.wiring.deployment.cluster();
+            let stores = cluster.map(|cluster| cluster.stores.clone());
             let shared = app.wiring.shared.clone();
+
             let tree = Supervisor::one_for_one("test").child(app.child());
             let tree = tree.start(&system).await?;
             Ok::<_, Failure>(Parts {
@@ -141,6 +142,7 @@ impl<T: Send + 'static> Running<T> {
                 shared,
             })
         }));
+
         let parts = Some(starting.await??);
         Ok(Self { runtime, parts })
     }

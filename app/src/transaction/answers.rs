@@ -58,6 +58,7 @@ fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
             Outcome::Failed(error).encoded().into(),
         )
     };
+
     let (stage, outcome) = match (part, result) {
         (Part::Bulk(number), result) => {
             let mut progress: BulkProgress = progress_of(&timer)?;
@@ -67,6 +68,8 @@ fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
                 Answered::Skipped => &mut progress.counts.skipped,
                 Answered::Discarded => &mut progress.counts.discarded,
             };
+
+            // A repeated answer is no longer in `unanswered`, so it is not counted twice.
             *count += u64::from(progress.unanswered.remove(&number));
             return Ok(Taken::Progress(with_progress(timer, &progress)));
         }
@@ -75,6 +78,7 @@ fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
             let mut gathered: Gathered = progress_of(&timer)?;
             gathered.0.resize(count, None);
             gathered.0[index] = Some(reply);
+
             let bytes: usize = gathered.0.iter().flatten().map(Bytes::len).sum();
             if bytes > PAYLOAD_BYTES_MAX {
                 failed(format!(
@@ -94,6 +98,7 @@ fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
             Outcome::Cancelled.encoded().into(),
         ),
     };
+
     Ok(Taken::Outcome(timer, stage, outcome))
 }
 
@@ -163,9 +168,13 @@ impl Recorder {
         let is_paused = self.state.holds.read(|holds| {
             holds.is_paused(entity) || holds.stored.paused.contains(&*activity.queue())
         });
-        if is_paused || batch.keys.is_empty() || batch.sent != progress.sent {
+
+        // A batch that starts at another cursor is out of date. The reply has the current cursor.
+        let is_stale = batch.sent != progress.sent;
+        if is_paused || batch.keys.is_empty() || is_stale {
             return Ok(Admission::Repeated(progress.encode().into()));
         }
+
         let name = activity.to_string();
         let mut effects = Vec::new();
         for key in batch.keys {
@@ -180,11 +189,14 @@ impl Recorder {
                 command: address.wrap(&batch.command),
             });
             progress.unanswered.insert(progress.sent);
-            (progress.sent, progress.last_key) = (progress.sent + 1, Some(key));
+            progress.sent += 1;
+            progress.last_key = Some(key);
         }
+
         progress.horizon = batch.horizon;
         effects.push(Effect::Timer(name, with_progress(timer, &progress)));
         self.note_progress(messaging, activity);
+
         let handled = Handled {
             command: &batch.command,
             names: &[],

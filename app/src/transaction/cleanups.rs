@@ -13,12 +13,14 @@ use crate::tables::{Messaging, payload};
 /// Turns the activities of a command into [cleanups](ActivityTimer::is_cleanup) if it deletes its
 /// entity, except for those that it cancels.
 pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
-    if !effects
+    let deletes_entity = effects
         .iter()
-        .any(|effect| matches!(effect, Effect::CancelTimers))
-    {
+        .any(|effect| matches!(effect, Effect::CancelTimers));
+    if !deletes_entity {
         return effects;
     }
+
+    // An activity is two adjacent effects: its record, and then its timer.
     for at in 0..effects.len() {
         if let [
             Effect::Deliver(_, queued),
@@ -33,6 +35,8 @@ pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
         {
             let name = &internal(activity.name);
             *timer = ActivityTimer { name, ..activity }.to_string();
+
+            // The record contains the name of its timer, so it must be encoded again.
             let record = envelope(queued).expect("this command has encoded it");
             let mut started =
                 Started::of_envelope(&record).expect("an activity precedes its timer");
@@ -83,6 +87,8 @@ impl Recorder {
         let Some(mut timer) = self.timer(entity, &name).await?.filter(|_| !is_cancelled) else {
             return Ok(());
         };
+
+        // The timer has the cursor, but only the queued record has the operation's input.
         let queue = self.state.added_queue(messaging, &activity.queue());
         queue.catch_up().await.map_err(unavailable)?;
         let Some(id) = queue.with(|queue, _| queue.id_of_key(activity.key)) else {
@@ -91,6 +97,7 @@ impl Recorder {
         let Some(queued) = payload(&queue, id).await.map_err(unavailable)? else {
             return Ok(());
         };
+
         let undecodable = |error: CodecError| {
             Refusal::unknown_command(format!("failed to decode a bulk operation: {error}"))
         };
@@ -101,6 +108,8 @@ impl Recorder {
             progress.unanswered.clear();
             saved.value = progress.encode().into();
         }
+
+        // The successor needs a different key, because the deletion ends the original activity.
         let record = envelope(&queued).map_err(undecodable)?;
         let mut started = Started::of_envelope(&record).map_err(undecodable)?;
         let key = !activity.key;

@@ -85,13 +85,13 @@ impl Writes {
     /// Returns the function to call once the records are durable, and to drop otherwise.
     pub(crate) fn on_durable(self) -> impl FnOnce() + Send {
         let marks = self.marks;
-        move || marks.into_iter().for_each(|mut mark| mark.is_durable())
+        move || marks.into_iter().for_each(|mut mark| mark.mark_durable())
     }
 }
 
 /// Counts a write once it is durable.
 impl Writing for Arc<AtomicU64> {
-    fn is_durable(&mut self) {
+    fn mark_durable(&mut self) {
         self.fetch_add(1, Ordering::Relaxed);
     }
 }
@@ -114,10 +114,13 @@ pub(super) fn admit_effects(
     };
     let backlog = &messaging.backlog;
     let now = tokio::time::Instant::now().into_std();
+
+    // Only a handler that sends several messages can make a loop grow.
     let mut messages = effects
         .iter()
         .filter(|effect| matches!(effect, Effect::Send { .. }));
-    if messages.nth(1).is_some()
+    let is_fork = messages.nth(1).is_some();
+    if is_fork
         && let Some(id) = relays.and_then(|flow| lineage.fork(flow))
         && !backlog.admits_fork(id, entity, now)
     {
@@ -126,6 +129,7 @@ pub(super) fn admit_effects(
              the loop is finite, raise that setting, or else discard loop:{id:08x}"
         )));
     }
+
     for effect in effects {
         let (receiver, flow) = match effect {
             Effect::Send { receiver, command } => (&**receiver, flow(receiver, command)),
@@ -153,5 +157,6 @@ pub(super) fn admit_effects(
             }
         })?;
     }
+
     Ok(lineage)
 }

@@ -13,6 +13,7 @@ use treewarden_persistence::rows::GATHERED;
 use treewarden_runtime::Failure;
 
 use super::cleanups::{outlives_deletion, with_cleanups};
+use super::timers::TimerChanges;
 use super::{Effect, Handled, Writes, admit_effects};
 use crate::base::Range;
 use crate::protocol::{
@@ -28,6 +29,12 @@ pub(crate) enum Admission {
     Repeated(Bytes),
     /// The request has these records as its only effect, and no handler runs.
     Recorded(Writes),
+}
+
+/// The records of a command so far, and the timer changes that have no records yet.
+struct Draft {
+    writes: Writes,
+    timers: TimerChanges,
 }
 
 /// The state of one incarnation of an entity, from its first use of messaging.
@@ -83,6 +90,7 @@ impl Recorder {
         recode: Recode,
     ) -> Result<Admission, Refusal> {
         let state = &*self.state;
+
         // After a rollback, one of the two sides remembers what the database has lost, and IDs are
         // used again. That side is about to reopen its store.
         let timelines = origin.timeline().zip(state.store.timeline());
@@ -91,6 +99,7 @@ impl Recorder {
                          if this lasts, check that all nodes reach the same server";
             return Err(Refusal::overload(cause.into()));
         }
+
         let is_new = match origin {
             Origin::Call { key, .. } => {
                 return self
@@ -114,6 +123,7 @@ impl Recorder {
                 return Box::pin(self.admit_declared(messaging, entity, timer)).await;
             }
         };
+
         Ok(if is_new {
             Admission::New
         } else {
@@ -188,6 +198,8 @@ impl Recorder {
         let mut first = keys.view(self.writer, |_, marks| {
             marks.filter(|replied| replied.key == key).last().cloned()
         });
+
+        // Only the marks have the keys that are not durable yet. Older keys are in the index.
         if first.is_none() {
             first = self
                 .state
@@ -196,6 +208,7 @@ impl Recorder {
                 .await
                 .map_err(unavailable)?;
         }
+
         match first {
             Some(first) => match is_repeated(&first, command, recode) {
                 Ok(true) => Ok(Admission::Repeated(first.reply)),
@@ -238,6 +251,7 @@ impl Recorder {
         } else {
             &**reply
         };
+
         let mut record = Vec::with_capacity(20 + stored.len());
         record.extend(id.to_bytes());
         let name = if self.state.store.has_rows() && self.use_level_3(messaging, &mut writes) {
@@ -247,6 +261,7 @@ impl Recorder {
             record.extend_from_slice(stored);
             CALLED
         };
+
         writes.add(
             &self.state.calls,
             self.writer,
@@ -263,22 +278,139 @@ impl Recorder {
         messaging: &Messaging,
         entity: &str,
         origin: Option<Origin>,
-        Handled {
-            command,
-            names,
-            reply,
-            trace,
-            mut causes,
-        }: Handled<'_>,
+        handled: Handled<'_>,
         effects: Vec<Effect>,
     ) -> Result<Writes, Refusal> {
         let state = self.state.clone();
         let writer = self.writer;
         let now_ms = now_ms();
+        let lineage = admit_effects(
+            messaging,
+            entity,
+            origin.as_ref(),
+            handled.command,
+            &effects,
+        )?;
+
+        // The origin comes first, so that the handler can replace or cancel the timer that fired.
+        let Draft {
+            mut writes,
+            mut timers,
+        } = self.record_origin(messaging, entity, origin, &handled, &effects, now_ms)?;
+
+        // Timer changes are only collected here, because a later effect can override them.
+        let Handled {
+            trace, mut causes, ..
+        } = handled;
+        let mut cancels_all = false;
+        let mut tags = BTreeMap::<_, Vec<u64>>::new();
+        let mut tenant = None;
+        let has_tenant = effects
+            .iter()
+            .any(|effect| matches!(effect, Effect::Tenant(_)));
+        for effect in with_cleanups(effects) {
+            match effect {
+                Effect::Send { receiver, command } => {
+                    let flow = flow(&receiver, &command);
+                    let queued = Message {
+                        from: entity.into(),
+                        command,
+                        trace,
+                        cause: causes.next(&flow.to_be_bytes(), &receiver),
+                    }
+                    .queued_with(lineage.key(flow), &receiver, now_ms);
+                    writes.add(&state.messages, writer, None, QUEUED, queued);
+                }
+                Effect::Deliver(outbox, mut queued) => {
+                    let record = Envelope::take(&queued);
+                    let tag = record.map(|record| record.key as u64);
+                    // The compact record of an activity has its entity and its trace.
+                    let is_compact = record.is_some_and(|record| record.version == COMPACT)
+                        && QueueKind::Activity.has(&outbox);
+                    if let Some(trace) = trace.filter(|_| is_compact) {
+                        trace.put(&mut queued);
+                    }
+                    if !is_compact || has_tenant {
+                        tags.entry(outbox.clone()).or_default().extend(tag);
+                    }
+                    let outbox = state.added_queue(messaging, &outbox);
+                    writes.add(&outbox, writer, None, QUEUED, queued);
+                }
+                Effect::Tenant(hash) => tenant = Some(hash),
+                Effect::Timer(name, mut timer) => {
+                    if let Some(schedule) = timer.as_mut().filter(|timer| timer.cron.is_some()) {
+                        Box::pin(self.keep_due_run(entity, &name, schedule, &timers)).await?;
+                    } else if let Some(timer) = timer.as_mut().filter(|set| set.activity.is_none())
+                    {
+                        timer.cause = causes.next(b"timer", &name);
+                    }
+                    drop(timers.insert(name, timer.map(|timer| Timer { trace, ..timer })))
+                }
+                Effect::TakeAnswer(answer) => {
+                    Box::pin(self.take_answer(*answer, &mut timers)).await?
+                }
+                Effect::CancelTimers => cancels_all = true,
+                Effect::CancelActivities(name) => {
+                    Box::pin(self.cancel_activities(entity, &name, &mut timers)).await?;
+                }
+            }
+        }
+
+        for (outbox, tags) in tags {
+            let from = name_of(entity);
+            // The marks of the records cover their note.
+            let journal = state.added_queue(messaging, &outbox).journal.clone();
+            let sender = Sender {
+                from,
+                trace,
+                tenant,
+            };
+            let note = Note(vec![(sender, tags)]).encode();
+            writes
+                .records
+                .extend(note.map(|note| (journal, TRIED, note)));
+        }
+
+        // A deletion also cancels the timers that this command has set, so it is applied last.
+        if cancels_all {
+            let mut names = self
+                .timer_names(entity, |names| {
+                    names.into_iter().map(String::from).collect::<Vec<_>>()
+                })
+                .await?;
+            names.extend(timers.keys().cloned());
+            names.retain(|name| !outlives_deletion(name));
+            timers.extend(names.into_iter().map(|name| (name, None)));
+        }
+
+        if !timers.is_empty() {
+            self.record_timers(messaging, entity, timers, now_ms, &mut writes)
+                .await?;
+        }
+        Ok(writes)
+    }
+
+    /// Starts the records of a command with those that keep its request from running twice.
+    fn record_origin(
+        &self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: Option<Origin>,
+        handled: &Handled<'_>,
+        effects: &[Effect],
+        now_ms: u64,
+    ) -> Result<Draft, Refusal> {
+        let &Handled {
+            command,
+            names,
+            reply,
+            ..
+        } = handled;
+        let state = &self.state;
+        let writer = self.writer;
         let mut writes = Writes::default();
         let mut timers = BTreeMap::new();
-        let mut cancels_all = false;
-        let lineage = admit_effects(messaging, entity, origin.as_ref(), command, &effects)?;
+
         match origin {
             None | Some(Origin::Report { .. } | Origin::Declared { .. }) => {}
             Some(Origin::Tick(tick)) => {
@@ -338,90 +470,8 @@ impl Recorder {
                 timers.insert(name, next);
             }
         }
-        let mut tags = BTreeMap::<_, Vec<u64>>::new();
-        let mut tenant = None;
-        let has_tenant = effects
-            .iter()
-            .any(|effect| matches!(effect, Effect::Tenant(_)));
-        for effect in with_cleanups(effects) {
-            match effect {
-                Effect::Send { receiver, command } => {
-                    let flow = flow(&receiver, &command);
-                    let queued = Message {
-                        from: entity.into(),
-                        command,
-                        trace,
-                        cause: causes.next(&flow.to_be_bytes(), &receiver),
-                    }
-                    .queued_with(lineage.key(flow), &receiver, now_ms);
-                    writes.add(&state.messages, writer, None, QUEUED, queued);
-                }
-                Effect::Deliver(outbox, mut queued) => {
-                    let record = Envelope::take(&queued);
-                    let tag = record.map(|record| record.key as u64);
-                    // The compact record of an activity has its entity and its trace.
-                    let is_compact = record.is_some_and(|record| record.version == COMPACT)
-                        && QueueKind::Activity.has(&outbox);
-                    if let Some(trace) = trace.filter(|_| is_compact) {
-                        trace.put(&mut queued);
-                    }
-                    if !is_compact || has_tenant {
-                        tags.entry(outbox.clone()).or_default().extend(tag);
-                    }
-                    let outbox = state.added_queue(messaging, &outbox);
-                    writes.add(&outbox, writer, None, QUEUED, queued);
-                }
-                Effect::Tenant(hash) => tenant = Some(hash),
-                Effect::Timer(name, mut timer) => {
-                    if let Some(schedule) = timer.as_mut().filter(|timer| timer.cron.is_some()) {
-                        Box::pin(self.keep_due_run(entity, &name, schedule, &timers)).await?;
-                    } else if let Some(timer) = timer.as_mut().filter(|set| set.activity.is_none())
-                    {
-                        timer.cause = causes.next(b"timer", &name);
-                    }
-                    drop(timers.insert(name, timer.map(|timer| Timer { trace, ..timer })))
-                }
-                Effect::TakeAnswer(answer) => {
-                    Box::pin(self.take_answer(*answer, &mut timers)).await?
-                }
-                Effect::CancelTimers => cancels_all = true,
-                Effect::CancelActivities(name) => {
-                    Box::pin(self.cancel_activities(entity, &name, &mut timers)).await?;
-                }
-            }
-        }
-        for (outbox, tags) in tags {
-            let from = name_of(entity);
-            // The marks of the records cover their note.
-            let journal = state.added_queue(messaging, &outbox).journal.clone();
-            let note = Note(vec![(
-                Sender {
-                    from,
-                    trace,
-                    tenant,
-                },
-                tags,
-            )])
-            .encode();
-            writes
-                .records
-                .extend(note.map(|note| (journal, TRIED, note)));
-        }
-        if cancels_all {
-            let mut names = self
-                .timer_names(entity, |names| {
-                    names.into_iter().map(String::from).collect::<Vec<_>>()
-                })
-                .await?;
-            names.extend(timers.keys().cloned());
-            names.retain(|name| !outlives_deletion(name));
-            timers.extend(names.into_iter().map(|name| (name, None)));
-        }
-        if !timers.is_empty() {
-            self.record_timers(messaging, entity, timers, now_ms, &mut writes)
-                .await?;
-        }
-        Ok(writes)
+
+        Ok(Draft { writes, timers })
     }
 }
 

@@ -44,20 +44,25 @@ impl Recorder {
         let mut writes = Writes::default();
         let of_app = declared_name(timer);
         let declared = messaging.declared.schedules.declared(entity, timer);
-        if declared
-            .is_some_and(|declared| declared.cron != tick.cron || declared.command != command)
-        {
+
+        // The timer may have been set by a release that declared the schedule differently.
+        let is_outdated = declared
+            .is_some_and(|declared| declared.cron != tick.cron || declared.command != command);
+        if is_outdated {
             return self.admit_declared(messaging, entity, timer).await;
         }
         if of_app.is_some() && declared.is_none() {
             tracing::warn!(target: "treewarden::app", schedule = of_app, entity, "removing a schedule that this release does not declare");
             return self.set_timer(messaging, entity, timer, None, writes).await;
         }
+
         if (tick.valid_from_ms..tick.due_ms).contains(&now_ms) {
             // The clock has gone back during the delivery. A new timer waits without failing.
             let same = self.timer(entity, timer).await?;
             return self.set_timer(messaging, entity, timer, same, writes).await;
         }
+
+        // Runs must not overlap: a due run is skipped while an earlier run's activity is pending.
         if now_ms >= tick.due_ms {
             let name = of_app.unwrap_or(timer);
             let is_earlier_run = |earlier: &&str| {
@@ -75,6 +80,7 @@ impl Recorder {
                 .overlaps(|overlaps| *overlaps.entry((entity.into(), earlier)).or_default() += 1);
             writes.count(&messaging.declared.schedules.overlaps);
         }
+
         let next = tick
             .cron
             .next_run(now_ms, Bytes::copy_from_slice(command))?;

@@ -44,6 +44,8 @@ impl Recorder {
         view: impl FnOnce(BTreeSet<&str>) -> R,
     ) -> Result<R, Refusal> {
         load(&self.state.timers, &mut self.has_timers).await?;
+
+        // The cached rows are valid only for the revision at which they were listed.
         let disk_timers = &self.state.disk_timers;
         let steady = disk_timers.steady().await.map_err(unavailable)?;
         if disk_timers.needs_no_read() {
@@ -52,6 +54,7 @@ impl Recorder {
             let rows = Box::pin(disk_timers.rows_of(&steady, entity)).await;
             self.rows = Some(Box::new((*steady, rows.map_err(unavailable)?)));
         }
+
         Ok(self.state.timers.view(self.writer, |queue, marks| {
             let mut pending: BTreeSet<&str> = queue.timers().timers_of(entity).collect();
             let rows = self.rows.iter().flat_map(|rows| &rows.1);
@@ -59,6 +62,8 @@ impl Recorder {
                 rows.filter(|row| row.is_live(queue))
                     .map(|row| &*row.name.1),
             );
+
+            // Marks are newer than both the queue and the rows, so they are applied last.
             for (name, timer) in marks.flatten() {
                 match timer {
                     Some(_) => pending.insert(name),
@@ -100,6 +105,8 @@ impl Recorder {
                 activity.name == wanted && activity.stage != ActivityStage::Cancelled
             })
         };
+
+        // This includes activities that the same command has started, which are only in `changes`.
         let timers = self.timer_names(entity, |pending| {
             let all = pending
                 .into_iter()
@@ -108,6 +115,7 @@ impl Recorder {
                 .map(String::from)
                 .collect::<BTreeSet<_>>()
         });
+
         for name in timers.await? {
             let timer = match changes.get(&name) {
                 Some(changed) => changed.clone(),
@@ -141,6 +149,7 @@ impl Recorder {
         else {
             return Ok(Admission::Repeated(NO_REPLY));
         };
+
         let mut changes = TimerChanges::new();
         let mut writes = Writes::default();
         match report {
@@ -175,10 +184,11 @@ impl Recorder {
                         .as_ref()
                         .is_none_or(|progress| progress.step <= saved.step)
                 {
-                    if progress
+                    // Saving the same value again must not clear the activity's failures.
+                    let has_advanced = progress
                         .as_ref()
-                        .is_none_or(|progress| progress.value != saved.value)
-                    {
+                        .is_none_or(|progress| progress.value != saved.value);
+                    if has_advanced {
                         self.note_progress(messaging, parsed);
                     }
                     *progress = Some(saved);
@@ -187,6 +197,7 @@ impl Recorder {
                 }
             }
         }
+
         self.record_timers(messaging, entity, changes, now_ms(), &mut writes)
             .await?;
         Ok(Admission::Recorded(writes))
@@ -240,6 +251,7 @@ impl Recorder {
             .keys()
             .any(|name| ActivityTimer::parse(name).is_some());
         let is_compact = has_activity && self.use_level_3(messaging, writes);
+
         let ended = changes.iter().filter(|(_, timer)| timer.is_none());
         for activity in ended.filter_map(|(name, _)| running_activity(name)) {
             let queue = self.state.added_queue(messaging, &activity.queue());
@@ -252,6 +264,9 @@ impl Recorder {
                 writes.add(&queue, self.writer, None, Ended::NAME, ended.encode());
             }
         }
+
+        // Cancelling a timer that is not pending needs no record. `were_pending` gets one entry for
+        // each change that remains, in the same order.
         let mut were_pending = Vec::new();
         let count = self.timer_names(entity, |mut pending| {
             changes.retain(|name, timer| {
@@ -263,12 +278,14 @@ impl Recorder {
             pending.len() + changes.values().flatten().count()
         });
         let count = count.await?;
+
         if count > TIMERS_MAX {
             return Err(Refusal::rejected(format!(
                 "the entity would have {count} timers; the limit is {TIMERS_MAX}, including one \
                  for each activity"
             )));
         }
+
         for ((name, timer), replaces) in changes.into_iter().zip(were_pending) {
             let mark = Some((name.clone(), timer.clone().map(Box::new)));
             let ends_by_id = is_compact && timer.is_none() && is_internal(&name);

@@ -165,6 +165,7 @@ pub(crate) fn serve(wiring: &mut Wiring) {
             Ok(queue.with(|queue, _| queue.id_of_key(tag.into()).is_some()))
         },
     );
+
     serve_range(
         wiring,
         RENEW,
@@ -172,20 +173,22 @@ pub(crate) fn serve(wiring: &mut Wiring) {
             if !QueueKind::Activity.has(&name) {
                 return Ok(Renewal::Ended);
             }
+
             let queue = state.added_queue(shared.get(), &name.as_str().into());
             queue.catch_up().await?;
             let Some(run) = run_of(&queue, id) else {
                 return Ok(Renewal::Ended);
             };
+
             *run.renewed.locked() = Some(tokio::time::Instant::now());
             let is_recalled = queue.with(|queue, _| queue.recalled.remove(&id));
-            Ok(
-                if !is_recalled && state.holds.read(|holds| holds.awaits_call(&name, id)) {
-                    Renewal::Renewed
-                } else {
-                    Renewal::Replaced
-                },
-            )
+            let may_continue =
+                !is_recalled && state.holds.read(|holds| holds.awaits_call(&name, id));
+            Ok(if may_continue {
+                Renewal::Renewed
+            } else {
+                Renewal::Replaced
+            })
         },
     );
 }

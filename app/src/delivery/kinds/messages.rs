@@ -42,7 +42,8 @@ impl Work for MessageWork {
 
     fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
         let mut message = Message::of_envelope(record)?;
-        (listed.from, listed.to) = (Some(message.from), Some(record.order.into()));
+        listed.from = Some(message.from);
+        listed.to = Some(record.order.into());
         listed.name = command_name(&message.command).into();
         listed.set_trace(message.trace);
         ReturnAddress::take(&mut message.command);

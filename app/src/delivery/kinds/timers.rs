@@ -24,6 +24,7 @@ impl Work for TimerWork {
     }
 
     fn attempt(&self, attempt: Attempt, state: &RangeState) -> Attempting {
+        // The future cannot borrow `state`, so the activity's queue is looked up first.
         let request = request(&attempt);
         let activity = request
             .as_ref()
@@ -32,6 +33,7 @@ impl Work for TimerWork {
             .filter(|activity| activity.function != REQUEST);
         let queue =
             activity.map(|activity| state.added_queue(attempt.shared.get(), &activity.queue()));
+
         Box::pin(async move {
             let request = match request {
                 Ok(request) if is_orphaned(&attempt.shared, &request) => {
@@ -40,6 +42,7 @@ impl Work for TimerWork {
                 Ok(request) => request,
                 Err(error) => return failure(Cause::Certain, error),
             };
+
             if let Some((queue, timer)) = queue.zip(activity_of(&request)) {
                 match Box::pin(may_fire(&attempt, &queue, &request.entity, timer)).await {
                     Ok(true) => {}
@@ -47,12 +50,15 @@ impl Work for TimerWork {
                     Err(error) => return failure(Cause::Transient, error),
                 }
             }
+
+            // A request must not time out while its replies are already stored.
             if activity_of(&request).is_some_and(|timer| timer.function == REQUEST)
                 && Box::pin(has_stored_replies(&attempt.shared, &attempt.queued)).await
             {
                 let cause = "the request has its replies, which wait for their delivery";
                 return failure(Cause::Waiting, cause);
             }
+
             attempt.send(request).await
         })
     }
@@ -60,8 +66,8 @@ impl Work for TimerWork {
     fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
         let timer = TimerSet::of_envelope(record)?;
         listed.name = command_name(&timer.command()).into();
-        (listed.timer, listed.period_ms) =
-            (Some(ActivityTimer::shown(&timer.name)), timer.period_ms);
+        listed.timer = Some(ActivityTimer::shown(&timer.name));
+        listed.period_ms = timer.period_ms;
         listed.schedule = timer
             .schedule
             .as_ref()
@@ -87,8 +93,12 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
     let command = timer.command();
     let name = timer.name;
     let trace = timer.trace;
+
+    // An absolute time and a sequence number can be the same in two apps, so only a relative timer
+    // derives its cause from its record.
     let of_record = CauseId::of_timer(attempt.holds.range, id, due_ms);
     let cause = timer.cause.or((!timer.is_absolute).then_some(of_record));
+
     let origin = match timer.schedule {
         Some(schedule) => Origin::Tick(Box::new(Tick {
             name,
@@ -111,6 +121,7 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
             cause,
         },
     };
+
     Ok(EntityRequest {
         entity: timer.entity,
         command,

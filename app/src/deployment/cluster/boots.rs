@@ -5,12 +5,12 @@
 //! members. Release 0.1.4 registers nothing, so the rule starts with the format level that excludes
 //! that release.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::NodeId;
@@ -24,8 +24,10 @@ use crate::deployment::schema::Schema;
 const REQUIRED_FROM_LEVEL: u32 = 3;
 /// The entry that tells a starting node, which knows no level yet, that the rule applies.
 const REQUIRED: &str = "$";
-/// The shortest and the longest time between two rounds. A round without news makes no request.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_millis(500));
+/// The shortest time between two rounds.
+const PAUSE_MIN: Duration = Duration::from_millis(50);
+/// The longest time between two rounds. A round without news makes no request.
+const PAUSE_MAX: Duration = Duration::from_millis(500);
 /// How long the rounds read the database at the shortest interval after a new boot was refused.
 const URGENT_FOR: Duration = Duration::from_secs(1);
 /// A failover can remove this node's boot, so the boots are also read at this interval.
@@ -44,9 +46,9 @@ pub(super) struct Boots {
 #[derive(Debug, Default)]
 struct State {
     registered: Vec<(String, u64)>,
-    members: SortedSet<NodeId>,
+    members: BTreeSet<NodeId>,
     /// When each refused boot was first and last heard.
-    strangers: SortedMap<NodeId, (Instant, Instant)>,
+    strangers: BTreeMap<NodeId, (Instant, Instant)>,
 }
 
 impl State {
@@ -129,9 +131,9 @@ impl Boots {
                 registered = schema.register_boots(missing).await.ok();
             }
             self.update(registered, &node);
-            sleep(PAUSE.0).await;
+            sleep(PAUSE_MIN).await;
             if !is_urgent {
-                let _ = timeout(PAUSE.1 - PAUSE.0, self.news.notified()).await;
+                let _ = timeout(PAUSE_MAX - PAUSE_MIN, self.news.notified()).await;
             }
         }
     }

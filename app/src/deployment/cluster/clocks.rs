@@ -3,6 +3,7 @@
 //! No guarantee depends on these clocks, but a timer that moves between two nodes is early or late
 //! by their difference, and a node with a wrong date may reject valid certificates.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -10,7 +11,6 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::clock::wall_clock;
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::internal::Server;
 use treewarden_cluster::membership::NodeId;
@@ -26,7 +26,7 @@ const MEASURE_EVERY: Duration = Duration::from_secs(10);
 const OFFSET_MAX: f64 = 2.0;
 
 /// How many seconds the clock of each other node is ahead of this node's.
-type Offsets = SortedMap<String, f64>;
+type Offsets = BTreeMap<String, f64>;
 
 struct Clocks {
     peers: Arc<Peers>,

@@ -19,6 +19,7 @@ pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -
     let mut probation = Probation::default();
     let mut triage = Triage::default();
     let mut has_failed = false;
+
     loop {
         let now = env::now();
         let found = disk.fault(now).map(|fault| match fault {
@@ -28,14 +29,20 @@ pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -
         });
         let is_recovering = probation.update(now, found.is_some());
         let fault = found.or(is_recovering.then_some(DiskFault::Recovering));
+
+        // Only the first of consecutive failures is logged, because every poll retries.
         let published = disks::publish(&peers.node, fault).await;
-        if let (Err(error), false) = (&published, has_failed) {
+        if let Err(error) = &published
+            && !has_failed
+        {
             tracing::warn!(
                 target: "treewarden::app",
                 %error, "failed to tell other nodes about the disk; retrying"
             );
         }
         has_failed = published.is_err();
+
+        // A range can also depend on the disks of other nodes, which hold its replicas.
         if let Some(volumes) = &peers.volumes {
             let disks = disks::published(&peers.node);
             let is_any_full = disks.values().any(|fault| *fault == Some(DiskFault::Full));
@@ -43,6 +50,7 @@ pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -
                 is_any_full && needs_full_disk(&volumes.nodes_of(&store_name(range.0)), &disks)
             });
         }
+
         disks::evacuate_voter(&raft, &triage.poll(&raft)).await;
         tokio::time::sleep(POLL).await;
     }

@@ -1,10 +1,10 @@
 //! How the nodes of a cluster select, learn and raise the format level.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::sorted::SortedMap;
 use treewarden_cluster::membership::{DownReason, Metadata, State};
 use treewarden_consensus::VoterState;
 use treewarden_persistence::Store;
@@ -92,6 +92,7 @@ impl Peers {
         if self.has_data || !self.formats.starts_upgraded() {
             return self.sharding.propose_formats(OLDEST).await;
         }
+
         // Release 0.1.4 announces level 2.
         let members = self.node.members();
         let alive = members.iter().filter(|member| member.state == State::Alive);
@@ -99,10 +100,12 @@ impl Peers {
         let level = announced
             .fold(self.formats.initial(), u32::min)
             .max(UPGRADED);
+
         // Every release that runs without voters reads level 2.
         if self.authority.raft().is_none() {
             return self.sharding.propose_formats(level).await;
         }
+
         // A Raft store is bootstrapped only when all of these are running.
         let voters = self
             .node
@@ -111,6 +114,8 @@ impl Peers {
         let Some(obstacles) = describe(&self.obstacles(level, voters.unwrap_or_default())) else {
             return self.sharding.propose_formats(level).await;
         };
+
+        // An obstacle may only be a voter whose announcement has not arrived yet.
         if started.elapsed() < GOSSIP_TIMEOUT {
             sleep(RETRY_AFTER).await;
             return Ok(());
@@ -120,8 +125,8 @@ impl Peers {
     }
 
     /// Returns the voters and members that may not read a level, with the reasons.
-    fn obstacles(&self, level: u32, voters: Vec<String>) -> SortedMap<String, &'static str> {
-        let mut obstacles = SortedMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
+    fn obstacles(&self, level: u32, voters: Vec<String>) -> BTreeMap<String, &'static str> {
+        let mut obstacles = BTreeMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
         let members = self.node.members();
         let own = self.node.agent().metadata();
         let others = members.iter().map(|member| {
@@ -178,7 +183,7 @@ fn announced_level(metadata: &Metadata) -> Option<u32> {
     metadata.values.get(READS)?.parse().ok()
 }
 
-fn describe(obstacles: &SortedMap<String, &str>) -> Option<String> {
+fn describe(obstacles: &BTreeMap<String, &str>) -> Option<String> {
     let each = obstacles
         .iter()
         .map(|(node, why)| format!("the node {node} {why}"));

@@ -196,6 +196,7 @@ impl Cluster {
         if node.is_none() && !config.is_replica() {
             return Ok(None);
         }
+
         let restore = restore_source(config)?;
         let gossip = gossip::Gossip::default();
         let Foundation {
@@ -213,15 +214,17 @@ impl Cluster {
             }
             node => replicas::start(system, config, node).await?,
         };
-        let mut sharding = ShardingConfig::by_authority(config.name.clone(), authority.clone());
+
+        let mut sharding_config =
+            ShardingConfig::by_authority(config.name.clone(), authority.clone());
         if let Some(session) = config.settings.session {
-            sharding = sharding.session(session.0);
+            sharding_config = sharding_config.session(session.0);
         }
-        let sharding = Sharding::new(node.clone(), sharding);
-        let sharding = sharding.map_err(AppError::invalid)?;
+        let sharding = Sharding::new(node.clone(), sharding_config).map_err(AppError::invalid)?;
         if let Some(source) = restore {
             sharding.restore_from(source);
         }
+
         let peers = Arc::new(Peers {
             app: config.name.clone(),
             node,
@@ -233,9 +236,11 @@ impl Cluster {
             announced: Arc::default(),
         });
         gossip.attach(&peers);
+
         children.extend(replica.map(|replica| replica.child(peers.sharding.clone())));
         children.push(peers.clone().format_level_child());
         children.extend(monitor.map(|monitor| database_access::child(peers.clone(), monitor)));
+
         Ok(Some(Self {
             peers,
             stores: stores.of_app().index_cache(config.index_cache()),

@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex, Weak};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
-use treewarden_base::sort;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{MemberInfo, State};
 use treewarden_runtime::Failure;
@@ -37,9 +36,7 @@ impl Peers {
         let mut members = self.node.members();
         members.retain(|member| member.state == State::Alive);
         let own = self.node.id().name;
-        sort::by_key(&mut members, |member| {
-            (member.id.name < own, member.id.name.clone())
-        });
+        members.sort_by_key(|member| (member.id.name < own, member.id.name.clone()));
         members.truncate(treewarden_cluster::NEIGHBORS);
         members
     }

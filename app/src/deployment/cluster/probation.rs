@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-/// The shortest and the longest time that a node must be without a fault before it gets work again.
-const LENGTH: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(60));
+/// The shortest time that a node must be without a fault before it gets work again.
+const LENGTH_MIN: Duration = Duration::from_secs(3);
+/// Repeated faults double the probation up to this length.
+const LENGTH_MAX: Duration = Duration::from_secs(60);
 /// A fault after this much time without one gets the shortest probation again.
 const FORGET_AFTER: Duration = Duration::from_secs(300);
 
@@ -22,9 +24,9 @@ impl Probation {
             return healthy_for < self.length;
         }
         if healthy_for >= FORGET_AFTER {
-            self.length = LENGTH.0;
+            self.length = LENGTH_MIN;
         } else if healthy_for >= self.length {
-            self.length = LENGTH.1.min(2 * self.length);
+            self.length = LENGTH_MAX.min(2 * self.length);
         }
         self.last_fault = Some(now);
         true

@@ -2,12 +2,12 @@
 //!
 //! Nothing is sent unless a dashboard or `treewarden top` is open.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use tokio::time::Instant;
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_cluster::internal::Server;
@@ -88,7 +88,7 @@ async fn collect(reports: Weak<Reports>) -> Result<String, Failure> {
         .retain(|(_, at)| at.elapsed() < pause);
     let replies = join_all(members.iter().map(|member| reports.ask(&member.id))).await;
     let names = members.iter().map(|member| member.id.name.to_string());
-    Ok(serde_json::to_string(&SortedMap::from_iter(
+    Ok(serde_json::to_string(&BTreeMap::from_iter(
         names.zip(replies),
     ))?)
 }

@@ -36,10 +36,8 @@ pub(super) async fn node_config(
     route: Option<IpAddr>,
 ) -> Result<NodeConfig, AppError> {
     let host = host_name();
-    let (listen, advertise) = match (
-        settings.cluster_listen.map(|address| address.0),
-        advertised(settings)?,
-    ) {
+    let configured_listen = settings.cluster_listen.map(|address| address.0);
+    let (listen, advertise) = match (configured_listen, advertised(settings)?) {
         (Some(listen), Some(advertise)) => (listen, advertise),
         (Some(listen), None) if !listen.ip().is_unspecified() => (listen, listen),
         (None, Some(advertise)) => {
@@ -54,21 +52,17 @@ pub(super) async fn node_config(
         (listen, None) => {
             let ip = own_ip(route, settings.listen.ip(), host.as_deref()).await;
             let own = SocketAddr::new(ip, listen.map_or(0, |address| address.port()));
-            (
-                listen
-                    .filter(|address| address.is_ipv4() == ip.is_ipv4())
-                    .unwrap_or(own),
-                own,
-            )
+            let same_family = listen.filter(|address| address.is_ipv4() == ip.is_ipv4());
+            (same_family.unwrap_or(own), own)
         }
     };
+
+    // The random suffix distinguishes the replicas of one host, and each of their restarts.
     let host = host.as_deref().unwrap_or("replica").chars();
     let host = host.take_while(|c| c.is_ascii_alphanumeric() || *c == '-');
-    let name = format!(
-        "{}-{:08x}",
-        host.take(HOST_BYTES_MAX).collect::<String>(),
-        fresh_seed() as u32
-    );
+    let host: String = host.take(HOST_BYTES_MAX).collect();
+    let name = format!("{host}-{:08x}", fresh_seed() as u32);
+
     Ok(NodeConfig::new(app, name)
         .listen(listen)
         .advertise(advertise))

@@ -1,11 +1,11 @@
 //! [`DatabaseAuthority`]: keys and leases in the table of the replicas.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::StorageError;
 use treewarden_persistence::storage::cluster_table::{Entry, Request, Verb};
@@ -120,7 +120,7 @@ struct Leases {
     was_refused: AtomicBool,
     /// The holder and the token of each granted lease. A renewal that an outage has delayed must not
     /// acquire the lease again, because its holder has given up and the next one would have to wait.
-    held: Mutex<SortedMap<String, (String, u64)>>,
+    held: Mutex<BTreeMap<String, (String, u64)>>,
 }
 
 impl Lease for Leases {

@@ -2,6 +2,7 @@
 //!
 //! A peer is probed until it has responded once. The sharding then probes a few neighbors.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -9,7 +10,6 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::NodeId;
@@ -21,7 +21,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 #[derive(Default)]
 pub(super) struct Links {
     /// The reachable members whose latest probe has succeeded.
-    reached: Mutex<SortedSet<NodeId>>,
+    reached: Mutex<BTreeSet<NodeId>>,
     doubt: Notify,
 }
 
@@ -49,7 +49,7 @@ impl Links {
             });
             let replies = join_all(probes).await;
             let has_failed = replies.contains(&None);
-            let reached: SortedSet<_> = replies.into_iter().flatten().collect();
+            let reached: BTreeSet<_> = replies.into_iter().flatten().collect();
             if std::mem::replace(&mut *self.reached.locked(), reached.clone()) != reached {
                 news.notify_one();
             }

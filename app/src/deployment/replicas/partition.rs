@@ -8,15 +8,15 @@
 //! A newcomer joins only in contact with all serving replicas, and never counts against them. The
 //! best replica never stands aside, so some replica always serves. Safety does not depend on this.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
-use treewarden_base::sorted::SortedMap;
 
 use crate::protocol::replicas::Row;
 
 /// The rows that have not expired, by the names of their replicas.
-pub(super) type Rows = SortedMap<String, Row>;
+pub(super) type Rows = BTreeMap<String, Row>;
 
 #[derive(Debug)]
 pub(super) struct Partition {
@@ -24,7 +24,7 @@ pub(super) struct Partition {
     /// It exceeds the TTL of a row, so a replica that has died is never confirmed.
     confirm_after: Duration,
     /// Since when each peer has been without contact.
-    lost: SortedMap<String, Instant>,
+    lost: BTreeMap<String, Instant>,
     group: Option<u64>,
 }
 
@@ -97,7 +97,7 @@ impl Partition {
         Self {
             name,
             confirm_after,
-            lost: SortedMap::new(),
+            lost: BTreeMap::new(),
             group: None,
         }
     }

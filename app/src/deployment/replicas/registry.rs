@@ -1,12 +1,12 @@
 //! [`Replica`]: keeps the row of this replica, and connects gossip with the rows of the others.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -40,7 +40,7 @@ const LISTED_MAX: usize = 8;
 #[derive(Clone, Debug, Default)]
 pub(super) struct ByDatabase {
     /// The time from which each such member counts as gone.
-    gone: Arc<Mutex<SortedMap<NodeId, Instant>>>,
+    gone: Arc<Mutex<BTreeMap<NodeId, Instant>>>,
     pub(super) trust: Arc<Trust>,
 }
 
@@ -151,16 +151,17 @@ impl Replica {
         let mut timeline = None;
         let mut complete_at = started;
         let mut is_urgent = true;
+
         loop {
             let own_row = || self.own_row(&rows, partition.group(), sharding);
             let (announced, listed) = self.exchange_soon(is_urgent, &own_row).await;
+
+            // A failed exchange is reported only once it has lasted long enough for rows to expire.
             let now = Instant::now();
             let is_late = now - listed_at.unwrap_or(started) >= self.ttl;
-            *self.error.locked() = listed
-                .as_ref()
-                .err()
-                .filter(|_| is_late)
-                .map(ToString::to_string);
+            let lasting_error = listed.as_ref().err().filter(|_| is_late);
+            *self.error.locked() = lasting_error.map(ToString::to_string);
+
             is_urgent = false;
             if let Ok(listed) = listed {
                 let current = self.schema.status().timeline;
@@ -174,6 +175,9 @@ impl Replica {
                 }
                 rows = listed;
                 trust.extend(&rows, now + RETENTION);
+
+                // Gossip gets the addresses of the unreached peers, and one empty list when the
+                // last of them has been reached.
                 let own = self.own_row(&rows, partition.group(), sharding);
                 let addresses: Vec<_> = own
                     .unreached
@@ -185,6 +189,8 @@ impl Replica {
                     self.node.agent().contact(addresses).await;
                 }
                 rows.insert(name.clone(), own);
+
+                // Before `complete_at`, a missing row does not prove that its replica is gone.
                 let has_lost_links = !sharding.unreachable_peers().is_empty();
                 if now >= complete_at {
                     trust.prune(now);
@@ -197,9 +203,12 @@ impl Replica {
                 if is_split(&rows) {
                     self.links.probe_all();
                 }
+
+                // The other replicas decide by this row, so a change must not wait.
                 is_urgent = announced != self.own_row(&rows, partition.group(), sharding);
                 is_urgent |= has_lost_links && partition.expects_reports(now);
             }
+
             is_urgent |= partition.group().is_none() && started.elapsed() < self.ttl;
             sleep(JOIN_INTERVAL).await;
         }

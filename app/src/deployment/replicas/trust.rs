@@ -3,11 +3,11 @@
 //! Secrets do not prove that. A copy of the database has the same ones, and its replicas can get
 //! the addresses of dead replicas, which gossip keeps contacting.
 
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::node::Admission;
@@ -20,7 +20,7 @@ const STRANGERS_MAX: usize = 256;
 pub(super) struct Trust {
     peers: Mutex<Vec<Peer>>,
     /// The boots that were refused. Each causes only one early read of the rows.
-    strangers: Mutex<SortedSet<NodeId>>,
+    strangers: Mutex<BTreeSet<NodeId>>,
     /// Notified when the rows should be exchanged at once.
     pub(super) news: Notify,
 }

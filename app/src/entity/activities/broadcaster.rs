@@ -44,7 +44,8 @@ impl Broadcaster {
         let sending =
             shared.call_range_within::<()>(Range::of(&key.into()), PUBLISH, &request, TIMEOUT);
         if sending.await.is_ok() {
-            (self.has_started, self.has_gap) = (true, false);
+            self.has_started = true;
+            self.has_gap = false;
         }
     }
 }

@@ -281,6 +281,9 @@ impl Functions {
         let invalid =
             |cause| AppError::Invalid(format!("failed to add the activity {name:?}: {cause}"));
         options.check().map_err(invalid)?;
+
+        // Stored records find a function by its name, and handlers by its type, so both must be
+        // unique.
         let queue = QueueKind::Activity.queue(name);
         if let Some(other) = self.named(&queue).or_else(|| self.of_type(type_id?)) {
             return Err(invalid(format!(
@@ -288,6 +291,7 @@ impl Functions {
                 other.name()
             )));
         }
+
         let function = Function {
             queue: queue.clone(),
             type_id,

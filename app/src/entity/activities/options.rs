@@ -136,7 +136,7 @@ impl ActivityOptions {
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {
-        for (option, is_zero) in [
+        let must_be_positive = [
             ("attempts_max", self.attempts_max == 0),
             ("attempt_timeout", self.attempt_timeout.is_zero()),
             (
@@ -144,19 +144,22 @@ impl ActivityOptions {
                 self.heartbeat_timeout == Some(Duration::ZERO),
             ),
             ("total_timeout", self.total_timeout.is_zero()),
-        ] {
+        ];
+        for (option, is_zero) in must_be_positive {
             if is_zero {
                 return Err(format!("its {option} is 0; it must be positive"));
             }
         }
-        for (option, value, max) in [
+
+        let bounded = [
             ("concurrency", self.concurrency, CONCURRENCY_MAX),
             (
                 "cluster_concurrency",
                 self.cluster_concurrency,
                 CLUSTER_CONCURRENCY_MAX,
             ),
-        ] {
+        ];
+        for (option, value, max) in bounded {
             if let Some(value) = value.filter(|value| !(1..=max).contains(value)) {
                 return Err(format!(
                     "its {option} is {value}; it must be from 1 to {max}"

@@ -104,26 +104,31 @@ impl Request {
                 "a request can have {CALLS_MAX} calls; use a bulk operation for more"
             ));
         }
-        let timeout = self.calls.iter().filter_map(|call| call.0).min();
+
+        let timeout = self.calls.iter().filter_map(|(timeout, _)| *timeout).min();
         let calls: Vec<_> = self
             .calls
             .into_iter()
-            .map(|call| call.1)
+            .map(|(_, encoded)| encoded)
             .collect::<Result<_, _>>()?;
-        let name = calls.first().map_or("", |call| command_name(&call.1));
+
+        // One timer awaits all replies, so the shortest timeout applies to the whole request.
+        let name = calls
+            .first()
+            .map_or("", |(_, command)| command_name(command));
         let mut timer = awaiting(name, key, timeout.unwrap_or(Duration::MAX), self.command)?;
         if let Some(awaited) = timer.activity.as_mut().filter(|_| timeout.is_some()) {
             awaited.repliers = calls.iter().map(|(key, _)| Range::of(key).0).collect();
         }
         if calls.is_empty() {
+            // No reply will arrive, so the timer fires at once with an empty CBOR array.
             timer = timer.with_outcome(&done(b"\x80"));
             timer.delay = Duration::ZERO;
         }
-        let stage = ActivityStage::Running;
-        let function = REQUEST;
-        let name = ActivityTimer {
-            stage,
-            function,
+
+        let timer_name = ActivityTimer {
+            stage: ActivityStage::Running,
+            function: REQUEST,
             key,
             name,
         }
@@ -131,7 +136,7 @@ impl Request {
         for (index, (receiver, command)) in calls.into_iter().enumerate() {
             let address = ReturnAddress {
                 entity: self.entity.clone(),
-                timer: text_of(&name).unwrap_or_default().into(),
+                timer: text_of(&timer_name).unwrap_or_default().into(),
                 part: if self.gathers {
                     Part::Item { index, count }
                 } else {
@@ -141,7 +146,7 @@ impl Request {
             };
             draft.send(self.to_type, Ok((receiver, address.wrap(&command))));
         }
-        draft.effects.push(Effect::Timer(name, Some(timer)));
+        draft.effects.push(Effect::Timer(timer_name, Some(timer)));
         Ok(())
     }
 }

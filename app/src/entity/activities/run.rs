@@ -59,7 +59,10 @@ impl Run {
     }
 }
 
-const REPORT_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(3));
+/// The first pause before a failed report is repeated.
+const REPORT_BACKOFF_FIRST: Duration = Duration::from_millis(50);
+/// The longest pause before a failed report is repeated.
+const REPORT_BACKOFF_MAX: Duration = Duration::from_secs(3);
 
 /// Sends the reports of an activity to its entity, on whichever node that is.
 pub(crate) struct Reporter {
@@ -115,7 +118,13 @@ impl Reporter {
             }
             self.run.note_error(error);
             failures += 1;
-            sleep(grown(REPORT_BACKOFF.0, REPORT_BACKOFF.1, 2.0, failures)).await;
+            sleep(grown(
+                REPORT_BACKOFF_FIRST,
+                REPORT_BACKOFF_MAX,
+                2.0,
+                failures,
+            ))
+            .await;
         }
     }
 }

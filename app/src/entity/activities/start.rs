@@ -168,6 +168,8 @@ impl Start {
         let input = self
             .input
             .map_err(|cause| format!("the input of the activity {name:?} {cause}"))?;
+
+        // The timer holds the command that receives the outcome, and enforces the total timeout.
         let timer = awaiting(name, key, function.options.total_timeout, self.command)?;
         let name = ActivityTimer {
             stage: ActivityStage::Running,
@@ -176,6 +178,8 @@ impl Start {
             name,
         };
         let timer_name = name.to_string();
+
+        // Earlier releases cannot read the compact record, so the format level decides.
         let queued = if shared.formats.is_compact() {
             Started::compact(&self.entity, name, &input, now_ms())
         } else {
@@ -186,6 +190,7 @@ impl Start {
             };
             started.queued_with(key, "", now_ms())
         };
+
         Ok([
             Effect::Deliver(function.queue.clone(), queued),
             Effect::Timer(timer_name, Some(timer)),

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout_at};
 use treewarden_base::join::join_all;
-use treewarden_base::sort;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::Failure;
 
@@ -33,19 +32,23 @@ pub(super) fn serve(wiring: &mut Wiring) {
 async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure> {
     let deadline = Instant::now() + TIMEOUT / 2;
     queue.catch_up().await?;
+
+    // Failing activities come first, so that the limit on lines does not hide them.
     let (mut total, ids) = queue.with(|queue, _| {
         let others = queue
             .records
             .ids()
             .filter(|&id| queue.stage(id) != Stage::Failing);
-        let ids = queue.stuck().map(|stuck| stuck.0).chain(others);
+        let ids = queue.stuck().map(|(id, _)| id).chain(others);
         (queue.records.len(), ids.take(LINES_MAX).collect::<Vec<_>>())
     });
+
     let mut listed = Vec::new();
     for id in ids {
         let described = timeout_at(deadline, state.describe(queue, id, true)).await;
         match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
-            Ok(Some(it)) => listed.push(it),
+            Ok(Some(activity)) => listed.push(activity),
+            // The activity has finished since its ID was collected.
             Ok(None) => total -= 1,
             // The operator needs its ID to discard it.
             Err(error) => listed.push(queue.with(|queue, _| Listed {
@@ -60,6 +63,7 @@ async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure>
             })),
         }
     }
+
     Ok(Listing { total, listed })
 }
 
@@ -82,9 +86,8 @@ pub(super) async fn list(
             Err(error) => errors.push(error),
         }
     }
-    sort::by_key(&mut all.listed, |listed| {
-        (listed.stage != Stage::Failing, listed.at)
-    });
+    all.listed
+        .sort_by_key(|listed| (listed.stage != Stage::Failing, listed.at));
     Some((
         (
             all.total,
@@ -94,34 +97,29 @@ pub(super) async fn list(
     ))
 }
 
-fn line(it: &Listed) -> String {
+fn line(activity: &Listed) -> String {
     let ago = |at: u64| format!("{} s ago", now_ms().saturating_sub(at) / 1000);
-    let stage = serde_json::json!(it.stage);
+    let stage = serde_json::json!(activity.stage);
+    let stage = stage.as_str().unwrap_or_default();
     let mut facts = vec![
-        format!(
-            "{} {:?} {}",
-            it.id,
-            it.name,
-            stage.as_str().unwrap_or_default()
-        ),
-        format!("attempt {}", it.attempts + 1),
-        format!("started {}", ago(it.at)),
+        format!("{} {:?} {stage}", activity.id, activity.name),
+        format!("attempt {}", activity.attempts + 1),
+        format!("started {}", ago(activity.at)),
     ];
-    facts.extend(
-        it.progress_at
-            .map(|at| format!("last progress {}", ago(at))),
-    );
-    facts.extend(it.counts.clone());
-    facts.extend(
-        it.error
-            .as_ref()
-            .map(|error| format!("last error: {error:?}")),
-    );
-    facts.extend(it.from.as_ref().map(|sender| format!("from {sender:?}")));
-    facts.extend(
-        it.content
-            .as_ref()
-            .map(|content| format!("content: {}", abbreviated(content, CONTENT_BYTES))),
-    );
+
+    if let Some(at) = activity.progress_at {
+        facts.push(format!("last progress {}", ago(at)));
+    }
+    facts.extend(activity.counts.clone());
+    if let Some(error) = &activity.error {
+        facts.push(format!("last error: {error:?}"));
+    }
+    if let Some(sender) = &activity.from {
+        facts.push(format!("from {sender:?}"));
+    }
+    if let Some(content) = &activity.content {
+        facts.push(format!("content: {}", abbreviated(content, CONTENT_BYTES)));
+    }
+
     facts.join(", ")
 }

@@ -14,11 +14,18 @@ use crate::tables::Messaging;
 use crate::tables::damage::repair;
 
 pub(super) fn install(wiring: &mut Wiring) {
+    add_actions(wiring);
+    add_range_services(wiring);
+}
+
+/// Adds the actions that an operator can run on any node.
+fn add_actions(wiring: &Wiring) {
     let weak = Arc::downgrade(&wiring.shared);
     wiring.shared.system.actions().add(move || {
         let shared = weak.upgrade()?;
         let other = weak.upgrade()?;
         let path: Arc<str> = format!("app/{}", shared.name).into();
+
         let discards = "Permanently gives up the unreadable records of one journal of a range.";
         let accepts = "Continues without the writes whose rows are missing from the database.";
         let discard = move |order: ActionOrder| discard(shared.clone(), order.value);
@@ -32,6 +39,10 @@ pub(super) fn install(wiring: &mut Wiring) {
             }),
         ])
     });
+}
+
+/// Adds the services that carry out the actions on the owner of a range.
+fn add_range_services(wiring: &mut Wiring) {
     let shared = wiring.shared.clone();
     wiring
         .services
@@ -39,6 +50,7 @@ pub(super) fn install(wiring: &mut Wiring) {
             let state = shared.get::<Messaging>().range(range, &store);
             async move { repair(&state, &name, true).await }
         });
+
     wiring
         .services
         .add(ACCEPT_LOSS, |_, store: Store, (): ()| async move {

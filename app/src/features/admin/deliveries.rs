@@ -3,13 +3,13 @@
 //! The pause of an entity is stored in its range, which refuses its messages and timers. The pause
 //! of an entity type or of an outbox is stored in every range.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{Action, ActionOrder, Failure};
@@ -126,12 +126,12 @@ impl Admin {
     }
 
     /// Returns each pause with the number of ranges that have it.
-    async fn paused_ranges(&self) -> Result<SortedMap<Deliveries, usize>, AdminError> {
+    async fn paused_ranges(&self) -> Result<BTreeMap<Deliveries, usize>, AdminError> {
         let ranges = Range::all().collect();
         let paused: Vec<Vec<String>> = self
             .ask_ranges("list the pauses", ranges, PAUSED, &())
             .await?;
-        let mut counts = SortedMap::new();
+        let mut counts = BTreeMap::new();
         for name in paused.into_iter().flatten() {
             *counts.entry(Deliveries(name)).or_default() += 1;
         }
@@ -257,6 +257,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(wiring, PAUSED, |_, state, (): ()| async move {
         Ok(state.holds.read(|holds| holds.stored.paused.clone()))
     });
+
     serve_range(
         wiring,
         PAUSE,
@@ -264,13 +265,15 @@ pub(super) fn serve(wiring: &mut Wiring) {
             let is_entity = Deliveries(name.clone()).entity().is_some();
             let has_changed = state.holds.change(|holds| {
                 let paused = &holds.stored.paused;
-                if is_paused && is_entity && paused.len() >= PAUSED_MAX && !paused.contains(&name) {
+                let adds_entity = is_paused && is_entity && !paused.contains(&name);
+                if adds_entity && paused.len() >= PAUSED_MAX {
                     return Err(Failure::msg(format!(
                         "it has {PAUSED_MAX} pauses; pause the type instead"
                     )));
                 }
                 Ok(holds.stored.set_paused(&name, is_paused, now_ms()))
             })?;
+
             let saved = state.holds.save().await;
             // Otherwise the change would be listed, and then end with the next restart.
             if saved.is_err() && has_changed {
@@ -278,6 +281,8 @@ pub(super) fn serve(wiring: &mut Wiring) {
                     .holds
                     .change(|holds| holds.stored.set_paused(&name, !is_paused, now_ms()));
             }
+
+            // This also runs after a failed save, because an undone pause may have held deliveries.
             state.resume();
             saved?;
             Ok(has_changed)

@@ -126,6 +126,7 @@ pub(crate) fn install(wiring: &mut Wiring) {
     wiring.services.add(REMAINING, move |_, store, (): ()| {
         formats.clone().remaining(store)
     });
+
     let formats = wiring.shared.formats.clone();
     let dir = wiring.config.dir();
     let child = Child::future("$formats", move || {
@@ -140,10 +141,13 @@ pub(crate) fn install(wiring: &mut Wiring) {
                     tracing::debug!(target: "treewarden::app", %error, "failed to record the format level");
                 }
             }
+
+            // The child must not exit, because its supervisor would restart it.
             pending::<()>().await;
         }
     });
     wiring.add_child(StartOrder::Monitors, child);
+
     add_metrics(&wiring.shared.system, &wiring.shared, |shared| {
         let family = MetricFamily::gauge(
             "app_format_level",

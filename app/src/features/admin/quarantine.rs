@@ -120,16 +120,16 @@ pub(super) fn serve(wiring: &mut Wiring) {
             suspects.collect::<Vec<_>>()
         }))
     });
+
     serve_range(
         wiring,
         RELEASE,
         |_, state, (id, forgets): (String, bool)| async move {
             let found = state.holds.change(|holds| {
-                let subject = holds
+                let suspect = holds
                     .suspects()
-                    .find(|suspect| suspect.subject.id(state.range) == id)?
-                    .subject
-                    .clone();
+                    .find(|suspect| suspect.subject.id(state.range) == id)?;
+                let subject = suspect.subject.clone();
                 if forgets {
                     holds.forget(|other| *other == subject);
                 } else {
@@ -137,6 +137,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
                 }
                 Some(())
             });
+
             state.holds.save().await?;
             Ok(found.is_some())
         },

@@ -31,10 +31,14 @@ const ALL: &str = "all";
 const PENDING: &str = "pending:";
 /// A list shows this many bytes of a delivery's content.
 const CONTENT_BYTES: usize = 256;
-/// How long a range has to respond to a list, and to a change.
-const TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
+/// How long a range has to respond to a list.
+const LIST_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a range has to respond to a change.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(60);
 /// A loop is discarded in rounds, because its running handlers still add messages.
-const LOOP_ROUNDS: (u32, Duration) = (10, Duration::from_millis(500));
+const LOOP_ROUNDS_MAX: u32 = 10;
+/// The pause between two rounds of discarding a loop.
+const LOOP_PAUSE: Duration = Duration::from_millis(500);
 
 /// The number of affected deliveries, and the lines of a list.
 type Found = (usize, Vec<String>);
@@ -48,14 +52,10 @@ pub(super) fn install(wiring: &mut Wiring) {
             shared: shared.clone(),
             name,
         };
-        Some(
-            names
-                .into_iter()
-                .map(queue)
-                .flat_map(QueueActions::actions)
-                .collect(),
-        )
+        let queues = names.into_iter().map(queue);
+        Some(queues.flat_map(QueueActions::actions).collect())
     });
+
     serve_range(
         wiring,
         OPERATE,
@@ -63,16 +63,14 @@ pub(super) fn install(wiring: &mut Wiring) {
             let Some(part) = Part::of(state, &name) else {
                 return Ok(Found::default());
             };
-            match operation {
-                QueueOperation::List => part.list().await,
-                QueueOperation::Retry => Ok((part.retry().await?, Vec::new())),
-                QueueOperation::RetryOne(id) => {
-                    Ok((part.retry_one(&shared, &id).await?, Vec::new()))
-                }
-                QueueOperation::Discard(wanted) => {
-                    Ok((part.discard(&shared, &wanted).await?, Vec::new()))
-                }
-            }
+
+            let count = match operation {
+                QueueOperation::List => return part.list().await,
+                QueueOperation::Retry => part.retry().await?,
+                QueueOperation::RetryOne(id) => part.retry_one(&shared, &id).await?,
+                QueueOperation::Discard(wanted) => part.discard(&shared, &wanted).await?,
+            };
+            Ok((count, Vec::new()))
         },
     );
 }
@@ -160,7 +158,7 @@ impl QueueActions {
         {
             (found, incomplete(&errors))
         } else {
-            self.ask(QueueOperation::List, TIMEOUT.0).await
+            self.ask(QueueOperation::List, LIST_TIMEOUT).await
         };
         lines.insert(
             0,
@@ -170,13 +168,13 @@ impl QueueActions {
     }
 
     async fn retry(self) -> Result<String, Failure> {
-        let ((count, _), missing) = self.ask(QueueOperation::Retry, TIMEOUT.1).await;
+        let ((count, _), missing) = self.ask(QueueOperation::Retry, CHANGE_TIMEOUT).await;
         Ok(format!("retried: {count}{missing}"))
     }
 
     async fn retry_one(self, id: String) -> Result<String, Failure> {
         match self
-            .ask(QueueOperation::RetryOne(id.trim().into()), TIMEOUT.1)
+            .ask(QueueOperation::RetryOne(id.trim().into()), CHANGE_TIMEOUT)
             .await
         {
             ((0, _), missing) => Err(Failure::msg(format!(
@@ -191,15 +189,19 @@ impl QueueActions {
         let mut count = 0;
         let mut rounds = 0;
         let missing = loop {
-            let ((now, _), missing) = self
-                .ask(QueueOperation::Discard(wanted.into()), TIMEOUT.1)
+            let ((discarded, _), missing) = self
+                .ask(QueueOperation::Discard(wanted.into()), CHANGE_TIMEOUT)
                 .await;
-            (count, rounds) = (count + now, rounds + 1);
-            if now == 0 || parse_loop(wanted).is_none() || rounds == LOOP_ROUNDS.0 {
+            count += discarded;
+            rounds += 1;
+
+            // Only a loop needs further rounds, because its handlers add new messages.
+            if discarded == 0 || parse_loop(wanted).is_none() || rounds == LOOP_ROUNDS_MAX {
                 break missing;
             }
-            sleep(LOOP_ROUNDS.1).await;
+            sleep(LOOP_PAUSE).await;
         };
+
         if count == 0 && wanted != ALL {
             return Err(Failure::msg(format!(
                 "failed to discard {wanted:?}: no delivery matches; enter an ID from the action \
@@ -258,8 +260,10 @@ impl Part {
             let stuck: Vec<_> = queue.stuck().take(PAGE).map(line).collect();
             (queue.stuck_count() + queue.dead_letters, stuck)
         });
+
+        // The details get half of the caller's timeout, so that a slow store still yields a list.
         let mut lines = Vec::new();
-        let deadline = Instant::now() + TIMEOUT.0 / 2;
+        let deadline = Instant::now() + LIST_TIMEOUT / 2;
         for (id, line) in stuck {
             let described = timeout_at(deadline, self.state.describe(&self.queue, id, true)).await;
             match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
@@ -271,6 +275,7 @@ impl Part {
                 Err(error) => lines.push(format!("{line}, unreadable: {:?}", error.to_string())),
             }
         }
+
         for dead in self.dead_letters(PAGE - lines.len()).await? {
             let key = dead.key;
             let attempts = dead.attempts;
@@ -281,6 +286,7 @@ impl Part {
                 "{key} dead letter, attempts: {attempts}: {error:?}{details}"
             ));
         }
+
         if Arc::ptr_eq(&self.queue, &self.state.timers) {
             let range = self.state.range;
             let unreadable = self.state.disk_timers.unreadable();
@@ -288,6 +294,7 @@ impl Part {
             let line = |(id, error)| format!("{range}:{id} timer on disk, unreadable: {error:?}");
             lines.extend(unreadable.into_iter().take(PAGE).map(line));
         }
+
         Ok((total, lines))
     }
 
@@ -382,10 +389,12 @@ impl Part {
         Ok(count)
     }
 
-    async fn discard_records(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+    /// Returns the IDs of the records that `wanted` selects. A selected loop is also banned.
+    fn select_for_discard(&self, shared: &Shared, wanted: &str) -> Vec<u64> {
         let range = self.state.range;
         let looping = parse_loop(wanted);
-        let mut ids: Vec<u64> = self.queue.with(|queue, _| {
+
+        self.queue.with(|queue, _| {
             let pending = queue.records.ids();
             let stuck = queue.stuck().map(|(id, _)| id);
             if let Some(looping) = looping {
@@ -412,20 +421,30 @@ impl Part {
                         || queue.stuck().any(|stuck| stuck.0 == id)
                 };
                 let one = parse_id(wanted)
-                    .filter(|parsed| parsed.0 == range)
-                    .map(|parsed| parsed.1);
+                    .filter(|(of_range, _)| *of_range == range)
+                    .map(|(_, id)| id);
                 one.filter(|&id| queue.records.contains(id) && is_listed(id))
                     .into_iter()
                     .collect::<Vec<_>>()
             }
-        });
+        })
+    }
+
+    async fn discard_records(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+        let range = self.state.range;
+        let mut ids = self.select_for_discard(shared, wanted);
         if wanted == ALL && Arc::ptr_eq(&self.queue, &self.state.timers) {
             ids.extend(self.hung(shared).await);
         }
+
+        // The handlers are identified now, while their records are still in the queue.
         let mut handlings = Vec::new();
         for &id in &ids {
             handlings.extend(Handling::of(&self.queue, id).await);
         }
+
+        // A record whose cancellation is refused stays. The refusal is reported only after the
+        // other records have been discarded.
         let work = self.queue.with(|queue, _| work_of(queue.kind));
         let mut refusal = None;
         for page in std::mem::take(&mut ids).chunks(PAGE) {
@@ -438,6 +457,7 @@ impl Part {
                 }
             }
         }
+
         // The oldest go last, because each of them lets the one behind it start.
         for ids in ids.rchunks(4096) {
             let done: Vec<_> = ids.iter().rev().map(|&id| numbers(&[id])).collect();
@@ -447,6 +467,7 @@ impl Part {
         if !ids.is_empty() {
             self.queue.catch_up().await?;
         }
+
         self.queue.with(|queue, _| {
             if queue.terms.is_external {
                 queue.interrupted.extend(&ids);
@@ -457,6 +478,7 @@ impl Part {
         }
         // A handler that cannot be reached stays in the health of its own node.
         join_all(handlings.iter().map(|handling| handling.interrupt(shared))).await;
+
         if let Some((id, error)) = refusal {
             return Err(Failure::msg(format!(
                 "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard its timer"

@@ -3,9 +3,9 @@
 //! A node cannot write entities of a type that it does not have, so it checks each store once, when
 //! it becomes the owner.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::cbor::internal::unknown_fields;
 use treewarden_persistence::{ReadError, Scan, Store};
@@ -19,7 +19,7 @@ const REMEDY: &str = "its data is kept but cannot be reached; restore the type's
 
 /// The unclaimed entity types. Each store that has one holds its `Arc`.
 #[derive(Default)]
-struct Unclaimed(Mutex<SortedMap<String, Weak<()>>>);
+struct Unclaimed(Mutex<BTreeMap<String, Weak<()>>>);
 
 impl Unclaimed {
     fn hold(&self, app: &str, entity_type: String) -> Arc<()> {

@@ -60,16 +60,18 @@ impl Listing {
                     )
                     .await?;
                     page.keys.retain(|key| key.starts_with(prefix));
-                    (
-                        page.keys,
-                        page.next
-                            .filter(|key| key < prefix || key.starts_with(prefix)),
-                    )
+                    // Keys are sorted, so no key after the end of the prefix can match.
+                    let next = page
+                        .next
+                        .filter(|key| key < prefix || key.starts_with(prefix));
+                    (page.keys, next)
                 }
             };
+
             let keys = marks.filter(shared, &bulk.entity_type, keys, next.is_some());
             let keys = keys.await?;
-            (self.keys, self.is_complete) = (keys.into(), next.is_none());
+            self.keys = keys.into();
+            self.is_complete = next.is_none();
             self.after = next;
         }
         Ok(())

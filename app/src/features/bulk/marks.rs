@@ -43,9 +43,13 @@ impl Marks {
         if self.horizon.is_none() && !has_next_page {
             return Ok(keys);
         }
+
+        // Marks that were taken just now are newer than every key of this page.
         if self.checked.is_empty() && !self.check(shared).await? {
             return Ok(keys);
         }
+
+        // Only the store of an entity knows the number of its journal.
         let layout = shared.profile.layout;
         let homes: Vec<Range> = keys.iter().map(|key| layout.home(Range::of(key))).collect();
         let mut asks = Vec::new();
@@ -56,13 +60,16 @@ impl Marks {
                 asks.push(ask_owner(shared, home, (mark, entity_type, own)));
             }
         }
+
         let mut newer = BTreeSet::new();
         for found in try_join_all(asks).await? {
             match found {
                 Some(keys) => newer.extend(keys),
+                // The mark is no longer valid, so the next page checks all marks again.
                 None => self.checked.clear(),
             }
         }
+
         keys.retain(|key| !newer.contains(key));
         Ok(keys)
     }

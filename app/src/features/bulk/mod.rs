@@ -34,8 +34,10 @@ use crate::protocol::{
 
 /// Small batches delay other calls least.
 const BATCHES_PER_SECOND: u32 = 20;
-/// The first and the longest pause while an operation makes no progress.
-const POLL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_secs(2));
+/// The first pause while an operation makes no progress.
+const POLL_MIN: Duration = Duration::from_millis(5);
+/// The longest pause while an operation makes no progress.
+const POLL_MAX: Duration = Duration::from_secs(2);
 /// An operation frees its slot after this many polls without progress, which take about a second.
 const STALLS_MAX: u32 = 8;
 /// The most operations of one name that send commands on a node.
@@ -86,6 +88,7 @@ pub(crate) fn add(
             "the rate of the bulk operation {name:?} is 0; it must be positive"
         )));
     }
+
     let limits = Arc::new(Limits {
         per_second,
         scope,
@@ -101,6 +104,8 @@ pub(crate) fn add(
             Ok(encode(&Outcome::Done(counts))?)
         }) as Calling)
     };
+
+    // The duration depends on the number of entities, so no timeout fits every operation.
     let options = ActivityOptions::new()
         .retry_forever()
         .attempt_timeout(Duration::MAX)
@@ -114,14 +119,17 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
     let mut known = BulkProgress::default();
     let mut stalls = 0;
     let mut slot = None;
+
     loop {
         let mut begun = Instant::now();
+        // An empty batch only asks the entity for its progress.
         let progress =
             cbor::decode::<Option<BulkProgress>>(&send(reporter, Batch::default()).await?);
         // Without a progress, the operation was cancelled, and its entity ignores the result.
         let Some(progress) = progress.map_err(Failure::boxed)? else {
             return Ok(known.counts);
         };
+
         if progress.sent != known.sent {
             listing.skip_past(&progress.last_key);
         }
@@ -130,6 +138,8 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
         if marks.horizon.is_none() {
             marks.horizon.clone_from(&known.horizon);
         }
+
+        // The wait for a slot does not count toward the pause that enforces the rate.
         let free = BULK_WINDOW.saturating_sub(known.unanswered.len());
         if slot.is_none() && free > 0 && !listing.has_ended() {
             slot = Some(limits.slots.take(reporter.share, 1).await);
@@ -141,10 +151,9 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
         if listing.has_ended() && known.unanswered.is_empty() {
             return Ok(known.counts);
         }
-        let count = limits
-            .per_second
-            .div_ceil(BATCHES_PER_SECOND)
-            .min(free.min(listing.keys.len()) as u32);
+
+        let batch_max = limits.per_second.div_ceil(BATCHES_PER_SECOND);
+        let count = batch_max.min(free.min(listing.keys.len()) as u32);
         let cost = Duration::from_secs(count.into()) / limits.per_second;
         if count > 0 {
             limits.admit(reporter.share, cost).await;
@@ -158,10 +167,12 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
             };
             send(reporter, batch).await?;
         }
+
+        // An operation that only waits for replies must not keep others from sending.
         if listing.has_ended() || stalls >= STALLS_MAX {
             slot = None;
         }
-        sleep(grown(POLL.0, POLL.1, 2.0, stalls + 1)).await;
+        sleep(grown(POLL_MIN, POLL_MAX, 2.0, stalls + 1)).await;
         sleep_until(begun + cost).await;
     }
 }

@@ -1,5 +1,6 @@
 //! [`ReadModel`]: inspects and rebuilds a read model on all nodes.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +10,6 @@ use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::join::{join_all, try_join_all};
 use treewarden_base::random::fresh_seed;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::task;
 use treewarden_runtime::{Action, Failure};
 
@@ -85,7 +85,7 @@ impl ReadModel {
         self.catch_up(homes).await
     }
 
-    async fn catch_up(&self, homes: SortedSet<Range>) -> Result<(), ReadModelError> {
+    async fn catch_up(&self, homes: BTreeSet<Range>) -> Result<(), ReadModelError> {
         let started = Instant::now();
         let wait = |home| async move {
             loop {

@@ -1,11 +1,11 @@
 //! [`Parts`]: the projections of one read model that run in this process.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::timeout;
-use treewarden_base::sorted::SortedMap;
 use treewarden_persistence::follow::{Projection, ProjectionHandle};
 use treewarden_runtime::{Failure, HealthProblem, System};
 
@@ -38,7 +38,7 @@ pub(super) struct Part<T> {
 
 pub(super) struct Parts<T> {
     pub(super) layout: Layout,
-    by_home: watch::Sender<SortedMap<Range, Arc<Part<T>>>>,
+    by_home: watch::Sender<BTreeMap<Range, Arc<Part<T>>>>,
 }
 
 /// Removes a part when its projection stops.

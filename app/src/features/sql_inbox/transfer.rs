@@ -341,7 +341,7 @@ impl Transfer<'_> {
         let transaction = transaction.append(&self.receipts, Expected::At(confirmed), &receipt);
         let transaction = transaction.append(&queue.journal, Expected::Any, &events);
         transaction.commit().await?;
-        writing.is_durable();
+        writing.mark_durable();
         let received = &self.inbox.monitor.received;
         received.fetch_add(messages.len() as u64, Ordering::Relaxed);
         Ok(())

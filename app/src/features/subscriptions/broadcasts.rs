@@ -53,15 +53,20 @@ pub(super) fn listen(
     reader.hub.clone().spawn(Box::pin(async move {
         let mut request = (&reader.source.journal, None::<Cursor>);
         let mut failures = Failures::default();
+
+        // Capacity is reserved first, so that a slow subscriber stops the polling.
         while let Ok(permit) = pages.reserve().await {
             let polled = tokio::select! {
                 polled = reader.hub.shared.query_range::<(Cursor, Vec<Item>)>(reader.range, LISTEN, &request) => polled,
                 () = pages.closed() => return,
             };
+
             match polled {
                 Ok((cursor, items)) => {
                     failures = Failures::default();
-                    if request.1.replace(cursor).is_none() || !items.is_empty() {
+                    // The first response is passed on even if it is empty: `listen` waits for it.
+                    let is_first = request.1.replace(cursor).is_none();
+                    if is_first || !items.is_empty() {
                         permit.send(items);
                     }
                 }
@@ -72,6 +77,7 @@ pub(super) fn listen(
             }
         }
     }));
+
     Box::pin(async move {
         received.recv().await.ok_or(SubscriptionError::Stopped)?;
         Ok(stream::poll_fn(move |cx| received.poll_recv(cx))

@@ -25,9 +25,11 @@ use crate::protocol::{POLL, Position, WATCH};
 const CONCURRENT_READS: usize = 16;
 /// The most feeds that one request adds.
 const ADDED_MAX: usize = 512;
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
+const BACKOFF_MIN: Duration = Duration::from_millis(20);
+const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// The timeout of a request grows after failures, in case the owner is only slow.
-const TIMEOUT: (Duration, Duration) = (HEARTBEAT.saturating_mul(2), Duration::from_secs(30));
+const TIMEOUT_MIN: Duration = HEARTBEAT.saturating_mul(2);
+const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 /// The number of consecutive requests that have failed.
 #[derive(Clone, Copy, Default)]
@@ -35,13 +37,13 @@ pub(super) struct Failures(u32);
 
 impl Failures {
     pub(super) fn timeout(self) -> Duration {
-        (TIMEOUT.0 + HEARTBEAT * self.0).min(TIMEOUT.1)
+        (TIMEOUT_MIN + HEARTBEAT * self.0).min(TIMEOUT_MAX)
     }
 
     /// Counts a failure, and returns the pause before the next attempt.
     pub(super) fn add(&mut self) -> Duration {
         self.0 = self.0.saturating_add(1);
-        grown(BACKOFF.0, BACKOFF.1, 2.0, self.0)
+        grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, self.0)
     }
 
     /// An ordinary move of a range also fails a request or two.
@@ -86,7 +88,8 @@ impl State {
 
     fn take_changes(&mut self, session: u64, is_first: bool) -> Changes {
         if is_first {
-            (self.announced, self.removed) = (0, Vec::new());
+            self.announced = 0;
+            self.removed = Vec::new();
         }
         let added = self.feeds.range(self.announced + 1..).take(ADDED_MAX);
         let added = added.map(|(id, feed)| (*id, feed.source.clone(), feed.window.borrow().head));
@@ -124,6 +127,7 @@ impl Link {
         if state.is_closed {
             return Err(SubscriptionError::Stopped);
         }
+
         let id = *state.ids.entry(source.journal.clone()).or_insert_with(|| {
             state.last_id += 1;
             state.last_id
@@ -135,6 +139,8 @@ impl Link {
         });
         feed.subscribers += 1;
         let window = feed.window.subscribe();
+
+        // The flag changes under the lock, so that only one subscriber starts the task.
         let was_running = std::mem::replace(&mut state.is_running, true);
         drop(guard);
         self.changed.notify_one();
@@ -143,6 +149,7 @@ impl Link {
             let home = self.home;
             hub.spawn(Box::pin(async move { own.link(home).run(&own).await }));
         }
+
         Ok((id, window))
     }
 
@@ -188,7 +195,8 @@ impl Link {
             }
             let mut state = self.state.locked();
             if state.feeds.is_empty() {
-                (state.is_running, state.failures) = (false, Failures::default());
+                state.is_running = false;
+                state.failures = Failures::default();
                 return;
             }
         }

@@ -105,6 +105,7 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
     page::serve(wiring);
     owner::serve(wiring);
     let counts = monitor::install(wiring, entity_types);
+
     let limit = wiring.config.settings.subscriptions_max;
     let shared = wiring.shared.clone();
     let layout = wiring.shared.profile.layout;
@@ -122,6 +123,8 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
                 counts,
                 is_stopped: watch::Sender::new(false),
             }));
+
+            // The hub is published before the child is ready, so that later children find it.
             *shared.get::<Subscriptions>().hub.locked() = Some(serving.0.clone());
             cx.ready();
             cx.cancelled().await;

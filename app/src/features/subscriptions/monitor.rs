@@ -1,11 +1,11 @@
 //! The metrics and the health of subscriptions.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{HealthProblem, MetricFamily};
 
@@ -17,8 +17,8 @@ use crate::node::Shared;
 use crate::tables::Watchers;
 
 pub(super) struct Counts {
-    pub(super) types: SortedMap<&'static str, OfType>,
-    errors: SortedMap<&'static str, AtomicU64>,
+    pub(super) types: BTreeMap<&'static str, OfType>,
+    errors: BTreeMap<&'static str, AtomicU64>,
     /// The error of the last request that has failed.
     outage: Mutex<String>,
 }
@@ -82,6 +82,13 @@ fn problem(shared: &Shared) -> Option<HealthProblem> {
 }
 
 fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
+    let mut families = gauges(shared, counts);
+    families.extend(counters(shared, counts));
+    families
+}
+
+/// Returns the gauges, each with one sample for each entity type.
+fn gauges(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
     let mut families = vec![
         MetricFamily::gauge("app_subscriptions", "Open subscriptions in this process."),
         MetricFamily::gauge(
@@ -93,16 +100,18 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
             "Subscriptions that cannot reach the owner of their entity.",
         ),
     ];
+
+    // The values of a type are in the order of `families`.
     let types = counts.types.iter();
     let values = types.map(|(name, counts)| (*name, [counts.open.get(), 0, counts.retrying.get()]));
-    let mut values: SortedMap<_, _> = values.collect();
+    let mut values: BTreeMap<_, _> = values.collect();
     let hub = Hub::of(shared);
     for link in hub.iter().flat_map(|hub| hub.links.values()) {
         let is_interrupted = link.is_interrupted();
         link.for_each_feed(|journal, subscribers| {
             let of_type = journal
                 .split_once('/')
-                .and_then(|parts| values.get_mut(parts.0));
+                .and_then(|(entity_type, _)| values.get_mut(entity_type));
             if let Some([open, streams, interrupted]) = of_type {
                 *streams += 1;
                 if is_interrupted {
@@ -111,12 +120,19 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
             }
         });
     }
+
     let app = || ("app", shared.name.clone().into());
     for (name, values) in values {
         for (family, value) in families.iter_mut().zip(values) {
             family.push([app(), ("kind", name.into())], value as f64);
         }
     }
+    families
+}
+
+fn counters(shared: &Shared, counts: &Counts) -> [MetricFamily; 2] {
+    let app = || ("app", shared.name.clone().into());
+
     let mut errors = MetricFamily::counter(
         "app_subscription_errors_total",
         "Subscriptions that were refused or have ended with an error, by reason.",
@@ -125,6 +141,7 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
         let count = count.load(Relaxed) as f64;
         errors.push([app(), ("reason", reason.into())], count);
     }
+
     let sent = MetricFamily::counter(
         "app_subscription_events_sent_total",
         "Events and states that this process has sent to subscribing nodes, including itself.",
@@ -132,6 +149,6 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
     let count = shared
         .try_get::<Watchers>()
         .map_or(0, |watchers| watchers.sent.load(Relaxed)) as f64;
-    families.extend([errors, sent.sample([app()], count)]);
-    families
+
+    [errors, sent.sample([app()], count)]
 }

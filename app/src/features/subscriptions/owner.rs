@@ -31,8 +31,10 @@ const CHECK_EVERY: Duration = Duration::from_millis(100);
 /// How long the last events of a deleted entity may delay the other watches.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 const CONCURRENT_READS: usize = 16;
-/// A response ends with the page that exceeds this size, or with the reads that exceed this time.
-const RESPONSE_MAX: (usize, Duration) = (2 << 20, Duration::from_millis(250));
+/// A response ends with the page that exceeds this size.
+const RESPONSE_BYTES_MAX: usize = 2 << 20;
+/// A response ends with the reads that exceed this time.
+const RESPONSE_TIME_MAX: Duration = Duration::from_millis(250);
 
 impl Watchers {
     /// Waits for changes, and returns a page for each changed watch.
@@ -41,24 +43,30 @@ impl Watchers {
         if let Ok(waited) = timeout(HEARTBEAT, session.until_changed()).await {
             waited?;
         }
+
+        // The changes are counted once, so that a busy entity cannot prolong the response.
         let begun = Instant::now();
         let mut pages = Vec::new();
         let mut bytes = 0;
         let mut left = session.state.locked().changed.len();
-        while left > 0 && bytes < RESPONSE_MAX.0 && begun.elapsed() < RESPONSE_MAX.1 {
+        while left > 0 && bytes < RESPONSE_BYTES_MAX && begun.elapsed() < RESPONSE_TIME_MAX {
             let count = left.min(CONCURRENT_READS);
             left -= count;
             let changed = session.state.locked().take_changed(count);
             let reads: Vec<_> = changed
                 .iter()
-                .map(|watch| watch.2.read(store, watch.1))
+                .map(|(_, change, watch)| watch.read(store, *change))
                 .collect();
             let read = try_join_all(reads).await?;
+
             let mut state = session.state.locked();
             for ((id, change, before), page) in changed.into_iter().zip(read) {
-                if bytes >= RESPONSE_MAX.0 || page.has_more {
+                // Records that this response omits are read again by a later poll.
+                let is_full = bytes >= RESPONSE_BYTES_MAX;
+                if is_full || page.has_more {
                     state.mark(id, change);
                 }
+
                 // At 0, a subscriber may have read an entity that came and went unseen by its feed.
                 let is_news = !page.records.is_empty()
                     || page.position.sequence == 0
@@ -66,7 +74,7 @@ impl Watchers {
                     || page.position.history() != before.position.history();
                 if let Some(watch) = state.watches.get_mut(&id)
                     && is_news
-                    && bytes < RESPONSE_MAX.0
+                    && !is_full
                 {
                     watch.position = page.position;
                     bytes += page.size();
@@ -75,7 +83,8 @@ impl Watchers {
                 }
             }
         }
-        for (id, _) in pages.iter().filter(|page| page.1.end.is_some()) {
+
+        for (id, _) in pages.iter().filter(|(_, page)| page.end.is_some()) {
             self.remove(&session, *id);
         }
         Ok(pages)

@@ -75,6 +75,7 @@ async fn read_journal(
     if let Err(end) = check(store, known, number, last) {
         return Ok(Page::ended(start, end));
     }
+
     let is_snapshot = !is_state && matches!(start, Start::Snapshot(..));
     let mut records = Vec::<Record>::new();
     if after < last && (is_state || is_snapshot) {
@@ -91,6 +92,7 @@ async fn read_journal(
             }
         };
         records.extend(snapshot.map(Record::from));
+        // The snapshot may have been written after `end` was first read.
         end = Cursor::end_of(store);
     } else if after < last {
         let last = last.min(after + EVENTS_MAX);
@@ -106,11 +108,14 @@ async fn read_journal(
             records.extend(events.iter().map(Record::from));
         }
     }
+
+    // The journal has newer writes, but not of the kind that the subscriber reads.
     let sequence = records.last().map_or(after, |record| record.sequence);
     if sequence < last && !is_snapshot && (is_state || records.is_empty()) {
         let cause = format!("{journal:?} was written with another persistence model");
         return Ok(Page::ended(start, End::Unreadable(cause)));
     }
+
     let origin = Some(Provenance {
         history: store.opening(),
         end,
@@ -151,12 +156,15 @@ pub(super) async fn read_last(
     if end.saturating_sub(since) > SEARCH_MAX {
         return None;
     }
+
     if origin.journal.is_none() {
         // The journal came and went unseen. No existing journal has this number.
-        (origin.journal, origin.end) = (Some(u64::MAX), since + 1);
+        origin.journal = Some(u64::MAX);
+        origin.end = since + 1;
     }
     let mut page = Page::ended(Start::After(after), End::Deleted);
     page.position.origin = Some(origin);
+
     let follow = Follow::journal(&*source.journal).with_deletions();
     let cursor = Cursor::log(store.opening(), since);
     let mut follower = follow.open(store, cursor).ok()?;
@@ -168,15 +176,20 @@ pub(super) async fn read_last(
             if (event.name, event.version) == (DELETED, 0) {
                 page.has_more = event.sequence > next;
                 return Some(page);
-            } else if source.is_state && event.sequence >= next {
+            }
+
+            // A state replaces the earlier ones, but events must follow without a gap.
+            if source.is_state && event.sequence >= next {
                 page.records.clear();
             } else if event.sequence != next || bytes >= LAST_BYTES_MAX {
                 continue;
             }
             let record = Record::from(event);
-            (page.position.sequence, bytes) = (record.sequence, bytes + record.size());
+            page.position.sequence = record.sequence;
+            bytes += record.size();
             page.records.push(record);
         }
+
         if batch.is_last() {
             return None;
         }

@@ -91,6 +91,9 @@ impl Reader {
                         },
                     }
                 }
+
+                // The window cannot serve this position, so the owner is asked. A read that reaches
+                // the end is not repeated until the window has changed.
                 let page = self.read(Start::After(self.position)).await?;
                 self.read_at = version.filter(|_| !page.has_more);
                 if !page.records.is_empty() {
@@ -170,7 +173,9 @@ async fn fetch(
     let mut permit = None;
     let retrying = &hub.counts.types[entity_type].retrying;
     let request = (source, start);
+
     loop {
+        // The future outlives each timeout, so that the request keeps its place in the queue.
         let mut turn = pin!(hub.link(range).reads.acquire());
         while permit.is_none() {
             match timeout(QUEUED_MAX, &mut turn).await {
@@ -178,6 +183,7 @@ async fn fetch(
                 Err(_) => _ = interrupted.get_or_insert_with(|| retrying.enter()),
             }
         }
+
         let call = (hub.shared).call_range_within(range, READ, &request, failures.timeout());
         // The box keeps the many requests that wait for a permit small.
         match Box::pin(call).await {
@@ -192,6 +198,7 @@ async fn fetch(
             Ok(page) => return page,
             Err(error) => hub.counts.note_outage(&error),
         }
+
         let pause = failures.add();
         if failures.is_outage() {
             interrupted.get_or_insert_with(|| retrying.enter());

@@ -240,7 +240,8 @@ impl<E: DurableEntity> Replica<E> {
             _ if page.records.is_empty() => self.state = E::default(),
             _ => {
                 self.reader.leave();
-                (self.state, self.reader.position.sequence) = (E::default(), 0);
+                self.state = E::default();
+                self.reader.position.sequence = 0;
                 return Ok(true);
             }
         }

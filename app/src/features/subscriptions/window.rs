@@ -49,7 +49,8 @@ impl Window {
         if replaces || page.position.history() != self.head.history() {
             self.drop_while(|_| true);
         }
-        (self.head, self.end) = (page.position, page.end.take());
+        self.head = page.position;
+        self.end = page.end.take();
         self.version += 1;
         if !page.records.is_empty() {
             self.bytes += page.size();

@@ -12,6 +12,7 @@ mod space;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,7 +20,6 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use treewarden_base::env::fs;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, TaskContext};
@@ -38,7 +38,7 @@ const HANGS_AFTER: Duration = Duration::from_secs(4);
 pub(crate) struct WriteGate {
     /// Whether `closed` has any range. Commands take no lock otherwise.
     is_any_closed: AtomicBool,
-    closed: Mutex<SortedSet<Range>>,
+    closed: Mutex<BTreeSet<Range>>,
 }
 
 impl WriteGate {
@@ -57,7 +57,7 @@ impl WriteGate {
     }
 
     pub(crate) fn close_where(&self, is_full: impl FnMut(&Range) -> bool) {
-        let closed: SortedSet<Range> = Range::all().filter(is_full).collect();
+        let closed: BTreeSet<Range> = Range::all().filter(is_full).collect();
         self.is_any_closed
             .store(!closed.is_empty(), Ordering::Relaxed);
         *self.closed.locked() = closed;

@@ -111,7 +111,8 @@ impl Probe {
             found.error = Some(format!("failed to write and sync {FILE}: {error}"));
         }
         let held = self.reserve.held();
-        (found.space, found.reserved) = (measure(&self.disk.dir).ok(), held.start + held.work);
+        found.space = measure(&self.disk.dir).ok();
+        found.reserved = held.start + held.work;
         *self.disk.findings.locked() = found;
     }
 
@@ -133,15 +134,17 @@ impl Probe {
         } else {
             self.last_work = held.work;
         }
+
+        // Measuring the data reads the directory, so the result is kept until the free space has
+        // changed noticeably.
         self.data
             .take_if(|(_, free)| free.abs_diff(space.free) >= limits.floor);
         let measure = || {
-            (
-                self.reserve.data_in(&self.disk.dir, limits.work_max),
-                space.free,
-            )
+            let data = self.reserve.data_in(&self.disk.dir, limits.work_max);
+            (data, space.free)
         };
         let (data, _) = *self.data.get_or_insert_with(measure);
+
         match limits.plan(space.free, data, held, self.is_released) {
             Plan::Release { needed } => {
                 self.set_released(true);

@@ -53,7 +53,9 @@ fn problem(disk: &Disk) -> Option<HealthProblem> {
         ),
         None => return None,
     };
-    let problem = if serves || !disk.is_only_copy {
+
+    let stays_ready = serves || !disk.is_only_copy;
+    let problem = if stays_ready {
         HealthProblem::degraded(component(disk), reason)
     } else {
         HealthProblem::not_ready(component(disk), reason)
@@ -99,11 +101,14 @@ fn metrics(disk: &Disk) -> Vec<MetricFamily> {
     let gauge = |name: &'static str, help, value: u64| {
         MetricFamily::gauge(name, help).sample([("app", disk.app.clone().into())], value as f64)
     };
+
     let mut families = vec![gauge(
         "disk_writable",
         "0 if the disk of the data directory is full, hangs or returns errors.",
         found.fault(env::now()).is_none().into(),
     )];
+
+    // Without a measurement these gauges are absent, because 0 would look like a full disk.
     if let Some(space) = found.space {
         families.extend([
             gauge(

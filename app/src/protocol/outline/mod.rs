@@ -94,10 +94,13 @@ pub(crate) fn is_repeated(
     if first.command == fingerprint(retry) {
         return Ok(true);
     }
+
     // A deletion is not CBOR.
     let Ok(mut value) = cbor::decode::<Value>(retry) else {
         return Ok(false);
     };
+
+    // Releases can encode one command differently, so both are compared as this release reads them.
     let (current, names) = recode(retry)?;
     let meaning = fingerprint(&current);
     let is_same = |other: Value| meaning_of(other, recode).as_ref() == Some(&meaning);
@@ -105,6 +108,8 @@ pub(crate) fn is_repeated(
         let attempts = SEARCHED_BYTES_MAX / retry.len();
         return Ok(has_added_fields(first, &value, &names, attempts, is_same));
     }
+
+    // The outline has hashes in place of data. The retry supplies the data for each matching hash.
     let mut outline: Value = cbor::decode(&first.outline)?;
     let mut data = HashMap::new();
     walk(&mut outline, &mut |item| {
@@ -118,11 +123,12 @@ pub(crate) fn is_repeated(
             }
         });
     }
-    if lacks_key(&outline, &names, &|hash| {
-        matches!(data.get(hash), Some(None))
-    }) {
+
+    let is_missing = |hash: &[u8]| matches!(data.get(hash), Some(None));
+    if lacks_key(&outline, &names, &is_missing) {
         return Ok(false);
     }
+
     // Data that the retry lacks must not matter: a value of its type and the hash itself must both
     // give the same command.
     Ok([true, false].into_iter().all(|keeps_type| {

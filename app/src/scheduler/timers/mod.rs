@@ -55,11 +55,14 @@ impl Timers {
         let id = id_of(&record, sequence);
         let may_leave = !is_internal(&timer.name);
         let name: TimerName = (timer.entity.into(), timer.name.into());
+
+        // A copy must not bring back a timer that has been replaced or has ended.
         let other = self.ids.get(&name).copied();
         if other > Some(id) || !self.tracker.is_live(&name, id) {
             pending.stale_copies.push(id);
             return Ok(());
         }
+
         if timer.replaces && id == sequence {
             self.end_timer(pending, name.clone(), sequence, now.instant);
         } else if let Some(older) = other {
@@ -71,6 +74,7 @@ impl Timers {
             // It has only been replaced.
             self.stopped.pop_if(|stopped| stopped.1 == tag);
         }
+
         self.ids.insert(name.clone(), id);
         self.names.insert(id, name);
         let left_ms = record.queued_ms.saturating_sub(now.unix_ms);
@@ -84,6 +88,7 @@ impl Timers {
         } else {
             (self.tracker.arriving.get(&id).copied()).unwrap_or(now.instant + delay.min(DELAY_MAX))
         };
+
         if may_leave {
             self.tracker.add(id, due, now.instant);
         }

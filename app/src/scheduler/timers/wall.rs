@@ -44,7 +44,8 @@ impl WallTimers {
             .saturating_duration_since(anchor.instant)
             .as_millis() as u64;
         if now.unix_ms.abs_diff(anchor.unix_ms + elapsed_ms) > DRIFT_MAX_MS {
-            (*anchor, self.has_diverged) = (now, true);
+            *anchor = now;
+            self.has_diverged = true;
         }
         *latest = now;
     }

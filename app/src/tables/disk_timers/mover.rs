@@ -26,16 +26,20 @@ use crate::tables::{Messaging, Queue, RangeState, payload_ahead};
 pub(crate) const EVICTIONS_MAX: usize = 8;
 /// The longest pause of a range that waits for its turn to evict.
 const TURN_PAUSE_MS: u64 = 100;
-/// Once a row is due within the first time, the rows that are due within the second one return.
-const RETURN_WITHIN: (Duration, Duration) = (Duration::from_secs(60), Duration::from_secs(600));
+/// A return starts once a row is due within this time.
+const RETURN_STARTS_WITHIN: Duration = Duration::from_secs(60);
+/// A return takes the rows that are due within this time.
+const RETURN_TAKES_WITHIN: Duration = Duration::from_secs(600);
 /// How long dead rows are collected for one sweep.
 const SWEEP_AFTER: Duration = Duration::from_secs(1);
 const CONCURRENT_LOOKUPS: usize = 16;
 /// A move takes no further timer once it has this size.
 const PAGE_BYTES: usize = 256 << 10;
 const RETRY_AFTER: Duration = Duration::from_secs(2);
-/// The pause before an unreadable row is read again, and the most such rows that a range passes.
-const UNREADABLE: (Duration, usize) = (Duration::from_secs(20), 4096);
+/// The pause before an unreadable row is read again.
+const UNREADABLE_RETRY_AFTER: Duration = Duration::from_secs(20);
+/// The most unreadable rows that a range passes.
+const UNREADABLE_MAX: usize = 4096;
 
 pub(crate) struct Mover<'a> {
     shared: &'a Shared,
@@ -90,6 +94,7 @@ impl<'a> Mover<'a> {
                 .timers
                 .with(|queue, read| queue.tracker().migrates_to = Some(read));
         }
+
         let next = if self.is_loaded {
             self.next_at(now)
         } else {
@@ -98,9 +103,12 @@ impl<'a> Mover<'a> {
         if next.is_none_or(|at| at > instant) {
             return Ok(next);
         }
+
+        // After a failed move the lanes in memory may be stale, so they count as not loaded.
         let moved = Box::pin(self.move_timers(random)).await;
         self.is_loaded = moved.is_ok();
         self.retry_at = moved.is_err().then(|| Instant::now() + RETRY_AFTER);
+
         let journal = self.state.disk_timers.journal.name();
         let store = &self.state.store;
         match moved {
@@ -110,6 +118,7 @@ impl<'a> Mover<'a> {
             Err(error) if matches!(error.downcast_ref(), Some(AppendError::Full(_))) => {}
             Err(error) => self.state.report(journal, &error),
         }
+
         if !self.is_loaded {
             // A compaction must not copy timers that have left.
             self.state.timers.catch_up().await?;
@@ -151,6 +160,9 @@ impl<'a> Mover<'a> {
             if next.is_none() {
                 tracker.swept(read);
             }
+
+            // A sweep is delayed to batch changes, unless a purge waits for it or the batch is
+            // full.
             self.sweep_at = tracker.first_unswept().map(|first| {
                 if first <= purge_to || tracker.changes.len() >= MOVED_MAX {
                     instant
@@ -158,15 +170,18 @@ impl<'a> Mover<'a> {
                     self.sweep_at.unwrap_or(instant + SWEEP_AFTER)
                 }
             });
+
             // The margin covers the rounding of equal due times.
             let is_busy = |wait| {
-                wait <= RETURN_WITHIN.0
+                wait <= RETURN_STARTS_WITHIN
                     && tracker.is_busy_until(now.instant + wait + Duration::from_millis(10))
             };
             Plan {
                 returning: next
-                    .filter(|next| !is_busy(next.1))
-                    .map(|(lane, wait)| (instant + wait.saturating_sub(RETURN_WITHIN.0), lane)),
+                    .filter(|&(_, wait)| !is_busy(wait))
+                    .map(|(lane, wait)| {
+                        (instant + wait.saturating_sub(RETURN_STARTS_WITHIN), lane)
+                    }),
                 sweeping: self.sweep_at,
                 evicting: (self.may_evict && tracker.has_batch()).then_some(self.evict_at),
             }
@@ -228,9 +243,12 @@ impl DiskTimers {
         let candidates = self.timers.with(|queue, _| {
             let oldest = queue.tracker().candidates.iter().take(MOVED_MAX);
             let oldest: Vec<_> = oldest.map(|(&id, &due)| (id, due)).collect();
-            queue.tracker().leaving = oldest.iter().map(|change| change.0).collect();
+            queue.tracker().leaving = oldest.iter().map(|&(id, _)| id).collect();
             oldest
         });
+
+        // One transaction adds the rows and ends the records, so a crash neither loses nor
+        // duplicates a timer.
         let mut transaction = self.store().transaction();
         let mut lanes = self.lanes.locked().clone();
         let mut done = Vec::new();
@@ -246,17 +264,16 @@ impl DiskTimers {
                 self.timers.with(|queue, _| queue.tracker().remove(id));
                 continue;
             };
+
             let mut copy = Vec::new();
             Envelope { id, ..record }.put(&mut copy);
-            let row = Row::new(
-                &timer,
-                Place {
-                    lane,
-                    due_ms,
-                    id,
-                    bytes: copy.len(),
-                },
-            );
+            let place = Place {
+                lane,
+                due_ms,
+                id,
+                bytes: copy.len(),
+            };
+            let row = Row::new(&timer, place);
             transaction = self.rows.put(transaction, &row, &copy);
             done.push(numbers(&[id]));
             total += copy.len();
@@ -264,6 +281,7 @@ impl DiskTimers {
                 break;
             }
         }
+
         if !done.is_empty() {
             self.commit(self.append(transaction, DONE, &done), lanes)
                 .await?;
@@ -303,49 +321,48 @@ impl DiskTimers {
     async fn return_rows(&self, number: u8, lane: Lane) -> Result<(), Failure> {
         drop(self.steady().await?);
         let mut lanes = self.lanes.locked().clone();
-        let mut places = self
-            .rows
-            .first(
-                number,
-                lane.first_ms,
-                lanes.unreadable.len() + MOVED_MAX + 1,
-            )
-            .await?;
+
+        // Unreadable rows may be skipped, and one further row shows where the lane continues.
+        let wanted = lanes.unreadable.len() + MOVED_MAX + 1;
+        let mut places = self.rows.first(number, lane.first_ms, wanted).await?;
         let now = Now::read();
-        let mut total = 0;
         places.retain(|place| {
             lanes
                 .unreadable
                 .get(&place.id)
                 .is_none_or(|timer| timer.retry_at <= now.instant)
         });
+
+        // The capacity is checked before a row is counted, so a row larger than a page still
+        // returns.
+        let mut total = 0;
         let is_taken = |place: &&Place| {
             let has_capacity = total < PAGE_BYTES;
             total += place.bytes;
-            has_capacity && lane.wait(place.due_ms, now) <= RETURN_WITHIN.1
+            has_capacity && lane.wait(place.due_ms, now) <= RETURN_TAKES_WITHIN
         };
-        let (near, later) =
-            places.split_at(places.iter().take(MOVED_MAX).take_while(is_taken).count());
+        let taken = places.iter().take(MOVED_MAX).take_while(is_taken).count();
+        let (near, later) = places.split_at(taken);
+
         let mut transaction = self.store().transaction();
         let mut records = Vec::new();
         for (&place, read) in near.iter().zip(self.rows.read(near).await) {
             let (timer, record) = match read {
                 Ok(read) => read,
-                Err(error) if lanes.unreadable.len() >= UNREADABLE.1 => return Err(error),
+                Err(error) if lanes.unreadable.len() >= UNREADABLE_MAX => return Err(error),
                 Err(error) => {
-                    let retry_at = now.instant + UNREADABLE.0;
+                    let retry_at = now.instant + UNREADABLE_RETRY_AFTER;
                     let error = format!("{error:#}");
-                    lanes.unreadable.insert(
-                        place.id,
-                        Unreadable {
-                            place,
-                            retry_at,
-                            error,
-                        },
-                    );
+                    let unreadable = Unreadable {
+                        place,
+                        retry_at,
+                        error,
+                    };
+                    lanes.unreadable.insert(place.id, unreadable);
                     continue;
                 }
             };
+
             let row = Row::new(&timer, place);
             let mut due = lane.deadline(place.due_ms, now);
             transaction = self.rows.delete(transaction, &row);
@@ -363,10 +380,11 @@ impl DiskTimers {
                 }
             });
         }
+
         lanes.continue_at(
             number,
             later.first().map(|place| place.due_ms),
-            RETURN_WITHIN.0 + UNREADABLE.0,
+            RETURN_STARTS_WITHIN + UNREADABLE_RETRY_AFTER,
             now,
         );
         self.commit(self.append(transaction, RETURNED, &records), lanes)

@@ -43,7 +43,8 @@ impl Run {
             entries.extend_from_slice(&self.entries[copied..end]);
             entries.push(entry);
             self.shift(shifted..bucket + 1, before);
-            (copied, shifted) = (end, bucket + 1);
+            copied = end;
+            shifted = bucket + 1;
         }
         entries.extend_from_slice(&self.entries[copied..]);
         self.shift(shifted..BUCKETS + 1, added.len());

@@ -72,16 +72,17 @@ impl KeyIndex {
         let journal = &self.blocks.journal;
         let first = self.keys.journal.first_sequence();
         let (id, block) = match self.newest().await {
-            Ok(Some(newest)) if newest.1.last >= first => newest,
+            Ok(Some((id, block))) if block.last >= first => (id, block),
             Ok(_) => return Ok(()),
             Err(error) if is_outage(&error) => {
                 return Err(error);
             }
             Err(error) => return self.discard(&error.to_string()).await,
         };
+
         // A repair of the store can have removed events from either journal.
         let count = block.last + 1 - first;
-        if count <= (id + 1 - journal.first_sequence()) * BLOCK_KEYS
+        let matches_keys = count <= (id + 1 - journal.first_sequence()) * BLOCK_KEYS
             && block.last <= self.keys.journal.last_sequence()
             && match self.keys.record::<Replied>(block.last).await {
                 Ok(key) => key.is_some_and(|replied| {
@@ -90,13 +91,14 @@ impl KeyIndex {
                 Err(error) if is_outage(&error) => return Err(error),
                 // Only the block knows the digest of an unreadable key.
                 Err(_) => true,
-            }
-        {
-            self.keys
-                .skip_to(block.last, |keys| keys.start_after(block.last, count));
-            return Ok(());
+            };
+        if !matches_keys {
+            return self.discard("they do not match the keys").await;
         }
-        self.discard("they do not match the keys").await
+
+        self.keys
+            .skip_to(block.last, |keys| keys.start_after(block.last, count));
+        Ok(())
     }
 
     /// Deletes all blocks before the table has read anything. The worker then creates them again.
@@ -321,18 +323,19 @@ impl KeyIndex {
         {
             tracing::warn!(target: "treewarden::app", %error, "failed to rewrite the digests of the idempotency keys");
         }
+
         let _writing = self.writing.lock().await;
         loop {
             let (blocks, next) = self.keys.with(|keys, read| {
                 let missing = BLOCK_KEYS - keys.records.len() as u64 % BLOCK_KEYS;
-                (
-                    keys.blocks().take(APPENDED_MAX).collect::<Vec<_>>(),
-                    read + missing,
-                )
+                let blocks: Vec<_> = keys.blocks().take(APPENDED_MAX).collect();
+                (blocks, read + missing)
             });
             let Some(last) = blocks.last().map(|block| block.last) else {
                 return Ok(next);
             };
+
+            // Keys leave the table only once their block is durable, so on a full disk they stay.
             let records: Vec<_> = blocks.iter().map(Block::encode).collect();
             let events: Vec<_> = records
                 .iter()
@@ -352,9 +355,12 @@ impl KeyIndex {
     /// Replaces all blocks with copies, which rebuilds the unreadable ones.
     pub(crate) async fn rewrite(&self) -> Result<(), Failure> {
         self.open().await?;
-        let (_writing, journal) = (self.writing.lock().await, &self.blocks.journal);
+        let _writing = self.writing.lock().await;
+        let journal = &self.blocks.journal;
+
         // A dropped worker may have left a block in the store's queue.
         journal.store().transaction().commit().await?;
+
         let last = journal.last_sequence();
         let first_key = self.keys.journal.first_sequence();
         let mut blocks = Vec::new();
@@ -368,6 +374,7 @@ impl KeyIndex {
                 blocks.extend(self.block(id).await?.map(|block| block.encode()));
             }
         }
+
         if !blocks.is_empty() {
             // One append, because the blocks must have no gap.
             let events: Vec<_> = blocks
@@ -380,6 +387,8 @@ impl KeyIndex {
                 .inspect_err(|_| self.rewritten.store(0, Relaxed))?
                 .sequence;
         }
+
+        // The old blocks are deleted last, so that a crash leaves every key with a block.
         journal.delete_to(last).await?;
         self.has_unreadable_block.store(false, Relaxed);
         Ok(())
@@ -541,7 +550,8 @@ mod tests {
         let mut blocks: Vec<_> = intact
             .keys
             .with(|keys, _| keys.blocks().map(|block| block.encode()).collect());
-        (blocks[0], blocks[2]) = (vec![0xff], vec![0xff]);
+        blocks[0] = vec![0xff];
+        blocks[2] = vec![0xff];
         let events: Vec<_> = blocks
             .iter()
             .map(|block| NewEvent::new(Block::NAME, 1, block))

@@ -67,7 +67,8 @@ impl Keys {
 
     /// Starts an empty table after `count` indexed records that end at `last`.
     fn start_after(&mut self, last: u64, count: u64) {
-        (self.first, self.indexed) = (last + 1, count);
+        self.first = last + 1;
+        self.indexed = count;
         self.total.fetch_add(count as usize, Ordering::Relaxed);
     }
 

@@ -22,8 +22,10 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use crate::protocol::{Subject, Suspect};
 use crate::tables::Holds;
 
-/// How long other threads get to end their polls, and how often if several remain.
-const SETTLE: (Duration, u32) = (Duration::from_millis(100), 5);
+/// How long other threads get to end their polls.
+const SETTLE_PAUSE: Duration = Duration::from_millis(100);
+/// The most such pauses, if several polls remain.
+const SETTLE_ROUNDS: u32 = 5;
 
 static IS_WATCHING: AtomicBool = AtomicBool::new(false);
 static SLOTS: Mutex<Vec<Weak<Slot>>> = Mutex::new(Vec::new());
@@ -114,9 +116,9 @@ fn stopped_work() -> Vec<Arc<Work>> {
         Some((slot, poll, work?))
     };
     let mut polls: Vec<_> = SLOTS.locked().iter().filter_map(current).collect();
-    for round in 0..SETTLE.1 {
+    for round in 0..SETTLE_ROUNDS {
         if polls.len() > usize::from(round > 0) {
-            std::thread::sleep(SETTLE.0);
+            std::thread::sleep(SETTLE_PAUSE);
             polls.retain(|(slot, poll, _)| slot.locked().1 == *poll);
         }
     }
@@ -149,7 +151,8 @@ async fn store(holds: &Holds, subject: &Subject) {
             Some(counted) if state.on_trial.contains_key(subject) => counted.clone(),
             before => Suspect::after(subject, before, now_ms()),
         };
-        (suspect.has_aborted, suspect.crashes) = (true, suspect.crashes.max(1));
+        suspect.has_aborted = true;
+        suspect.crashes = suspect.crashes.max(1);
         suspect.clone().merge_into(&mut state.stored.suspects);
         // The end of a trial must not remove this record.
         state.on_trial.remove(subject);

@@ -147,25 +147,27 @@ impl Holds {
     ) -> Result<Trial, Held> {
         let (before, running, has_waited) = self.read(|state| {
             let before = state.suspect(&subject).cloned();
-            (
-                before,
-                state.on_trial.get(&subject).cloned(),
-                state.waiting.contains_key(&subject),
-            )
+            let running = state.on_trial.get(&subject).cloned();
+            let has_waited = state.waiting.contains_key(&subject);
+            (before, running, has_waited)
         });
         if let Some(running) = running {
             return Ok(Trial(running.upgrade()));
         }
+
         let needs_turn = match (&before, suspicion) {
-            (Some(it), _) if it.is_quarantined() => return Err(self.quarantined(it)),
-            (Some(it), Suspicion::Call) if !it.is_last_chance() => return Ok(Trial::default()),
-            (Some(it), _) if it.crashes == 0 => self.quarantine.all_wait,
+            (Some(suspect), _) if suspect.is_quarantined() => return Err(self.quarantined(suspect)),
+            (Some(suspect), Suspicion::Call) if !suspect.is_last_chance() => {
+                return Ok(Trial::default());
+            }
+            (Some(suspect), _) if suspect.crashes == 0 => self.quarantine.all_wait,
             (Some(_), _) | (None, Suspicion::Crashed) => true,
             (None, Suspicion::Interrupted) if has_waited || self.opened.elapsed() < PROBATION => {
                 self.quarantine.all_wait
             }
             (None, _) => return Ok(Trial::default()),
         };
+
         match self.begin(&subject, before, needs_turn).await {
             Err(why) if needs_turn => Err(self.wait(subject, why)),
             // Nothing speaks against this work yet, so a full disk does not hold it.
@@ -180,6 +182,7 @@ impl Holds {
         needs_turn: bool,
     ) -> Result<Trial, String> {
         let record = Suspect::after(subject, before.as_ref(), now_ms());
+
         // The activities beside a fatal one have the same crashes, and a turn ends too early to
         // tell them apart.
         let shares = if record.is_quarantined() {
@@ -196,6 +199,7 @@ impl Holds {
         let long_turn = long_turn
             .transpose()
             .map_err(|_| "another suspect activity is running")?;
+
         let mut turn = None;
         if needs_turn && !self.is_part_of_a_turn(subject) {
             turn = Some(Turn::take(&self.quarantine, subject).await?);
@@ -205,10 +209,13 @@ impl Holds {
                 return Err(TAKEN.into());
             }
         }
+
         let busy = self.quarantine.drain.recording();
         if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
             return Err("the node is stopping".into());
         }
+
+        // `before` was read before the wait for the turn, so it may be stale.
         let (trial, ended) = mpsc::channel(2);
         self.change(|state| {
             if state.suspect(subject) != before.as_ref() {
@@ -219,6 +226,9 @@ impl Holds {
             state.on_trial.insert(subject.clone(), trial.downgrade());
             Ok(())
         })?;
+
+        // The task starts before the save, so it also withdraws the record if the save fails or is
+        // cancelled. The work starts after the save, so that a crash is counted.
         task::spawn(
             self.clone()
                 .conclude(record, before, ended, turn, busy, long_turn),
@@ -250,6 +260,7 @@ impl Holds {
         } else {
             quarantine.short_turn
         };
+
         let mut overrun = None;
         let mut has_advanced = false;
         let mut may_excuse = record.subject.is_activity();
@@ -279,6 +290,7 @@ impl Holds {
                     record.excuse()
                 }
             };
+
             if let Some(milder) = milder {
                 let verdict = (std::mem::replace(&mut record, milder.clone()), Some(milder));
                 self.change(|state| state.apply(&verdict));
@@ -288,6 +300,9 @@ impl Holds {
             }
         };
         drop(overrun);
+
+        // The record has counted a crash in advance, which did not happen. Work that has survived
+        // is cleared, and other work gets its earlier record back.
         let verdict = (record, before.filter(|_| !has_survived));
         self.change(|state| {
             if state.on_trial.remove(&verdict.0.subject).is_some() {
@@ -295,6 +310,7 @@ impl Holds {
             }
         });
         let saved = self.save().await;
+
         // The lease of an aborting node must last until its peers have noticed its end.
         if self.quarantine.is_aborting() {
             return;

@@ -75,7 +75,8 @@ impl Content {
     }
 
     pub(super) fn sync(&mut self) {
-        (self.synced_len, self.cut_to) = (self.len, None);
+        self.synced_len = self.len;
+        self.cut_to = None;
         self.synced_pages.clear();
     }
 

@@ -133,7 +133,8 @@ impl Database {
     }
 
     pub(crate) fn fail_over_to(&mut self, standby: Contents) {
-        (self.contents, self.timeline) = (standby, self.timeline + 1);
+        self.contents = standby;
+        self.timeline += 1;
     }
 }
 

@@ -74,6 +74,7 @@ impl ClusterTable {
             value: value.into(),
         };
         let is_valid = |row: &Row| row.ends > Some(now);
+
         let changed = match (verb, self.rows.get_mut(&name)) {
             (Verb::List, _) => {
                 self.rows
@@ -86,8 +87,11 @@ impl ClusterTable {
                     .map(|(name, row)| entry(name, row.revision, &row.value))
                     .collect();
             }
+
+            // A caller that has the current revision does not need the value again.
             (Verb::Read, Some(row)) if revision == Some(row.revision) => Some(row.revision),
             (Verb::Read, Some(row)) => return vec![entry(&name, row.revision, &row.value)],
+
             (Verb::Release, Some(row)) if revision == Some(row.revision) => {
                 row.ends = Some(self.tick);
                 row.timeline = None;
@@ -105,15 +109,15 @@ impl ClusterTable {
                     row.revision
                 })
             }
+
+            // The row is missing, the lease to renew has expired, or the revision does not match.
             (Verb::Read | Verb::Release, _) => None,
             (Verb::Acquire, _) if revision.is_some() => None,
             (Verb::Write, row) if row.as_ref().map(|row| row.revision) != revision => None,
+
             (Verb::Write | Verb::Acquire | Verb::Announce, _) => {
-                let revision = 1 + self
-                    .rows
-                    .values()
-                    .map(|row| row.revision)
-                    .fold(highest, u64::max);
+                let revisions = self.rows.values().map(|row| row.revision);
+                let revision = 1 + revisions.fold(highest, u64::max);
                 self.rows.insert(
                     name.clone(),
                     Row {
@@ -126,6 +130,7 @@ impl ClusterTable {
                 Some(revision)
             }
         };
+
         changed
             .map(|revision| entry(&name, revision, &[]))
             .into_iter()

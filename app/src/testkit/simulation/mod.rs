@@ -128,13 +128,15 @@ impl Simulation {
 
     /// Runs these seeds, unless an environment variable selects others.
     pub fn seed_range(mut self, seeds: Range<u64>) -> Self {
-        (self.seeds, self.is_fixed) = (seeds, false);
+        self.seeds = seeds;
+        self.is_fixed = false;
         self
     }
 
     /// Runs only this seed, and ignores the variables that select seeds.
     pub fn seed(mut self, seed: u64) -> Self {
-        (self.seeds, self.is_fixed) = (seed..seed, true);
+        self.seeds = seed..seed;
+        self.is_fixed = true;
         self
     }
 

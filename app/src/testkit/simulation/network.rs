@@ -184,6 +184,8 @@ impl Network {
             }
             due <= now
         };
+
+        // As with UDP, a datagram is dropped if its port is closed or full.
         for datagram in std::mem::take(&mut state.datagrams) {
             if !is_due(datagram.due) {
                 state.datagrams.push(datagram);
@@ -194,6 +196,8 @@ impl Network {
                 wake(&mut port.waker);
             }
         }
+
+        // TCP keeps its order and loses nothing: a blocked segment holds up those behind it.
         for id in std::mem::take(&mut state.sending) {
             let is_open = state
                 .ends
@@ -211,9 +215,11 @@ impl Network {
                     state.sending.insert(id);
                     break;
                 };
-                state.receive(id ^ 1, segment);
+                let other_end = id ^ 1;
+                state.receive(other_end, segment);
             }
         }
+
         traffic
     }
 }

@@ -74,12 +74,15 @@ impl Threads {
         let id = self.started.fetch_add(1, Relaxed);
         let mut idle = Some(work);
         let mut timer = pin!(None);
+
         let polling = poll_fn(|cx| {
+            // Work that has blocked in the middle of a poll continues on its saved stack.
             let was_blocked = idle.is_none();
             let state = match idle.take() {
                 Some(work) => State::Parked(stack_for(work, cx.waker().clone()), None),
                 None => self.blocked.locked().remove(&id).expect("it has blocked").0,
             };
+
             match resume(state, cx.waker()) {
                 State::Polled(None) => return Poll::Ready(()),
                 State::Polled(work) => {
@@ -102,6 +105,8 @@ impl Threads {
             }
             Poll::Pending
         });
+
+        // A real thread is not subject to tokio's cooperative budget.
         unconstrained(polling).await;
     }
 

@@ -27,8 +27,10 @@ use super::process::Process;
 use super::trace::Trace;
 use super::{SimulationRun, Test};
 
-/// The longest round while any node listens on the network, and otherwise.
-const ROUND_MAX: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(250));
+/// The longest round while any node listens on the network.
+const NETWORKED_ROUND_MAX: Duration = Duration::from_millis(20);
+/// The longest round while no node listens on the network.
+const OFFLINE_ROUND_MAX: Duration = Duration::from_millis(250);
 
 thread_local! {
     static CURRENT: RefCell<Option<Arc<World>>> = const { RefCell::new(None) };
@@ -101,11 +103,14 @@ impl World {
             round_start: Mutex::default(),
         });
         CURRENT.set(Some(world.clone()));
+
         let driver = Process::of_test(&world);
         let mut future = Box::pin(async { test().await }) as LocalBoxFuture<'_, ()>;
         let result = catch_unwind(AssertUnwindSafe(|| {
             world.drive(&driver, &mut future, limit)
         }));
+
+        // The result is taken before the teardown, which must not appear in the trace.
         let elapsed = driver.elapsed();
         let result = match result {
             Ok(()) => Ok(SimulationRun {
@@ -116,6 +121,8 @@ impl World {
             }),
             Err(panic) => Err(trace.report(seed, elapsed, &*panic)),
         };
+
+        // Destructors can still use the runtime and the world, so the world is removed last.
         driver.enter(|| drop(future));
         let nodes = world.processes.locked().clone();
         nodes.iter().chain([&driver]).for_each(Process::kill);
@@ -126,22 +133,28 @@ impl World {
     fn drive(&self, driver: &Arc<Process>, test: &mut LocalBoxFuture<'_, ()>, limit: Duration) {
         let woken = Arc::<Flag>::default();
         woken.wake_by_ref();
-        let [mut now, mut active_at, mut spent] = [Duration::ZERO; 3];
+        let mut now = Duration::ZERO;
+        let mut active_at = Duration::ZERO;
+        let mut spent = Duration::ZERO;
+
         loop {
             let traffic = self.network.deliver(now);
             let longest = if traffic.has_listeners {
-                ROUND_MAX.0
+                NETWORKED_ROUND_MAX
             } else {
-                ROUND_MAX.1
+                OFFLINE_ROUND_MAX
             };
             if traffic.has_delivered {
                 active_at = now;
             }
+
+            // Rounds grow while nothing happens, so that idle time is cheap to simulate.
             let length = traffic.next_in.min(now - active_at);
             let round = self.run_test(test, &woken, length.clamp(self.tick, longest));
             let Some(was_active) = driver.block_on(round) else {
                 return super::panics::check();
             };
+
             let end = driver.elapsed();
             // The test has called tokio's `advance`.
             let is_leap = end - now > 2 * longest;
@@ -154,7 +167,10 @@ impl World {
                 node.run_round(start, end);
             }
             super::panics::check();
-            (now, spent) = (end, spent + (end - start));
+
+            // Skipped time does not count toward the limit.
+            now = end;
+            spent += end - start;
             assert!(
                 spent <= limit,
                 "the test has not finished within {limit:?} of virtual time; if it does not hang, \
@@ -176,10 +192,12 @@ impl World {
         *self.round_start.locked() = Some(start);
         let mut end = pin!(sleep_until(start + length));
         let waker = Waker::from(woken.clone());
+
         poll_fn(|cx| {
             if Instant::now() > start {
                 return Poll::Ready(Some(was_active));
             }
+
             let is_woken = woken.take(cx);
             if is_woken
                 && test
@@ -189,7 +207,11 @@ impl World {
             {
                 return Poll::Ready(None);
             }
-            if (self.activity.take(cx) || is_woken) && !std::mem::replace(&mut was_active, true) {
+
+            // Activity shortens the round to one tick, so that the nodes react promptly.
+            let is_active = self.activity.take(cx) || is_woken;
+            if is_active && !was_active {
+                was_active = true;
                 end.as_mut().reset(start + self.tick);
             }
             end.as_mut().poll(cx).map(|()| Some(was_active))

@@ -7,6 +7,7 @@ mod owner;
 mod report;
 pub(crate) mod state;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -14,7 +15,6 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use treewarden_base::plural::counted;
-use treewarden_base::sorted::SortedMap;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use self::state::States;
@@ -31,7 +31,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const CONCURRENT_MAX: usize = 4;
 
 /// The names of an app's entity types, with the states of the event-sourced ones.
-pub(crate) type EntityTypes = SortedMap<&'static str, Option<States>>;
+pub(crate) type EntityTypes = BTreeMap<&'static str, Option<States>>;
 
 struct Reporter {
     admin: Weak<Admin>,
@@ -82,6 +82,7 @@ impl Reporter {
         let _permit = permit.map_err(|_| {
             Failure::msg("this node is busy with other entities' reports; try again")
         })?;
+
         let query = Query {
             entity_type: entity_type.into(),
             key: key(&admin, entity_type, input).await?,
@@ -95,6 +96,8 @@ impl Reporter {
                 .call_range_within(range, OWNED, &query, TIMEOUT),
             self.incoming(&admin, &query)
         );
+
+        // An unreachable owner becomes a gap, because the rest of the report is still useful.
         let mut owned = owned.unwrap_or_else(|error| Owned {
             gaps: vec![format!(
                 "its owner ({owner}) did not answer: {}",
@@ -102,14 +105,19 @@ impl Reporter {
             )],
             ..Owned::default()
         });
+
         let mut current = None;
         if let Some(states) = self.types[entity_type]
             && self.has_content
             && state::may_compute(&owned)
         {
             let computed = state::first(states(admin.shared.clone(), query.key.clone())).await;
-            current = computed.map_err(|gap| owned.gaps.push(gap)).ok();
+            match computed {
+                Ok(state) => current = Some(state),
+                Err(gap) => owned.gaps.push(gap),
+            }
         }
+
         let mut report = report::of(&admin.shared.name, &query, &owner, &owned, &incoming, gaps);
         report["current"] = serde_json::json!(current);
         Ok(format!("{report:#}"))
@@ -125,7 +133,7 @@ impl Reporter {
         };
         let mut asks: FuturesUnordered<_> = Range::all().map(ask).collect();
         let mut incoming = Listing::default();
-        let mut failed = SortedMap::new();
+        let mut failed = BTreeMap::new();
         while let Some((owner, listing)) = asks.next().await {
             match listing {
                 Ok(listing) => incoming.add(listing),

@@ -61,6 +61,7 @@ async fn read(
     let key = &query.key;
     let has_content = query.has_content;
     let entity_type = shared.get::<Supervision>().types.get(&*query.entity_type);
+
     let activity = async {
         let entity_type =
             entity_type.ok_or_else(|| Failure::msg("its owner does not have this type"))?;
@@ -68,6 +69,9 @@ async fn read(
         let state = state.ok_or_else(|| Failure::msg("its host is not running"))?;
         Ok(state.to_string().replace("asleep", "not in memory"))
     };
+
+    // Each part has its own timeout, so that a part that hangs leaves only one gap. The scan fills
+    // `outgoing` in place, so that its partial result survives a timeout.
     let mut outgoing = Listing::default();
     let (activity, held, stored, timers, scanned) = tokio::join!(
         within(activity),
@@ -78,21 +82,27 @@ async fn read(
     );
     let running = entity_type.and_then(|entity_type| entity_type.running(key));
     let recovery_error = entity_type.and_then(|entity_type| entity_type.recovery_error(key));
+
     let mut gaps = Vec::new();
+    let activity = or_gap(activity, "its activity", &mut gaps);
+    let held = or_gap(held, "its pauses", &mut gaps);
+    let stored = or_gap(stored, "its state and events", &mut gaps);
+    let timers = or_gap(timers, "its timers", &mut gaps);
+    let is_scan_complete = or_gap(scanned, "all deliveries from it", &mut gaps).is_some();
+    let outgoing = (is_scan_complete || !outgoing.listed.is_empty()).then_some(outgoing);
+
     Ok(Owned {
-        activity: or_gap(activity, "its activity", &mut gaps),
+        activity,
         running: running.map(|(command, elapsed)| RunningCommand {
             command: command.to_string(),
             elapsed_ms: elapsed.as_millis() as u64,
             content: has_content.then(|| content(&command.encoded, TEXT_BYTES)),
         }),
         recovery_error: recovery_error.map(|error| abbreviated(&error, TEXT_BYTES)),
-        held: or_gap(held, "its pauses", &mut gaps),
-        stored: or_gap(stored, "its state and events", &mut gaps),
-        timers: or_gap(timers, "its timers", &mut gaps),
-        outgoing: (or_gap(scanned, "all deliveries from it", &mut gaps).is_some()
-            || !outgoing.listed.is_empty())
-        .then_some(outgoing),
+        held,
+        stored,
+        timers,
+        outgoing,
         gaps,
     })
 }
@@ -131,6 +141,8 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
         at: None,
     };
     let journal = store.journal(query.entity());
+
+    // The report shows the newest events first, but a journal can only be read forward.
     let mut events = Vec::new();
     let last = journal.load().await?;
     let first = journal
@@ -150,20 +162,20 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
         }));
     }
     events.reverse();
-    let times = join_all(
-        events
-            .iter()
-            .map(|event| journal.written_at(event.sequence)),
-    )
-    .await;
+
+    let lookups = events
+        .iter()
+        .map(|event| journal.written_at(event.sequence));
+    let times = join_all(lookups).await;
     for (event, time) in events.iter_mut().zip(times) {
         // A compaction or a deletion can interfere. The event is then shown without its time.
-        let age = time
+        let since_epoch = time
             .ok()
             .flatten()
             .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-        event.at = age.map(|age| age.as_millis() as u64);
+        event.at = since_epoch.map(|elapsed| elapsed.as_millis() as u64);
     }
+
     let state = journal.snapshot(u64::MAX).await?;
     let state = state.map(|state| {
         record(

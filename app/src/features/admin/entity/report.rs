@@ -26,20 +26,22 @@ pub(super) fn of(
 ) -> Value {
     let path = format!("{ENTITIES}{}", query.entity_type);
     let scope = format!("{ENTITIES}{}", query.entity());
+
     let mut running = json!(owned.running);
     if owned.running.is_some() {
         running["actions"] = json!([action(&path, "cancel", &query.key)]);
     }
+
     let mut actions = vec![action(&path, "delete", &query.key)];
-    if owned
-        .held
-        .as_ref()
-        .is_some_and(|held| !held.pauses.contains(&scope))
+    if let Some(held) = &owned.held
+        && !held.pauses.contains(&scope)
     {
         actions.insert(0, action(&format!("app/{app}/deliveries"), "pause", &scope));
     }
+
     let mut listed_incoming = listing(app, incoming);
     listed_incoming["is_partial"] = json!(!gaps.is_empty());
+
     json!({
         "type": query.entity_type,
         "key": query.key,
@@ -93,6 +95,7 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
     let mut add = |text: String, action: Option<Value>| {
         problems.push(json!({ "text": text, "actions": action.as_slice() }));
     };
+
     if let Some(error) = &owned.recovery_error {
         let remedy = "Deploy a version that can read it, or delete it.";
         add(
@@ -100,10 +103,9 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             None,
         );
     }
-    if let Some(running) = owned
-        .running
-        .as_ref()
-        .filter(|running| running.elapsed_ms >= SLOW_MS)
+
+    if let Some(running) = &owned.running
+        && running.elapsed_ms >= SLOW_MS
     {
         let command = &running.command;
         let seconds = running.elapsed_ms / 1000;
@@ -112,6 +114,7 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             None,
         );
     }
+
     for pause in owned.held.iter().flat_map(|held| &held.pauses) {
         let resume = action(&format!("app/{app}/deliveries"), "resume", pause);
         add(
@@ -119,6 +122,7 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             Some(resume),
         );
     }
+
     for (id, work, is_quarantined) in owned.held.iter().flat_map(|held| &held.suspects) {
         let text = if *is_quarantined {
             format!("Its {work} kept killing the process, and is quarantined.")
@@ -130,46 +134,57 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             is_quarantined.then(|| action(&format!("app/{app}/quarantine"), "release", id)),
         );
     }
+
     let listings = [
         ("A message to it", Some(incoming)),
         ("A delivery from it", owned.outgoing.as_ref()),
         ("One of its timers", owned.timers.as_ref()),
     ];
     for (subject, listing) in listings {
-        for (stage, problem) in [
-            (Stage::Failing, "keeps failing"),
-            (Stage::Dead, "is a dead letter, and is no longer retried"),
-            (Stage::Paused, "is paused"),
-            (Stage::Retrying, "has failed, and will be retried"),
-        ] {
-            if listing
-                .is_some_and(|listing| listing.listed.iter().any(|entry| entry.stage == stage))
-            {
-                add(format!("{subject} {problem}."), None);
+        if let Some(listing) = listing {
+            for text in delivery_problems(subject, listing) {
+                add(text, None);
             }
         }
-        let listed = listing.iter().flat_map(|listing| &listing.listed);
-        let mut running = listed.clone().filter(|entry| entry.stage == Stage::Running);
-        if let Some((name, error)) =
-            running.find_map(|entry| Some((&entry.name, entry.error.as_ref()?)))
-        {
-            add(
-                format!("The activity {name:?} has failed, and is running again: {error}"),
-                None,
-            );
-        }
-        let pending = listed.filter(|entry| {
-            entry.stage == Stage::Waiting
-                || (entry.stage == Stage::Running && !QueueKind::Activity.has(&entry.queue))
-        });
-        if let Some(late @ LATE_MS..) = pending.map(|entry| now_ms().saturating_sub(entry.at)).max()
-        {
-            let cause = "Its receiver is slow, or an earlier delivery holds it up.";
-            add(
-                format!("{subject} is {} s late. {cause}", late / 1000),
-                None,
-            );
+    }
+
+    problems
+}
+
+/// Describes each kind of problem in a listing once, however many deliveries have it.
+fn delivery_problems(subject: &str, listing: &Listing) -> Vec<String> {
+    let listed = &listing.listed;
+    let mut problems = Vec::new();
+
+    for (stage, problem) in [
+        (Stage::Failing, "keeps failing"),
+        (Stage::Dead, "is a dead letter, and is no longer retried"),
+        (Stage::Paused, "is paused"),
+        (Stage::Retrying, "has failed, and will be retried"),
+    ] {
+        if listed.iter().any(|entry| entry.stage == stage) {
+            problems.push(format!("{subject} {problem}."));
         }
     }
+
+    let mut running = listed.iter().filter(|entry| entry.stage == Stage::Running);
+    if let Some((name, error)) =
+        running.find_map(|entry| Some((&entry.name, entry.error.as_ref()?)))
+    {
+        problems.push(format!(
+            "The activity {name:?} has failed, and is running again: {error}"
+        ));
+    }
+
+    // An activity may run for a long time, so it is late only while it waits.
+    let pending = listed.iter().filter(|entry| {
+        entry.stage == Stage::Waiting
+            || (entry.stage == Stage::Running && !QueueKind::Activity.has(&entry.queue))
+    });
+    if let Some(late @ LATE_MS..) = pending.map(|entry| now_ms().saturating_sub(entry.at)).max() {
+        let cause = "Its receiver is slow, or an earlier delivery holds it up.";
+        problems.push(format!("{subject} is {} s late. {cause}", late / 1000));
+    }
+
     problems
 }

@@ -6,10 +6,11 @@
 //! No statement is prepared outside a transaction, because a pooler could execute it on another
 //! connection.
 
+use std::collections::BTreeMap;
+
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, Row, Transaction};
-use treewarden_base::sorted::SortedMap;
 
 use crate::base::Range;
 
@@ -74,7 +75,7 @@ impl Cursors {
         Ok(read_rows(rows)?.pop())
     }
 
-    pub(super) async fn load_all(&self, client: &Client) -> Result<SortedMap<i32, Saved>, Error> {
+    pub(super) async fn load_all(&self, client: &Client) -> Result<BTreeMap<i32, Saved>, Error> {
         let values = [(&self.app as _, Type::TEXT), (&self.name as _, Type::TEXT)];
         let rows = read_rows(client.query_typed(SELECT, &values).await)?;
         Ok(rows.into_iter().map(|row| (row.store, row)).collect())
