@@ -122,12 +122,16 @@ pub fn run(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError>
 
 async fn speak(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError> {
     use tokio::signal::unix::{SignalKind, signal};
+
+    // The handlers come first, so that a signal during the start also leads to a graceful leave.
     let mut interrupt = signal(SignalKind::interrupt()).map_err(MemberError::System)?;
     let mut terminate = signal(SignalKind::terminate()).map_err(MemberError::System)?;
+
     let member = Agent::start(config).await.map_err(MemberError::Agent)?;
     let mut events = member.subscribe();
     let started = json!({"event": "started", "addr": member.addr().to_string()});
     let mut written = line(out, about(started, &member.id()));
+
     let mut missed = 0;
     while written.is_ok() {
         tokio::select! {
@@ -145,6 +149,8 @@ async fn speak(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberEr
             _ = terminate.recv() => break,
         }
     }
+
+    // The member leaves even if the output has failed, so that the others need not detect a crash.
     let left = tokio::time::timeout(LEAVE_WITHIN, member.leave()).await;
     written.map_err(MemberError::Output)?;
     let told = matches!(left, Ok(Ok(())));
@@ -176,6 +182,7 @@ fn about(mut said: Value, id: &NodeId) -> Value {
 
 fn describe(event: &Event) -> Value {
     match event {
+        // Events about other members.
         Event::MemberJoined(info) => about(
             json!({"event": "joined", "addr": info.record.addr.to_string()}),
             &info.id,
@@ -206,6 +213,8 @@ fn describe(event: &Event) -> Value {
         Event::AnsweredByStreamAlone { id } => {
             about(json!({"event": "answered_by_stream_alone"}), id)
         }
+
+        // Events about this node and its side of a partition.
         Event::Joined { via } => about(json!({"event": "found_cluster"}), via),
         Event::Refuted {
             incarnation,
@@ -224,6 +233,7 @@ fn describe(event: &Event) -> Value {
         Event::Rejoined { id } => about(json!({"event": "rejoined"}), id),
         Event::LeaveComplete => json!({"event": "leave_complete"}),
         Event::Paused { late } => json!({"event": "paused", "late_ms": late.as_millis() as u64}),
+
         // Events from a later version of the library are printed in their `Debug` form.
         other => json!({"event": "other", "text": format!("{other:?}")}),
     }

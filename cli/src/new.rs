@@ -185,16 +185,16 @@ impl Words {
 
 /// Returns the dependency's source for `Cargo.toml`, and the local checkout that it needs, if any.
 fn dependency(source: &Source) -> Result<(String, Option<String>), NewError> {
+    // The text is not escaped, so characters that are special in a TOML string are rejected.
     let quoted = |text: &str| {
-        if text
-            .chars()
-            .any(|c| c.is_control() || c == '"' || c == '\\')
-        {
+        let needs_escape = |c: char| c.is_control() || c == '"' || c == '\\';
+        if text.contains(needs_escape) {
             Err(NewError::Text(text.to_owned()))
         } else {
             Ok(format!("\"{text}\""))
         }
     };
+
     match source {
         Source::Git { url, rev: None } => Ok((format!("git = {}", quoted(url)?), None)),
         Source::Git {
@@ -208,6 +208,7 @@ fn dependency(source: &Source) -> Result<(String, Option<String>), NewError> {
         Source::Path(path) => {
             let folder = treewarden_in(path).ok_or_else(|| NewError::NoTreewarden(path.clone()))?;
             let checkout = folder.parent().unwrap_or(&folder);
+
             // Windows also accepts slashes, and a backslash would start an escape in a TOML string.
             let text = |path: &Path| path.display().to_string().replace('\\', "/");
             let line = format!("path = {}", quoted(&text(&folder))?);

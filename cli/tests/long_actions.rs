@@ -58,15 +58,23 @@ async fn long_action_shows_its_progress_and_then_its_result() {
     }
 }
 
+struct MockReply {
+    status: u16,
+    body: &'static str,
+}
+
 /// Runs an action against a server that sends these statuses and bodies. Status 0 closes the
 /// connection. Returns the output, the exit code and the number of times that the action was sent.
-fn act_against(replies: &'static [(u16, &'static str)]) -> (String, Option<i32>, usize) {
-    const OFFER: (u16, &str) = (200, r#"{"actions":[{"path":"app","verb":"purge"}]}"#);
+fn act_against(replies: &'static [MockReply]) -> (String, Option<i32>, usize) {
+    const OFFER: MockReply = MockReply {
+        status: 200,
+        body: r#"{"actions":[{"path":"app","verb":"purge"}]}"#,
+    };
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let (sender, requests) = std::sync::mpsc::channel();
     thread::spawn(move || {
-        for (status, body) in [OFFER].iter().chain(replies) {
+        for MockReply { status, body } in [OFFER].iter().chain(replies) {
             let (mut stream, _) = listener.accept().unwrap();
             let mut request = String::new();
             BufReader::new(&stream).read_line(&mut request).unwrap();
@@ -91,12 +99,28 @@ fn act_against(replies: &'static [(u16, &'static str)]) -> (String, Option<i32>,
     (text, code, starts.count())
 }
 
-const RUNNING: (u16, &str) = (202, r#"{"run":"7","progress":""}"#);
+const RUNNING: MockReply = MockReply {
+    status: 202,
+    body: r#"{"run":"7","progress":""}"#,
+};
 
 #[test]
 fn failed_polls_are_retried_without_repeating_the_action() {
-    let (text, code, starts) =
-        act_against(&[RUNNING, (0, ""), (502, ""), (200, r#"{"done":"purged"}"#)]);
+    let (text, code, starts) = act_against(&[
+        RUNNING,
+        MockReply {
+            status: 0,
+            body: "",
+        },
+        MockReply {
+            status: 502,
+            body: "",
+        },
+        MockReply {
+            status: 200,
+            body: r#"{"done":"purged"}"#,
+        },
+    ]);
     assert!(text.starts_with("purged\n"), "{text}");
     assert_eq!((code, starts), (Some(0), 1));
 }
@@ -104,8 +128,17 @@ fn failed_polls_are_retried_without_repeating_the_action() {
 #[test]
 fn unknown_result_is_not_reported_as_a_failed_action() {
     for replies in [
-        &[RUNNING, (410, r#"{"error":"restarted"}"#)][..],
-        &[(504, "")],
+        &[
+            RUNNING,
+            MockReply {
+                status: 410,
+                body: r#"{"error":"restarted"}"#,
+            },
+        ][..],
+        &[MockReply {
+            status: 504,
+            body: "",
+        }],
     ] {
         let (text, code, starts) = act_against(replies);
         assert!(text.contains("may still have been done"), "{text}");

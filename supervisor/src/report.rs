@@ -29,22 +29,13 @@ pub struct TreeEvent {
 impl fmt::Display for TreeEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ", self.path)?;
+
         match &self.report {
             Report::Started { generation, .. } => write!(f, "started, incarnation {generation}"),
             Report::Ignored { .. } => f.write_str("declined to start"),
             Report::StartFailed { reason, .. } => write!(f, "failed to start: {reason}"),
-            Report::Exited { reason, .. } => {
-                write!(f, "exited: {reason}")?;
-                if let ExitReason::Failed(failure) = reason
-                    && let Some(location) = failure.user_location()
-                {
-                    write!(f, " (at {location})")?;
-                }
-                match &self.suspect {
-                    Some(suspect) => write!(f, "; it was handling {}", suspect.label),
-                    None => Ok(()),
-                }
-            }
+            Report::Exited { reason, .. } => write_exit(f, reason, self.suspect.as_ref()),
+
             Report::Restarting { after, .. } if after.is_zero() => f.write_str("restarts"),
             Report::Restarting {
                 after,
@@ -57,10 +48,12 @@ impl fmt::Display for TreeEvent {
             Report::Waiting { need, .. } => write!(f, "is restarted when {need} is available"),
             Report::WaitOver { need, .. } => write!(f, "restarts: {need} is available"),
             Report::Renewing { due, .. } => write!(f, "is recycled: {due}"),
+
             Report::Stopped { .. } => f.write_str("stopped"),
             Report::StoppedBadly { reason, .. } => {
                 write!(f, "was stopped, but exited abnormally: {reason}")
             }
+
             Report::Stalled {
                 waited,
                 starting: true,
@@ -74,6 +67,7 @@ impl fmt::Display for TreeEvent {
                 f.write_str("was killed and did not end yet; it blocks its thread")
             }
             Report::Overran { overrun, .. } => write!(f, "{overrun}"),
+
             Report::LimitExceeded { exceeded, .. } => {
                 write!(f, "was restarted too often: {exceeded}")
             }
@@ -83,6 +77,24 @@ impl fmt::Display for TreeEvent {
             }
         }
     }
+}
+
+/// Formats an exit, with the source location and the message that caused it if they are known.
+fn write_exit(
+    f: &mut fmt::Formatter<'_>,
+    reason: &ExitReason,
+    suspect: Option<&Suspect>,
+) -> fmt::Result {
+    write!(f, "exited: {reason}")?;
+    if let ExitReason::Failed(failure) = reason
+        && let Some(location) = failure.user_location()
+    {
+        write!(f, " (at {location})")?;
+    }
+    if let Some(suspect) = suspect {
+        write!(f, "; it was handling {}", suspect.label)?;
+    }
+    Ok(())
 }
 
 /// Formats an escalation. `limit` describes the exceeded limit.

@@ -165,28 +165,34 @@ where
     let begun = Arc::default();
     let nodes = HeldRoots::default();
     let start = nodes.during(start);
-    let mut first = pin!(signal());
+    let mut first_signal = pin!(signal());
+
     // Poll the signal first, so that its handlers are installed before anything runs.
-    let started = tokio::select! {
+    let started: Result<Option<Tree>, Failure> = tokio::select! {
         biased;
-        came = &mut first => came.map(|()| None).map_err(Failure::from),
-        started = BEGUN.scope(Arc::clone(&begun), start) => started.map(|tree| Some(tree.into())),
+        received = &mut first_signal => received.map(|()| None).map_err(Failure::from),
+        started = BEGUN.scope(Arc::clone(&begun), start) => started.map(Into::into),
     };
-    let trees = std::mem::take(&mut *begun.locked());
+
+    // A start that failed or was interrupted may have started trees too, so every case stops them.
+    let mut trees = std::mem::take(&mut *begun.locked());
     match started {
-        Ok(Some(Some(tree))) => {
+        Ok(Some(tree)) => {
             tokio::select! {
                 _ = tree.wait() => {}
                 // An error is impossible here, because it would have failed the start.
-                _ = first => {}
+                _ = first_signal => {}
             }
+
+            // `BEGUN` is task-local, so it lacks a tree that another task started.
             let is_known = trees
                 .iter()
                 .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
-            let trees = trees.into_iter().chain((!is_known).then_some(tree));
-            stop(trees.collect(), &nodes, &signal).await
+            trees.extend((!is_known).then_some(tree));
+            stop(trees, &nodes, &signal).await
         }
-        Ok(_) => stop(trees, &nodes, &signal).await,
+        // A signal interrupted the start, or the program has no tree to wait for.
+        Ok(None) => stop(trees, &nodes, &signal).await,
         Err(failure) => End {
             failure: Some(failure),
             ..stop(trees, &nodes, &signal).await

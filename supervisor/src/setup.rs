@@ -12,7 +12,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use treewarden_runtime::{NodeReading, Setup, group_of};
+use treewarden_runtime::{NodeReading, Setup, group_of, keys};
 
 use crate::cell::SupervisorCell;
 use crate::core::ChildEntry;
@@ -84,14 +84,20 @@ impl Seen {
             Shutdown::Timeout(time) => Some(time),
             Shutdown::Infinity => None,
         };
-        let setup = Setup::new("child", &*group_of(&self.node.path))
-            .with("what", self.node.kind.to_string())
-            .with("budget", self.is_watched || !is_actor)
-            .with("unbounded", is_actor && self.node.capacity.is_none())
-            .with_some("crashes", above.endures(&self.spec))
-            .with_some("start_timeout", self.spec.start_timeout)
-            .with_some("stop_time", stop_time);
-        setup.with_some("capacity", self.node.capacity.map(|most| most as u64))
+        let setup = Setup::new(keys::child::KIND, &*group_of(&self.node.path))
+            .with(keys::child::WHAT, self.node.kind.to_string())
+            .with(keys::child::BUDGET, self.is_watched || !is_actor)
+            .with(
+                keys::child::UNBOUNDED,
+                is_actor && self.node.capacity.is_none(),
+            )
+            .with_some(keys::child::CRASHES, above.endures(&self.spec))
+            .with_some(keys::child::START_TIMEOUT, self.spec.start_timeout)
+            .with_some(keys::child::STOP_TIME, stop_time);
+        setup.with_some(
+            keys::child::CAPACITY,
+            self.node.capacity.map(|most| most as u64),
+        )
     }
 }
 
@@ -146,9 +152,9 @@ impl Found {
             },
             flags,
         };
-        let supervisor = Setup::new("supervisor", &*group_of(&cell.path))
-            .with("children", children.len() as u64)
-            .with("equal", here.flags.stop_together);
+        let supervisor = Setup::new(keys::supervisor::KIND, &*group_of(&cell.path))
+            .with(keys::supervisor::CHILDREN, children.len() as u64)
+            .with(keys::supervisor::EQUAL, here.flags.stop_together);
         self.add(supervisor);
         for child in &children {
             match &child.supervisor {

@@ -328,7 +328,7 @@ fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
         Report::Started { .. } | Report::Ignored { .. } | Report::Stopped { .. } => {
             tracing::debug!(path, "{event}")
         }
-        Report::Waiting { .. } => tracing::warn!(path, "{event}"),
+
         Report::Renewing { .. }
         | Report::Restarting { .. }
         | Report::WaitOver { .. }
@@ -336,16 +336,24 @@ fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
             tracing::info!(path, "{event}")
         }
         Report::Exited { reason, .. } if reason.is_orderly() => tracing::info!(path, "{event}"),
+
+        // These are only warnings, because the supervisor can still handle them.
         Report::Exited { reason, .. } => {
             tracing::warn!(path, reason = reason.kind(), "{event}")
         }
-        Report::StartFailed { .. } | Report::StoppedBadly { .. } | Report::Stalled { .. } => {
+        Report::Waiting { .. }
+        | Report::StartFailed { .. }
+        | Report::StoppedBadly { .. }
+        | Report::Stalled { .. } => {
             tracing::warn!(path, "{event}")
         }
+
         // The watchdog has logged this already, which works even if this supervisor is stuck too.
         Report::Overran { .. } => {}
         // The log line of the escalation includes this.
         Report::LimitExceeded { .. } => {}
+
+        // These are errors, because this supervisor has no remedy left.
         Report::Escalated { limit, reason, .. } => {
             let line = match &exceeded {
                 Some(exceeded) => escalation(exceeded, reason),

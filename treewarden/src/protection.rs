@@ -45,7 +45,7 @@ use std::sync::Arc;
 use treewarden_resilience::retry::Retry;
 use treewarden_resilience::status::{self, Status, Watch};
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
-use treewarden_runtime::{Setup, System};
+use treewarden_runtime::{Setup, System, keys};
 use treewarden_supervisor::Need;
 
 #[allow(deprecated)]
@@ -86,9 +86,9 @@ pub fn register_call(
     retry: &Retry,
 ) {
     let call = Setup::call(from, to)
-        .with("timeout", retry.deadline())
-        .with("attempts", u64::from(retry.attempts_max()))
-        .with("budget", retry.has_budget());
+        .with(keys::call::TIMEOUT, retry.deadline())
+        .with(keys::call::ATTEMPTS, u64::from(retry.attempts_max()))
+        .with(keys::call::BUDGET, retry.has_budget());
     system.setups().add(move || Some(vec![call.clone()]));
 }
 

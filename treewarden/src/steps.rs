@@ -43,8 +43,10 @@ use treewarden_runtime::{AskError, Criticality, MessageContext};
 
 /// The timeout of each attempt of [`insist`].
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
-/// The first and the longest delay between attempts.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// The first delay between attempts.
+const PAUSE_FIRST: Duration = Duration::from_millis(50);
+/// The longest delay between attempts.
+const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The limit on crashes, because a request that keeps crashing its actor would stop the tree.
 const CRASHES_MAX: u32 = 3;
 
@@ -79,7 +81,7 @@ pub async fn insist<T, A>(ask: impl Fn() -> A) -> Result<T, AskError>
 where
     A: IntoFuture<Output = Result<T, AskError>>,
 {
-    let (mut pause, pause_max) = PAUSES;
+    let mut pause = PAUSE_FIRST;
     let mut crashes = 0;
     loop {
         let context = MessageContext::inherited().unwrap_or_default();
@@ -96,6 +98,6 @@ where
             Err(_) => {}
         }
         sleep(pause).await;
-        pause = (2 * pause).min(pause_max);
+        pause = (2 * pause).min(PAUSE_MAX);
     }
 }

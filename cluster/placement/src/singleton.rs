@@ -13,7 +13,7 @@ use treewarden_cluster::{
     groups::ClusterGroups,
     singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
 };
-use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent};
+use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent, keys};
 use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree};
 
 pub use self::actor::Singleton;
@@ -232,8 +232,10 @@ impl Held {
         let held = Arc::new(AtomicBool::new(false));
         let weak = Arc::downgrade(&held);
         let name = election.name().to_owned();
-        let setup = Setup::new("singleton", format!("singleton/{name}"))
-            .with("role", election.role().unwrap_or_default().to_owned());
+        let setup = Setup::new(keys::singleton::KIND, format!("singleton/{name}")).with(
+            keys::singleton::ROLE,
+            election.role().unwrap_or_default().to_owned(),
+        );
         let singleton = weak.clone();
         system.setups().add(move || {
             singleton.upgrade()?;

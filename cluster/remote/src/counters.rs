@@ -87,7 +87,7 @@ impl LinkCount {
             Self::FramesTooSlow => "frames_too_slow",
             Self::MessagesUnsent => "messages_unsent",
             Self::MessagesNacked => "messages_nacked",
-            Self::MessagesMisdirected => "messages_misdirected",
+            Self::MessagesMisdirected => treewarden_runtime::keys::link_events::MISDIRECTED,
             Self::MessagesUndecodable => "messages_undecodable",
             Self::MessagesRefused => "messages_refused",
             Self::MessagesDiscarded => "messages_discarded",

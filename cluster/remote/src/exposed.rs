@@ -90,15 +90,18 @@ impl Exposures {
         if !(1..=TARGET_BYTES_MAX).contains(&name.len()) {
             return Err(ExposeError::NameLength { bytes: name.len() });
         }
+
         let target = Arc::new(Target::<W, M>(target.clone(), PhantomData));
         let mut names = self.actors.locked();
         match names.entry(name.into()) {
             Entry::Occupied(mut entry) => {
                 let named = entry.get_mut();
-                if !named.target.is_gone() && named.target.id() != target.id() {
-                    return Err(ExposeError::NameTaken { name: name.into() });
-                }
                 if named.target.id() != target.id() {
+                    if !named.target.is_gone() {
+                        return Err(ExposeError::NameTaken { name: name.into() });
+                    }
+
+                    // These entries belong to the previous actor.
                     named.also.clear();
                 }
                 named.target = target;

@@ -1,9 +1,9 @@
 //! The control messages between nodes: status requests and the assignment.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::task;
 use treewarden_cluster::membership::{NodeId, NodeName};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
@@ -49,21 +49,21 @@ pub(crate) struct Status {
     pub(crate) version: u64,
     /// See [`Member::refused`].
     #[serde(deserialize_with = "if_present")]
-    pub(crate) refused: Option<SortedSet<Range>>,
+    pub(crate) refused: Option<BTreeSet<Range>>,
     #[serde(deserialize_with = "if_present")]
     pub(crate) progress: Option<Progress>,
     /// See [`Member::primary`].
     #[serde(deserialize_with = "if_present")]
-    pub(crate) primary: Option<SortedSet<Range>>,
+    pub(crate) primary: Option<BTreeSet<Range>>,
 }
 
 /// The other nodes that hold a node up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Progress {
     /// The [peers](crate::peers) that it cannot reach.
-    pub(crate) unreachable: SortedSet<NodeName>,
+    pub(crate) unreachable: BTreeSet<NodeName>,
     /// See [`Member::awaited`].
-    pub(crate) awaited: SortedSet<Range>,
+    pub(crate) awaited: BTreeSet<Range>,
 }
 
 impl Status {
@@ -150,12 +150,12 @@ mod tests {
         let (mut status, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(status.version, 7);
         assert!(status.refused.is_none() && status.progress.is_none());
-        assert_eq!(status.primary.replace(SortedSet::from([Range(5)])), None);
+        assert_eq!(status.primary.replace(BTreeSet::from([Range(5)])), None);
 
-        status.refused = Some(SortedSet::from([Range(3)]));
+        status.refused = Some(BTreeSet::from([Range(3)]));
         status.progress = Some(Progress {
-            unreachable: SortedSet::from([owner("b", 1).node.name]),
-            awaited: SortedSet::from([Range(4)]),
+            unreachable: BTreeSet::from([owner("b", 1).node.name]),
+            awaited: BTreeSet::from([Range(4)]),
         });
         let bytes = postcard::to_allocvec(&status).unwrap();
         assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);

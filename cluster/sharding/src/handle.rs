@@ -1,12 +1,12 @@
 //! [`Sharding`]: the public handle.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
@@ -223,7 +223,7 @@ impl Sharding {
         let mut tables = state.tables();
         let mut known = tables.borrow_and_update().clone();
         Box::pin(async move {
-            let mut holders = SortedSet::new();
+            let mut holders = BTreeSet::new();
             while tables.changed().await.is_ok() {
                 let older = std::mem::replace(&mut known, tables.borrow_and_update().clone());
                 let old = older.place(range);

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
-use treewarden_runtime::{MetricFamily, System};
+use treewarden_runtime::{MetricFamily, System, keys};
 
 use crate::kind::Counts;
 use crate::report;
@@ -53,8 +53,9 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
         let report = report::report(&shared);
-        let sharding =
-            || -> (&'static str, Cow<'static, str>) { ("sharding", report.name.clone().into()) };
+        let sharding = || -> (&'static str, Cow<'static, str>) {
+            (keys::ranges_unowned::SHARDING, report.name.clone().into())
+        };
 
         let mut ranges = MetricFamily::gauge(
             "sharding_ranges",
@@ -70,7 +71,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             moving.push(labels(), has.arriving as f64);
         }
 
-        let unowned = MetricFamily::gauge("sharding_ranges_unowned", "Ranges without an owner.")
+        let unowned = MetricFamily::gauge(keys::ranges_unowned::METRIC, "Ranges without an owner.")
             .sample([sharding()], report.unowned as f64);
         let session = MetricFamily::gauge(
             "sharding_session",

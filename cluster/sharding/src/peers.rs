@@ -4,14 +4,13 @@
 //! third nodes. Each node therefore reports its unreachable peers to the coordinator, which
 //! [moves ranges away](crate::allocator::BrokenLinks) from both ends of a broken link.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 use treewarden_base::join::join_all;
-use treewarden_base::sort;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, NodeName, State};
 use treewarden_cluster::remote::RemoteAskError;
@@ -32,11 +31,11 @@ const DISCONNECTED_AFTER: u32 = 8;
 
 /// The number of consecutive failed probes of each node whose latest probe has failed.
 #[derive(Default)]
-pub(crate) struct Peers(watch::Sender<SortedMap<NodeId, u32>>);
+pub(crate) struct Peers(watch::Sender<BTreeMap<NodeId, u32>>);
 
 impl Peers {
     /// Returns the nodes that do not respond to this node, although membership has not lost them.
-    pub(crate) fn unreachable(&self, node: &Node) -> SortedSet<NodeName> {
+    pub(crate) fn unreachable(&self, node: &Node) -> BTreeSet<NodeName> {
         let failures = self.0.borrow().clone();
         let is_unreachable = |(peer, count): &(NodeId, u32)| {
             *count >= UNREACHABLE_AFTER
@@ -51,13 +50,13 @@ impl Peers {
     /// Waits until `peer` has failed so many probes that no task should wait for it any longer.
     pub(crate) async fn until_disconnected(&self, peer: &NodeId) {
         let is_disconnected =
-            |failures: &SortedMap<NodeId, u32>| failures.get(peer) >= Some(&DISCONNECTED_AFTER);
+            |failures: &BTreeMap<NodeId, u32>| failures.get(peer) >= Some(&DISCONNECTED_AFTER);
         // The sender outlives this call.
         let _ = self.0.subscribe().wait_for(is_disconnected).await;
     }
 
     pub(crate) fn clear(&self) {
-        self.0.send_replace(SortedMap::new());
+        self.0.send_replace(BTreeMap::new());
     }
 }
 
@@ -65,7 +64,7 @@ impl Sharding {
     /// Returns the owners that do not respond to this node, although membership has not lost them.
     /// Not part of the public API.
     #[doc(hidden)]
-    pub fn unreachable_peers(&self) -> SortedSet<NodeName> {
+    pub fn unreachable_peers(&self) -> BTreeSet<NodeName> {
         let state = &self.shared.state;
         state.peers.unreachable(&state.node)
     }
@@ -100,9 +99,7 @@ pub(crate) async fn probe(shared: &Shared) {
         });
 
         // The order starts after the last node of the previous round, and wraps around.
-        sort::by_key(&mut members, |member| {
-            (member.id.name <= last, member.id.name.clone())
-        });
+        members.sort_by_key(|member| (member.id.name <= last, member.id.name.clone()));
         let (failed, mut members): (Vec<_>, Vec<_>) = members
             .into_iter()
             .partition(|member| before.contains_key(&member.id));

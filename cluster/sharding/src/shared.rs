@@ -1,12 +1,12 @@
 //! [`Shared`]: the state of one sharding on one node, including its entity types.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::time::Instant;
 use treewarden_base::env::HashMap;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteAskError;
@@ -195,7 +195,7 @@ impl Shared {
         &self,
         test: fn(&dyn Storage) -> bool,
         needed: fn(usize) -> usize,
-    ) -> SortedSet<Range> {
+    ) -> BTreeSet<Range> {
         let of = |kind: &Arc<dyn AnyKind>| Some(kind.reported_stores()?.ranges_where(test));
         let kinds: Vec<_> = self.kinds().iter().filter_map(of).collect();
         let mut counts = [0; RANGES];

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::join::try_join_all;
-use treewarden_base::sort;
 use treewarden_cluster::remote::RemoteRef;
 
 use crate::files::state::{Command, SharedCommand};
@@ -144,7 +143,7 @@ impl Shared {
         let known = table.get(&volume).into_iter();
         let nodes = known.flat_map(|(one, _)| one.leaving.values().chain(one.replicas.values()));
         let mut nodes: Vec<String> = nodes.cloned().collect();
-        sort::by_key(&mut nodes, |node| *node == *me.as_str());
+        nodes.sort_by_key(|node| *node == *me.as_str());
         nodes
     }
 

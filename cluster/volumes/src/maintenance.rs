@@ -1,5 +1,6 @@
 //! Background work on the replicas of a node: repair, scrubbing, and deleting old files.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,7 +8,6 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, sleep_until};
 use treewarden_base::env::thread::spawn_blocking;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_runtime::{Action, Failure, Severity, System, SystemEvent};
@@ -46,7 +46,7 @@ pub(crate) async fn run(shared: Arc<Shared>, local: Arc<LocalReplicas>) -> Infal
 }
 
 async fn repair(shared: &Shared, local: &LocalReplicas) -> Infallible {
-    let mut cursors = SortedMap::new();
+    let mut cursors = BTreeMap::new();
     loop {
         let replicas = local.replicas.locked().clone();
         let mut restored = 0;
@@ -120,7 +120,7 @@ fn time_for(bytes: u64, rate: u64) -> Duration {
 
 /// Deletes replicas that were [set aside](set_aside), each once its volume is healthy again.
 async fn delete_old_files(shared: &Shared, local: &LocalReplicas) {
-    let mut rebuilt = SortedMap::new();
+    let mut rebuilt = BTreeMap::new();
     loop {
         let dir = shared.config.dir.clone();
         let all = rebuilt.len() == usize::from(shared.expected_volumes());
@@ -142,7 +142,7 @@ async fn delete_old_files(shared: &Shared, local: &LocalReplicas) {
 }
 
 /// Returns the volumes, with their groups, whose replicas are all present and healthy.
-async fn rebuilt_volumes(shared: &Shared, local: &LocalReplicas) -> SortedMap<u16, u64> {
+async fn rebuilt_volumes(shared: &Shared, local: &LocalReplicas) -> BTreeMap<u16, u64> {
     let report = report::report(shared).await;
     let me = shared.node.id().name;
     let healthy = report.volumes.into_iter().filter_map(|(volume, report)| {

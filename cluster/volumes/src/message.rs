@@ -1,7 +1,8 @@
 //! The messages between nodes. New variants go at the end.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Deserializer, Serialize};
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
 use treewarden_consensus::raft::Command as _;
 use treewarden_runtime::Reply;
@@ -33,7 +34,7 @@ pub(crate) enum Message {
     Report { reply: Reply<Vec<(u16, Status)>> },
     /// Asks a node to purge its replicas, each after it has applied the entries before an index.
     Purge {
-        applied: SortedMap<u16, u64>,
+        applied: BTreeMap<u16, u64>,
         reply: Reply<Result<(), String>>,
     },
 }
@@ -49,7 +50,7 @@ pub(crate) struct Greeting {
     pub(crate) zone: String,
     pub(crate) standing: Standing,
     /// The volumes that this node leads with a responding majority.
-    pub(crate) leads: SortedSet<u16>,
+    pub(crate) leads: BTreeSet<u16>,
     /// Whether this node decodes [`Call::Writes`]. Earlier releases neither send nor read this
     /// field.
     #[serde(deserialize_with = "false_if_absent")]
@@ -196,7 +197,7 @@ mod tests {
     fn sorted_maps_have_the_encoding_of_standard_maps() {
         let entries = [(300_u16, 1_u64), (2, 70_000), (9, 0)];
         let released = postcard::to_allocvec(&BTreeMap::from(entries)).unwrap();
-        let sorted = SortedMap::from(entries);
+        let sorted = BTreeMap::from(entries);
         assert_eq!(postcard::to_allocvec(&sorted).unwrap(), released);
         assert_eq!(postcard::from_bytes(&released), Ok(sorted));
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{MetricFamily, System};
+use treewarden_runtime::{MetricFamily, System, keys};
 
 use crate::shared::Shared;
 use crate::table::Stage;
@@ -22,7 +22,12 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             table.values().filter(is_changing).count()
         };
 
-        let labels = || [("volumes", shared.config.name.clone().into())];
+        let labels = || {
+            [(
+                keys::volumes_degraded::VOLUMES,
+                shared.config.name.clone().into(),
+            )]
+        };
         let gauge = |name: &'static str, help, value: usize| {
             MetricFamily::gauge(name, help).sample(labels(), value as f64)
         };
@@ -39,7 +44,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             ),
             gauge("volumes_led", "Volumes that this node leads.", counts.led),
             gauge(
-                "volumes_degraded",
+                keys::volumes_degraded::METRIC,
                 "Volumes that lack a replica or a leader, as the replicas of this node see it.",
                 counts.degraded,
             ),

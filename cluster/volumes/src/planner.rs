@@ -10,9 +10,8 @@
 //! - A silent node keeps its replicas for a while, because most nodes come back.
 
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-use treewarden_base::sorted::{SortedMap, SortedSet};
 
 use crate::table::{Assignment, Stage};
 
@@ -28,7 +27,7 @@ pub(crate) struct Candidate {
     pub(crate) zone: String,
     pub(crate) standing: Standing,
     /// The volumes that it leads with a responding majority.
-    pub(crate) leads: SortedSet<u16>,
+    pub(crate) leads: BTreeSet<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -46,7 +45,7 @@ pub(crate) struct Planner {
     pub(crate) replicas: usize,
     pub(crate) replace_after: Duration,
     /// When each missing replica ID was first found to be missing.
-    missed: SortedMap<u64, Duration>,
+    missed: BTreeMap<u64, Duration>,
 }
 
 impl Planner {
@@ -55,7 +54,7 @@ impl Planner {
             volumes,
             replicas,
             replace_after,
-            missed: SortedMap::new(),
+            missed: BTreeMap::new(),
         }
     }
 
@@ -64,10 +63,10 @@ impl Planner {
         &mut self,
         now: Duration,
         nodes: &[Candidate],
-        table: &SortedMap<u16, Assignment>,
+        table: &BTreeMap<u16, Assignment>,
         mut fresh: impl FnMut() -> u64,
     ) -> Vec<(u16, Assignment)> {
-        let led: SortedSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
+        let led: BTreeSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
         let mut nodes = Nodes::new(nodes, table);
         let gone = self.gone(now, &nodes, table);
 
@@ -91,13 +90,13 @@ impl Planner {
                 // A new volume starts once all its nodes are present.
                 Some(known) if known.replicas.keys().all(|id| nodes.is_there(*id)) => {}
                 _ => {
-                    let replicas = nodes.choose(self.replicas, &SortedMap::new(), volume);
+                    let replicas = nodes.choose(self.replicas, &BTreeMap::new(), volume);
                     if replicas.len() == self.replicas {
                         let new = Assignment {
                             group: fresh(),
                             count: None,
                             replicas,
-                            leaving: SortedMap::new(),
+                            leaving: BTreeMap::new(),
                             stage: Stage::New,
                         };
                         changes.push((volume, new));
@@ -118,13 +117,13 @@ impl Planner {
         &mut self,
         now: Duration,
         nodes: &Nodes<'_>,
-        table: &SortedMap<u16, Assignment>,
-    ) -> SortedSet<u64> {
+        table: &BTreeMap<u16, Assignment>,
+    ) -> BTreeSet<u64> {
         let replicas = table.values().flat_map(|assignment| &assignment.replicas);
-        let replicas: SortedMap<u64, &String> = replicas.map(|(id, node)| (*id, node)).collect();
+        let replicas: BTreeMap<u64, &String> = replicas.map(|(id, node)| (*id, node)).collect();
         self.missed
             .retain(|id, _| replicas.contains_key(id) && !nodes.is_there(*id));
-        let mut gone = SortedSet::new();
+        let mut gone = BTreeSet::new();
         for (id, node) in replicas {
             let is_gone = match nodes.by_id.get(&id) {
                 Some(found) => found.standing == Standing::Draining,
@@ -143,7 +142,7 @@ impl Planner {
     fn repair(
         &self,
         known: &Assignment,
-        gone: &SortedSet<u64>,
+        gone: &BTreeSet<u64>,
         nodes: &mut Nodes<'_>,
         changes_left: &mut usize,
     ) -> Option<Assignment> {
@@ -190,14 +189,14 @@ struct Move {
 }
 
 struct Nodes<'n> {
-    by_id: SortedMap<u64, &'n Candidate>,
+    by_id: BTreeMap<u64, &'n Candidate>,
     /// The number of replicas on each node.
-    load: SortedMap<u64, usize>,
+    load: BTreeMap<u64, usize>,
 }
 
 impl<'n> Nodes<'n> {
-    fn new(nodes: &'n [Candidate], table: &SortedMap<u16, Assignment>) -> Self {
-        let mut load: SortedMap<u64, usize> = nodes.iter().map(|node| (node.id, 0)).collect();
+    fn new(nodes: &'n [Candidate], table: &BTreeMap<u16, Assignment>) -> Self {
+        let mut load: BTreeMap<u64, usize> = nodes.iter().map(|node| (node.id, 0)).collect();
         for id in table
             .values()
             .flat_map(|assignment| assignment.replicas.keys())
@@ -222,9 +221,9 @@ impl<'n> Nodes<'n> {
     fn choose(
         &mut self,
         count: usize,
-        chosen: &SortedMap<u64, String>,
+        chosen: &BTreeMap<u64, String>,
         salt: u16,
-    ) -> SortedMap<u64, String> {
+    ) -> BTreeMap<u64, String> {
         let mut chosen = chosen.clone();
         while chosen.len() < count {
             let in_zone = |zone: &str| chosen.keys().filter(|id| self.zone(**id) == zone).count();
@@ -254,7 +253,7 @@ impl<'n> Nodes<'n> {
 
     /// Moves one replica to a zone with fewer replicas of its volume. Failing that, moves one to a
     /// node with at least two fewer replicas, without crowding any zone.
-    fn improve(&self, table: &SortedMap<u16, Assignment>) -> Option<(u16, Assignment)> {
+    fn improve(&self, table: &BTreeMap<u16, Assignment>) -> Option<(u16, Assignment)> {
         let active = self
             .by_id
             .values()
@@ -330,7 +329,7 @@ mod tests {
 
     struct World {
         planner: Planner,
-        table: SortedMap<u16, Assignment>,
+        table: BTreeMap<u16, Assignment>,
         now: Duration,
         next: u64,
     }
@@ -339,7 +338,7 @@ mod tests {
         fn new() -> Self {
             Self {
                 planner: Planner::new(8, 3, 60 * SECOND),
-                table: SortedMap::new(),
+                table: BTreeMap::new(),
                 now: Duration::ZERO,
                 next: 0,
             }
@@ -395,7 +394,7 @@ mod tests {
         let nodes: Vec<_> = (1..).zip(zones).map(|(id, zone)| node(id, zone)).collect();
         world.settle(&nodes);
         for assignment in world.table.values() {
-            let zones: SortedSet<&str> = assignment
+            let zones: BTreeSet<&str> = assignment
                 .replicas
                 .keys()
                 .map(|id| zones[*id as usize - 1])
@@ -435,7 +434,7 @@ mod tests {
         // The two volumes that have started to change lose their majority, and stay as they are.
         let is_changing = |(_, one): &(&u16, &Assignment)| one.stage == Stage::Changing;
         let stuck = world.table.iter().filter(is_changing);
-        let stuck: SortedMap<_, _> = stuck.map(|(volume, one)| (*volume, one.clone())).collect();
+        let stuck: BTreeMap<_, _> = stuck.map(|(volume, one)| (*volume, one.clone())).collect();
         for node in &mut nodes {
             node.leads.retain(|volume| !stuck.contains_key(volume));
         }
@@ -544,10 +543,10 @@ mod tests {
             for id in 1..=8 {
                 nodes.push(node(id, ["w", "x", "y", "z"][random.below(4)]));
                 world.settle(&nodes);
-                let zones: SortedSet<_> = nodes.iter().map(|node| &node.zone).collect();
+                let zones: BTreeSet<_> = nodes.iter().map(|node| &node.zone).collect();
                 for assignment in world.table.values() {
                     let ids = assignment.replicas.keys();
-                    let used: SortedSet<_> = ids.map(|id| &nodes[*id as usize - 1].zone).collect();
+                    let used: BTreeSet<_> = ids.map(|id| &nodes[*id as usize - 1].zone).collect();
                     assert_eq!(used.len(), zones.len().min(3), "seed {seed}");
                 }
             }

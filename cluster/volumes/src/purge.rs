@@ -1,5 +1,6 @@
 //! Removes the bytes of removed files from the disks of all nodes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::Ordering;
@@ -8,7 +9,6 @@ use std::time::Duration;
 use treewarden_base::env::fs;
 use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::join::try_join_all;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::membership::NodeId;
 use treewarden_persistence::storage::{Replicas, StorageError, StorageErrorKind, StorageFuture};
 use treewarden_runtime::Failure;
@@ -46,7 +46,7 @@ pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(),
     }
     // Every acknowledged write has been applied by at least one replica.
     let mut reports = Vec::new();
-    let mut applied = SortedMap::new();
+    let mut applied = BTreeMap::new();
     for node in &nodes {
         reports.push(statuses(shared, node));
     }
@@ -63,7 +63,7 @@ pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(),
 }
 
 /// Returns the names of the nodes that have replicas.
-fn holders(shared: &Shared) -> SortedSet<String> {
+fn holders(shared: &Shared) -> BTreeSet<String> {
     let table = shared.table.borrow();
     let replicas = table
         .values()
@@ -84,7 +84,7 @@ async fn statuses(shared: &Shared, node: &NodeId) -> Result<Vec<(u16, Status)>, 
 async fn on(
     shared: &Shared,
     node: &NodeId,
-    applied: SortedMap<u16, u64>,
+    applied: BTreeMap<u16, u64>,
     timeout: Duration,
 ) -> Result<(), Failure> {
     let purged = if *node == shared.node.id() {
@@ -101,7 +101,7 @@ async fn on(
 
 /// Purges the replicas of this node, each after it has applied the entries before its index, and
 /// then the store that holds their logs.
-pub(crate) async fn here(shared: &Shared, mut applied: SortedMap<u16, u64>) -> Result<(), String> {
+pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Result<(), String> {
     let local = shared.local().ok_or("the volumes child is not running")?;
     if !local.is_current.load(Ordering::Acquire) {
         return Err("the replicas are not open yet".into());

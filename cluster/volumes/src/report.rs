@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::SortedMap;
 use treewarden_runtime::{Action, Failure, System};
 
 use crate::group::Status;
@@ -58,7 +57,7 @@ pub(crate) async fn report(shared: &Shared) -> Report {
         let ask = remote.ask(|reply| Message::Report { reply });
         Some((peer.name.to_string(), ask.timeout(ANSWER_MAX).await.ok()?))
     });
-    let mut heard: SortedMap<String, Vec<(u16, Status)>> =
+    let mut heard: BTreeMap<String, Vec<(u16, Status)>> =
         join_all(asked).await.into_iter().flatten().collect();
     heard.insert(me.name.to_string(), shared.statuses().await);
 

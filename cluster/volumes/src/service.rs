@@ -2,6 +2,7 @@
 //! the membership changes of volumes that it leads, and runs the planner while it holds the
 //! planner's lease.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,7 +16,6 @@ use treewarden_base::env::fs;
 use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::join::join_all;
 use treewarden_base::random::fresh_seed;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_cluster::internal::{Server, Serving};
@@ -421,7 +421,7 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
     let mine = table
         .into_iter()
         .filter(|(_, (known, _))| known.has(local.id));
-    let mine: SortedSet<(u16, u64)> = mine
+    let mine: BTreeSet<(u16, u64)> = mine
         .map(|(volume, (known, _))| (volume, known.group))
         .collect();
     let mut unassigned = Vec::new();
@@ -443,7 +443,7 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
     }
 
     // A replica that fails to open does not hold up the others. `follow` retries it.
-    let mut unopened = SortedMap::new();
+    let mut unopened = BTreeMap::new();
     for (volume, group) in mine {
         if local.replicas.locked().contains_key(&volume) {
             continue;
@@ -524,7 +524,7 @@ async fn reconcile(shared: Arc<Shared>, local: Arc<LocalReplicas>) {
 
 /// Repeats `attempt` until a volume is settled. An attempt is cancelled when its plan is replaced.
 async fn reconcile_volume<F: Future<Output = ()>>(
-    mut table: watch::Receiver<SortedMap<u16, (Assignment, u64)>>,
+    mut table: watch::Receiver<BTreeMap<u16, (Assignment, u64)>>,
     volume: u16,
     attempt: impl Fn((Assignment, u64)) -> F,
 ) {
@@ -644,7 +644,7 @@ async fn plan(shared: Arc<Shared>) {
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
 
                 // An assignment that is otherwise unchanged is rewritten if its count is outdated.
-                let mut changes = SortedMap::from_iter(changes);
+                let mut changes = BTreeMap::from_iter(changes);
                 for (volume, (known, _)) in known.iter().filter(|(_, one)| one.0.count != count) {
                     changes.entry(*volume).or_insert_with(|| known.clone());
                 }
@@ -765,13 +765,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn new_plan_cancels_a_hung_attempt_only_for_its_volume() {
-        let table = watch::Sender::new(SortedMap::new());
+        let table = watch::Sender::new(BTreeMap::new());
         let plan = |volume: u16, stage, revision: u64| {
             let known = Assignment {
                 group: 7,
                 count: None,
-                replicas: SortedMap::new(),
-                leaving: SortedMap::new(),
+                replicas: BTreeMap::new(),
+                leaving: BTreeMap::new(),
                 stage,
             };
             table.send_modify(|table| drop(table.insert(volume, (known, revision))));

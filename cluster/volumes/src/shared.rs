@@ -1,5 +1,6 @@
 //! The state that the handle, the child and the storages of a node share.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -8,7 +9,6 @@ use openraft_rt_tokio::TokioInstant;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -54,13 +54,13 @@ pub(crate) struct Shared {
 pub(crate) struct LocalReplicas {
     pub(crate) id: u64,
     pub(crate) store: Store,
-    pub(crate) replicas: Mutex<SortedMap<u16, HostedReplica>>,
+    pub(crate) replicas: Mutex<BTreeMap<u16, HostedReplica>>,
     /// Why replicas that this node should have were not opened.
-    pub(crate) unopened: Mutex<SortedMap<u16, String>>,
+    pub(crate) unopened: Mutex<BTreeMap<u16, String>>,
     /// Whether the node has read the assignment table. Until then, it is no candidate for replicas.
     pub(crate) is_current: AtomicBool,
     /// The volumes of which this node is the preferred leader.
-    pub(crate) preferred: Mutex<SortedSet<u16>>,
+    pub(crate) preferred: Mutex<BTreeSet<u16>>,
     pub(crate) pool: Pool,
     /// The origin of the replicas' periodic work.
     pub(crate) origin: TokioInstant,

@@ -1,9 +1,9 @@
 //! The assignment table, which has one entry in the Raft store for each volume (sans-I/O).
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sorted::SortedMap;
 
 /// The newest format that this version reads.
 const VERSION: u32 = 2;
@@ -23,7 +23,7 @@ pub(crate) struct Count {
 }
 
 /// The assignments by volume, with their revisions.
-pub(crate) type Table = SortedMap<u16, (Assignment, u64)>;
+pub(crate) type Table = BTreeMap<u16, (Assignment, u64)>;
 
 /// Returns the number of volumes, or `None` until it is known. Volume 0 decides, because it is
 /// created first and with a conditional write.
@@ -58,9 +58,9 @@ pub(crate) fn count_to_record(
 pub(crate) struct Assignment {
     /// The ID of the Raft group. It differs between volumes that had the same number.
     pub(crate) group: u64,
-    pub(crate) replicas: SortedMap<u64, String>,
+    pub(crate) replicas: BTreeMap<u64, String>,
     /// The previous replicas, which keep running until their replacements have all data.
-    pub(crate) leaving: SortedMap<u64, String>,
+    pub(crate) leaving: BTreeMap<u64, String>,
     pub(crate) stage: Stage,
     /// It follows the other fields, where earlier releases ignore it.
     #[serde(skip)]
@@ -96,7 +96,7 @@ impl Assignment {
     /// Returns this assignment with its change completed.
     pub(crate) fn settled(&self) -> Self {
         Self {
-            leaving: SortedMap::new(),
+            leaving: BTreeMap::new(),
             stage: Stage::Settled,
             ..self.clone()
         }
@@ -212,8 +212,8 @@ mod tests {
         let known = Assignment {
             group: 7,
             count: None,
-            replicas: SortedMap::from([(1, "a".into())]),
-            leaving: SortedMap::from([(2, "b".into())]),
+            replicas: BTreeMap::from([(1, "a".into())]),
+            leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
         };
         assert_eq!(fate(Some(&known), 7, 1), Fate::Used);
@@ -226,8 +226,8 @@ mod tests {
     fn table_with(count: Option<Count>) -> Table {
         let first = Assignment {
             group: 7,
-            replicas: SortedMap::new(),
-            leaving: SortedMap::new(),
+            replicas: BTreeMap::new(),
+            leaving: BTreeMap::new(),
             stage: Stage::Settled,
             count,
         };
@@ -268,8 +268,8 @@ mod tests {
         let assignment = Assignment {
             group: 7,
             count: None,
-            replicas: SortedMap::from([(1, "a".into())]),
-            leaving: SortedMap::from([(2, "b".into())]),
+            replicas: BTreeMap::from([(1, "a".into())]),
+            leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
         };
         // Released nodes write these bytes, so every later version must read them.

@@ -15,7 +15,6 @@ use std::{
     time::Instant,
 };
 
-use treewarden_base::sort;
 use treewarden_runtime::{NodeReading, Slice, System, Totals};
 
 /// The maximum number of rows in a result.
@@ -255,9 +254,9 @@ impl Table {
     }
 
     fn keep_first(&mut self) {
-        sort::by(&mut self.found.rows, |a, b| {
-            a.rank().cmp(&b.rank()).then_with(|| a.path.cmp(&b.path))
-        });
+        self.found
+            .rows
+            .sort_by(|a, b| a.rank().cmp(&b.rank()).then_with(|| a.path.cmp(&b.path)));
         self.found.rows.truncate(ROWS_MAX);
     }
 }

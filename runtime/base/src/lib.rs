@@ -11,7 +11,7 @@
 //! | `simulation` | Lets a simulator replace the environment of its own thread |
 //! | `config` | The reader of all TOML formats |
 //! | `join` | Waiting for many futures |
-//! | `serde` | Serialization of the sorted maps and sets |
+//! | `serde` | Nothing; it is kept for manifests that name it |
 //! | `tls` | TLS for connections to external servers |
 //! | `postgres` | The same as `tls`; PostgreSQL connections are in `treewarden-postgres` |
 
@@ -42,10 +42,6 @@ pub mod plural;
 pub mod random;
 #[doc(hidden)]
 pub mod seeds;
-#[doc(hidden)]
-pub mod sort;
-#[doc(hidden)]
-pub mod sorted;
 #[doc(hidden)]
 pub mod sync;
 #[cfg(feature = "task")]

@@ -101,24 +101,33 @@ impl AskError {
 impl fmt::Display for AskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            // The request never reached a handler.
             Self::Refused => "the mailbox is full or overloaded; the request was not handled",
             Self::Shed => {
                 "the actor is overloaded and shed the request; it was not handled, try later"
             }
             Self::Expired => "the request expired in the mailbox and was not handled",
-            Self::Timeout => "no answer before the deadline; the request may have been handled",
             Self::Dead => "the actor is stopped or gone; the request was not handled",
             Self::CrashedBeforeHandling => {
                 "the actor crashed before it handled the request; it can be sent again"
             }
+            Self::SelfAsk => "an actor cannot ask itself in its own handler",
+            Self::Incompatible => {
+                "the entity's node runs another version of the program, which lacks the entity \
+                 type or cannot decode the request; it was not handled"
+            }
+
+            // The request may have had an effect, so these texts must not suggest a retry.
+            Self::Timeout => "no answer before the deadline; the request may have been handled",
             Self::CrashedWhileHandling => {
                 "the actor crashed while it handled the request; it may have been partly handled"
             }
             Self::NoReply => "the reply was dropped unanswered",
-            Self::SelfAsk => "an actor cannot ask itself in its own handler",
             Self::Disconnected => {
                 "the link to the actor's node was lost; the request may have been handled"
             }
+
+            // The content of the request was rejected.
             Self::TooLarge { bytes_max } => {
                 return write!(
                     f,
@@ -132,10 +141,6 @@ impl fmt::Display for AskError {
                 );
             }
             Self::NotEncoded => "a value of the request failed to encode; nothing was stored",
-            Self::Incompatible => {
-                "the entity's node runs another version of the program, which lacks the entity \
-                 type or cannot decode the request; it was not handled"
-            }
         })
     }
 }

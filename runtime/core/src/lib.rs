@@ -111,6 +111,8 @@ mod idle;
 #[doc(hidden)]
 pub mod injection;
 mod insertion_map;
+#[doc(hidden)]
+pub mod keys;
 mod mailbox;
 mod metric;
 mod monitor;

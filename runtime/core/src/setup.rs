@@ -13,7 +13,7 @@ use std::{
 
 use treewarden_base::sync::MutexExt;
 
-use crate::system::System;
+use crate::{keys, system::System};
 
 /// The value of one setting of a component.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -71,7 +71,7 @@ impl Setup {
     /// system.setups().add(move || Some(vec![call.clone()]));
     /// ```
     pub fn call(from: impl Into<Arc<str>>, to: impl Into<String>) -> Self {
-        Self::new("call", from).with("to", to.into())
+        Self::new(keys::call::KIND, from).with(keys::call::TO, to.into())
     }
 
     /// Adds a setting to the entry.

@@ -66,16 +66,21 @@ impl Input {
                 };
             }
         };
+
+        // The methods are processed even if the block is invalid, which removes their attributes.
         let actor = check_block(&mut block);
         let (methods, hooks) = take_methods(&mut block, &mut errors);
         let methods = check_names(methods, &mut errors);
         let hooks = check_hooks(hooks, &mut errors);
+
+        // After another error, the list may be empty only because a method was rejected.
         if methods.is_empty() && errors.is_empty() {
             errors.at(
                 &block.self_ty,
                 "no method is a message: mark those that are with `#[tell]` or `#[ask]`",
             );
         }
+
         let input = match actor {
             Ok(actor) => {
                 let names = names(arguments, actor, &block, &methods, &mut errors);
@@ -179,6 +184,8 @@ fn hook(method: &ImplItemFn) -> Result<ImplItemFn> {
 /// lifetimes.
 fn check_block(block: &mut ItemImpl) -> Result<Ident> {
     let mut errors = Errors::default();
+
+    // The attribute is also removed, so that its expansion causes no further errors.
     block.attrs.retain(|attribute| {
         let last = attribute.path().segments.last();
         let is_async_trait = last.is_some_and(|last| last.ident == "async_trait");
@@ -190,6 +197,7 @@ fn check_block(block: &mut ItemImpl) -> Result<Ident> {
         }
         !is_async_trait
     });
+
     for param in &block.generics.params {
         if let GenericParam::Lifetime(lifetime) = param {
             errors.at(
@@ -199,6 +207,7 @@ fn check_block(block: &mut ItemImpl) -> Result<Ident> {
             );
         }
     }
+
     let name = last_segment(&block.self_ty).map(|(name, _)| name.clone());
     let name = name.ok_or_else(|| {
         Error::new_spanned(

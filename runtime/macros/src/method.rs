@@ -240,6 +240,8 @@ fn read_with(
 /// Parses one parameter. Returns `None` if it cannot be part of a message.
 fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) -> Option<Input> {
     let ty = &*argument.ty;
+
+    // The actor supplies the context, so it is the only parameter that may be borrowed.
     if behind_reference(ty).is_some_and(|ty| names_last(ty, "Context")) {
         return Some(Input::Context);
     }
@@ -248,11 +250,14 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
         errors.at(ty, what);
         return None;
     }
+
     must_be_owned(ty, errors);
     for attribute in argument.attrs.iter().filter(|a| a.path().is_ident("cfg")) {
         let what = "an argument of a message is always there: put the `cfg` on the method";
         errors.at(attribute, what);
     }
+
+    // In a tell, a `Reply` is an ordinary field.
     if is_ask && let Some(answer) = reply_of(ty) {
         return Some(Input::Reply(without_self(answer, actor)));
     }
@@ -271,8 +276,7 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
     }
 }
 
-fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
-    let signature = &method.sig;
+fn check_receiver(signature: &Signature, errors: &mut Errors) {
     let lent = "a message is handled by the actor where it is: take `&mut self` or `&self`";
     match signature.receiver() {
         None => errors.at(&signature.ident, lent),
@@ -286,6 +290,12 @@ fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
             }
         }
     }
+}
+
+fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
+    let signature = &method.sig;
+    check_receiver(signature, errors);
+
     if !signature.generics.params.is_empty() {
         let mut params = signature.generics.params.iter();
         let what = if params.all(|param| matches!(param, GenericParam::Lifetime(_))) {
@@ -302,6 +312,7 @@ fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
             "a `where` clause of a message belongs on the `impl` block",
         );
     }
+
     if let Some(unsafety) = &signature.unsafety {
         errors.at(
             unsafety,
@@ -362,9 +373,12 @@ fn returned_answer(
     let returned = returned(&signature.output);
     let ty = returned.unwrap_or(&unit);
     must_be_owned(ty, errors);
+
+    // Without `fails`, even a `Result` is sent to the caller as it is.
     if !fails {
         return Some((Answer::Returned(without_self(ty, actor)), None));
     }
+
     let Some(Some(answer)) = result_of(ty) else {
         let what = "`#[ask(fails)]` answers with the `T` of a `Result<T, E>`, and an error fails the actor: return such a \
              `Result`, or write `#[ask]`";
@@ -374,13 +388,13 @@ fn returned_answer(
         }
         return None;
     };
-    Some((
-        Answer::Returned(without_self(answer, actor)),
-        Some(Fails {
-            at: ty.span(),
-            is_alias: false,
-        }),
-    ))
+
+    let answer = Answer::Returned(without_self(answer, actor));
+    let fails = Fails {
+        at: ty.span(),
+        is_alias: false,
+    };
+    Some((answer, Some(fails)))
 }
 
 /// Checks the return type of a method that does not return a reply. It must be `()` or a

@@ -60,6 +60,7 @@ impl Arguments {
     fn parse_one(&mut self, input: ParseStream<'_>) -> Result<()> {
         let key = key(KNOWN, input)?;
         let span = key.span();
+
         match key.to_string().as_str() {
             "name" => {
                 let name = text(KNOWN, span, input)?;
@@ -73,6 +74,8 @@ impl Arguments {
                 let version = value(KNOWN, span, input, "a number that fits a `u32`", version)?;
                 set(&mut self.version, span, version)
             }
+
+            // Unlike the other keys, the two lists may be repeated, and their entries accumulate.
             "from" if input.peek(Paren) => {
                 let list;
                 parenthesized!(list in input);
@@ -95,6 +98,7 @@ impl Arguments {
                 span,
                 "list the fields in parentheses: `drops(\"fax\")`",
             )),
+
             "crate" => {
                 let path = value(KNOWN, span, input, "a path", Path::parse_mod_style)?;
                 set(&mut self.krate, span, path)
@@ -127,6 +131,8 @@ fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
             });
         }
     }
+
+    // After a syntax error, a key may be missing only because it could not be parsed.
     if errors.is_empty() && (arguments.name.is_none() || arguments.version.is_none()) {
         let what = "a stored type needs a name and a version that do not depend on its Rust name: \
             write `#[stored(name = \"order\", version = 1)]`";
@@ -135,6 +141,8 @@ fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
             None => errors.at(&item.ident, what),
         }
     }
+
+    // Duplicates are also removed, so that the generated code causes no further errors.
     let mut seen: Vec<_> = arguments.version.into_iter().collect();
     arguments.from.retain(|other| {
         let is_new = !seen.contains(&other.version);
@@ -145,6 +153,8 @@ fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
         seen.push(other.version);
         is_new
     });
+
+    // The compiler accepts the attribute on fields and variants, where it would have no effect.
     for attribute in inner_attributes(item).into_iter().filter(is_stored) {
         let what = "`stored` goes on the type: name a variant or a field with \
             `#[serde(rename = \"..\")]`";

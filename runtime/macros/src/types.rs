@@ -197,18 +197,22 @@ pub(crate) fn generics_of<'a>(
         .filter(|param| !names(types.clone(), name(param)))
         .map(|param| name(param).clone())
         .collect();
-    let speaks_of_others = |tokens: TokenStream| {
+    let is_out_of_scope = |tokens: TokenStream| {
         let mut others = others.iter();
         names(tokens.clone(), "Self") || others.any(|other| names(tokens.clone(), other))
     };
+
+    // The compiler rejects a type that has an unused parameter.
     let mut kept = generics.clone();
     kept.params = mem::take(&mut kept.params)
         .into_iter()
         .filter(|param| !others.contains(name(param)))
         .collect();
+
+    // Bounds cannot refer to a removed parameter, or to `Self`, which is now a different type.
     for param in &mut kept.params {
         if let GenericParam::Type(param) = param {
-            retain(&mut param.bounds, |bound| !speaks_of_others(quote!(#bound)));
+            retain(&mut param.bounds, |bound| !is_out_of_scope(quote!(#bound)));
         }
     }
     if let Some(clause) = &mut kept.where_clause {
@@ -216,8 +220,8 @@ pub(crate) fn generics_of<'a>(
             WherePredicate::Type(PredicateType {
                 bounded_ty, bounds, ..
             }) => {
-                retain(bounds, |bound| !speaks_of_others(quote!(#bound)));
-                !bounds.is_empty() && !speaks_of_others(quote!(#bounded_ty))
+                retain(bounds, |bound| !is_out_of_scope(quote!(#bound)));
+                !bounds.is_empty() && !is_out_of_scope(quote!(#bounded_ty))
             }
             _ => false,
         });

@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::{Arc, Mutex};
 
-use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
 
 use crate::handle::Entities;
@@ -109,7 +108,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             share: count as f64 / all as f64,
         });
         let mut busy: Vec<_> = busy.filter(|busy| busy.share >= SHARE_MIN).collect();
-        sort::by(&mut busy, |a, b| b.share.total_cmp(&a.share));
+        busy.sort_by(|a, b| b.share.total_cmp(&a.share));
         busy
     }
 }

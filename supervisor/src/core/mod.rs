@@ -380,16 +380,22 @@ impl Core {
         self.execute(cell);
     }
 
+    /// Passes a message to the machine, without executing the resulting commands.
     fn tell_machine(&mut self, cell: &SupervisorCell, message: Message) {
         let event = match message {
             Message::Life { child, life } => match self.event_of_life(child, life) {
                 Some(event) => event,
                 None => return,
             },
+
+            // These two do not correspond to a single event of the machine.
+            Message::Requested(control) => return self.apply_requests(&control),
             Message::Change { supervisor, reply } => {
                 self.changes.push_back((supervisor, reply));
                 return;
             }
+
+            // The machine does no I/O, so it gets a call ID and the reply channel stays here.
             Message::Call { request, reply } => Event::Call {
                 call: self.register(reply),
                 request,
@@ -397,19 +403,22 @@ impl Core {
             Message::StartChild { mut child, reply } => match self.make_tuned(cell, &mut child) {
                 Ok(handle) => {
                     let call = self.register(reply);
-                    Event::Call {
-                        call,
-                        request: Request::StartChild {
-                            spec: Box::new(child.spec),
-                            handle,
-                        },
-                    }
+                    let spec = Box::new(child.spec);
+                    let request = Request::StartChild { spec, handle };
+                    Event::Call { call, request }
                 }
                 Err(failure) => {
+                    // The machine never learns of this child, so it cannot send the reply.
                     let _ = reply.send(Err(AdminError::StartFailed(ExitReason::Failed(failure))));
                     return;
                 }
             },
+            Message::Spawn(child) => match self.make_spawned(cell, *child) {
+                Some(request) => self.detached_call(request),
+                None => return,
+            },
+
+            // The results of the machine's own `Measure` and `Look` commands.
             Message::Measured {
                 child,
                 generation,
@@ -430,11 +439,7 @@ impl Core {
                 generation,
                 missing,
             },
-            Message::Spawn(child) => match self.make_spawned(cell, *child) {
-                Some(request) => self.detached_call(request),
-                None => return,
-            },
-            Message::Requested(control) => return self.apply_requests(&control),
+
             Message::Begin => Event::Begin,
             Message::Shutdown => Event::Shutdown,
             Message::Kill => {
@@ -442,6 +447,7 @@ impl Core {
                 Event::Kill
             }
         };
+
         self.machine.handle(event, self.epoch.elapsed());
     }
 
@@ -505,6 +511,7 @@ impl Core {
             Life::Ignored {
                 incarnation: generation,
             } => Event::Ignored { child, generation },
+
             Life::StartFailed {
                 incarnation: generation,
                 reason,
@@ -516,14 +523,19 @@ impl Core {
                     reason,
                 }
             }
+
             Life::Exited {
                 incarnation: generation,
                 reason,
                 suspect,
             } => {
+                // A child may react to the end of the program before its supervisor does. The
+                // machine must know that before it handles the exit, or it would restart the child.
                 if reason.is_orderly() && crate::program::ends() {
                     self.machine.wind_down();
                 }
+
+                // The event has no field for the suspect, so the entry keeps it.
                 self.with(child, |entry| entry.note_exit(&reason, suspect));
                 Event::Exited {
                     child,

@@ -158,9 +158,22 @@ impl<H, R> Command<H, R> {
     #[inline(always)]
     pub(super) fn try_map_handle<G>(
         self,
-        other: impl FnOnce(H) -> Option<G>,
+        convert: impl FnOnce(H) -> Option<G>,
     ) -> Option<Command<G, R>> {
         Some(match self {
+            Command::Remove {
+                child,
+                handle,
+                restarts,
+                role,
+            } => Command::Remove {
+                child,
+                handle: convert(handle)?,
+                restarts,
+                role,
+            },
+
+            // The others have no handle, but must be rebuilt because the type parameter changes.
             Command::Start { child, generation } => Command::Start { child, generation },
             Command::Stop { child, generation } => Command::Stop { child, generation },
             Command::Kill { child, generation } => Command::Kill { child, generation },
@@ -172,17 +185,6 @@ impl<H, R> Command<H, R> {
             Command::Measure { child, generation } => Command::Measure { child, generation },
             Command::Mark { child, mark } => Command::Mark { child, mark },
             Command::DiscardQueue { child } => Command::DiscardQueue { child },
-            Command::Remove {
-                child,
-                handle,
-                restarts,
-                role,
-            } => Command::Remove {
-                child,
-                handle: other(handle)?,
-                restarts,
-                role,
-            },
             Command::Reply { call, result } => Command::Reply { call, result },
             Command::Ready => Command::Ready,
             Command::Report { child, report } => Command::Report { child, report },

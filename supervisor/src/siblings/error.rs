@@ -49,15 +49,14 @@ impl SiblingError {
 impl fmt::Display for SiblingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            SiblingError::Missing { name, present } if present.is_empty() => {
-                write!(f, "it uses {name:?}, and nothing before it has this name")
-            }
             SiblingError::Missing { name, present } => {
-                write!(
-                    f,
-                    "it uses {name:?}, and nothing before it has this name; there are {present:?}"
-                )
+                write!(f, "it uses {name:?}, and nothing before it has this name")?;
+                if !present.is_empty() {
+                    write!(f, "; there are {present:?}")?;
+                }
+                Ok(())
             }
+
             SiblingError::StartsLater { name } => {
                 write!(
                     f,

@@ -90,27 +90,35 @@ fn calls(value: f64) -> u32 {
 
 impl Adjust for Arc<Breaker> {
     fn offer(&self, name: Arc<str>) -> Offer {
-        type Change = fn(&Breaker, Instant);
-        let changes: [(_, _, _, Change); 3] = [
-            (
-                "open",
-                "Rejects all calls until an operator releases the breaker.",
-                "rejects all calls",
-                Breaker::force_open,
-            ),
-            (
-                "close",
-                "Allows all calls, even if they fail, until an operator releases the breaker.",
-                "lets all calls pass",
-                Breaker::force_closed,
-            ),
-            (
-                "release",
-                "Closes the breaker and resets its counts. It opens automatically if too many calls fail.",
-                "opens and closes automatically again",
-                Breaker::release,
-            ),
+        struct Switch {
+            verb: &'static str,
+            effect: &'static str,
+            done: &'static str,
+            change: fn(&Breaker, Instant),
+        }
+
+        let switches = [
+            Switch {
+                verb: "open",
+                effect: "Rejects all calls until an operator releases the breaker.",
+                done: "rejects all calls",
+                change: Breaker::force_open,
+            },
+            Switch {
+                verb: "close",
+                effect: "Allows all calls, even if they fail, until an operator releases the breaker.",
+                done: "lets all calls pass",
+                change: Breaker::force_closed,
+            },
+            Switch {
+                verb: "release",
+                effect: "Closes the breaker and resets its counts. It opens automatically if too many calls fail.",
+                done: "opens and closes automatically again",
+                change: Breaker::release,
+            },
         ];
+
+        // The actions must not keep the breaker alive. They are withdrawn once it is dropped.
         let breaker = Arc::downgrade(self);
         let path = format!("breaker/{name}");
         let threshold = Limit::<Weak<Breaker>> {
@@ -122,9 +130,16 @@ impl Adjust for Arc<Breaker> {
             now: |breaker| Some(breaker.upgrade()?.failure_ratio().to_string()),
             set: |breaker, ratio| Some(breaker.upgrade()?.set_failure_ratio(ratio)),
         };
+
         Box::new(move || {
             let threshold = threshold.action()?;
-            let offered = changes.iter().map(|&(verb, effect, done, change)| {
+            let offered = switches.iter().map(|switch| {
+                let Switch {
+                    verb,
+                    effect,
+                    done,
+                    change,
+                } = *switch;
                 let breaker = breaker.clone();
                 Action::new(path.clone(), verb, effect, move |_| {
                     let changed = breaker

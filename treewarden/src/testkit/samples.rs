@@ -106,11 +106,14 @@ impl<T: Stored + PartialEq + Debug> StoredSamples<T> {
                 "the test has no samples; add one with `sample`".into(),
             ]);
         }
-        // Each sample is then reported as not recorded.
+
+        // If the file is missing, each sample is reported as not recorded.
         let text = match fs::read_to_string(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             text => text?,
         };
+
+        // The current code must still read everything that earlier versions have recorded.
         let mut problems = Vec::new();
         let mut recorded = Vec::new();
         for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim))
@@ -124,13 +127,13 @@ impl<T: Stored + PartialEq + Debug> StoredSamples<T> {
                 ));
                 continue;
             };
-            problems.extend(
-                self.verify(&line)
-                    .err()
-                    .map(|cause| format!("line {number}: {cause}")),
-            );
+            if let Err(cause) = self.verify(&line) {
+                problems.push(format!("line {number}: {cause}"));
+            }
             recorded.push((line.label, line.name, line.version));
         }
+
+        // The current format must be recorded too, so that later versions are checked against it.
         let mut new_lines = String::new();
         for (label, value) in &self.samples {
             let (name, version) = value.format();
@@ -144,6 +147,8 @@ impl<T: Stored + PartialEq + Debug> StoredSamples<T> {
                 )),
             }
         }
+
+        // A failing run records nothing, because its bytes may be wrong.
         if problems.is_empty() && !new_lines.is_empty() {
             self.append(&text, &new_lines)?;
         }

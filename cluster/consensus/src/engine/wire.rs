@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::PeerError;
-use crate::raft::{Append, Ballot, Entry, Position, Request, Response, Transfer, Vote, Voted};
+use crate::raft::{Append, Ballot, Position, Transfer, Vote, Voted};
 use crate::state::Command;
 
 /// The format that this version sends. A voter rejects newer formats.
@@ -49,45 +48,7 @@ pub(crate) enum Reply {
     Refused(String),
 }
 
-impl From<Request> for Call {
-    fn from(request: Request) -> Self {
-        match request {
-            Request::Append(append) => Self::Append(append.map(Entry::downcast)),
-            Request::Vote(ballot) => Self::Vote(ballot),
-            Request::PreVote(ballot) => Self::PreVote(ballot),
-            Request::Transfer(transfer) => Self::Transfer(transfer),
-        }
-    }
-}
-
-impl From<Response> for Reply {
-    fn from(response: Response) -> Self {
-        match response {
-            Response::Appended => Self::Appended,
-            Response::AppendedUpTo(last) => Self::AppendedUpTo(last),
-            Response::Conflict => Self::Conflict,
-            Response::HigherVote(vote) => Self::HigherVote(vote),
-            Response::Voted(voted) => Self::Voted(voted),
-            Response::TransferReceived => Self::Understood,
-        }
-    }
-}
-
-impl TryFrom<Reply> for Response {
-    type Error = PeerError;
-
-    fn try_from(reply: Reply) -> Result<Self, PeerError> {
-        Ok(match reply {
-            Reply::Appended => Self::Appended,
-            Reply::AppendedUpTo(last) => Self::AppendedUpTo(last),
-            Reply::Conflict => Self::Conflict,
-            Reply::HigherVote(vote) => Self::HigherVote(vote),
-            Reply::Voted(voted) => Self::Voted(voted),
-            Reply::Understood => Self::TransferReceived,
-            other => return Err(PeerError::unexpected(&other)),
-        })
-    }
-}
+crate::impl_raft_conversions!(Call, Reply);
 
 pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     let (envelope, rest): (Envelope, _) =
@@ -104,7 +65,7 @@ pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::raft::{Content, encode};
+    use crate::raft::{Content, Entry, Response, encode};
 
     use super::*;
 

@@ -7,7 +7,6 @@
 
 use std::fmt;
 
-use treewarden_base::sort;
 use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Reader, Storage, StorageError};
 
 use super::format::{self, Head, VERSION};
@@ -149,7 +148,7 @@ pub(super) fn scan(storage: &mut dyn Storage) -> Result<Scan, OpenError> {
         .into_iter()
         .filter_map(|info| Some((number_of(&info.name)?, info.name)))
         .collect();
-    sort::ascending(&mut files);
+    files.sort();
     let mut scan = Scan {
         files: files.clone(),
         read: None,

@@ -51,6 +51,61 @@ pub enum Response {
     TransferReceived,
 }
 
+/// Implements the conversions of `Request` and `Response` for an owner's two wire enums.
+///
+/// The owners cannot share these enums. postcard encodes a variant by its position, and the
+/// released formats have Raft's variants at different positions.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! impl_raft_conversions {
+    ($call:ident, $reply:ident) => {
+        const _: () = {
+            use $crate::engine::PeerError;
+            use $crate::raft::{Entry, Request, Response};
+
+            impl From<Request> for $call {
+                fn from(request: Request) -> Self {
+                    match request {
+                        Request::Append(append) => Self::Append(append.map(Entry::downcast)),
+                        Request::Vote(ballot) => Self::Vote(ballot),
+                        Request::PreVote(ballot) => Self::PreVote(ballot),
+                        Request::Transfer(transfer) => Self::Transfer(transfer),
+                    }
+                }
+            }
+
+            impl From<Response> for $reply {
+                fn from(response: Response) -> Self {
+                    match response {
+                        Response::Appended => Self::Appended,
+                        Response::AppendedUpTo(last) => Self::AppendedUpTo(last),
+                        Response::Conflict => Self::Conflict,
+                        Response::HigherVote(vote) => Self::HigherVote(vote),
+                        Response::Voted(voted) => Self::Voted(voted),
+                        Response::TransferReceived => Self::Understood,
+                    }
+                }
+            }
+
+            impl TryFrom<$reply> for Response {
+                type Error = PeerError;
+
+                fn try_from(reply: $reply) -> Result<Self, PeerError> {
+                    Ok(match reply {
+                        $reply::Appended => Self::Appended,
+                        $reply::AppendedUpTo(last) => Self::AppendedUpTo(last),
+                        $reply::Conflict => Self::Conflict,
+                        $reply::HigherVote(vote) => Self::HigherVote(vote),
+                        $reply::Voted(voted) => Self::Voted(voted),
+                        $reply::Understood => Self::TransferReceived,
+                        other => return Err(PeerError::unexpected(&other)),
+                    })
+                }
+            }
+        };
+    };
+}
+
 /// Sends requests to the other members of a group.
 pub trait Transport: Send + Sync + 'static {
     /// Sends a request, which the member `to` passes to [`Group::handle`](super::Group::handle).

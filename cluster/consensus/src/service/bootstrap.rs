@@ -14,7 +14,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sort;
 
 /// What a voter reports about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -230,7 +229,7 @@ fn standing_in_store(me: &str, own: &Greeting, newest: &Store) -> Standing {
     }
     let node = me.to_owned();
     let mut voters: Vec<String> = newest.voters.values().cloned().collect();
-    sort::ascending(&mut voters);
+    voters.sort();
     Standing::Refused(match own.known_store() {
         Some(_) => Refused::Superseded { node, voters },
         None if newest.voters.values().any(|voter| voter == me) => Refused::LostDisk { node },

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use treewarden_base::sort;
-
 use super::bootstrap::Greeting;
 use super::client::locate;
 use super::error::ConsensusError;
@@ -222,7 +220,7 @@ impl Voter {
         }
 
         let mut voters: Vec<VoterReport> = status.voters.iter().map(voter).collect();
-        sort::by(&mut voters, |a, b| a.node.cmp(&b.node));
+        voters.sort_by(|a, b| a.node.cmp(&b.node));
         let (leases, entries) = self
             .engine
             .read_stale(|state| (state.leases().len(), state.items("").count()));

@@ -6,7 +6,6 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
-use treewarden_base::sort;
 
 use super::message::{Call, NotServed, Served, WireEntry};
 use super::voter::Voter;
@@ -107,7 +106,7 @@ impl Voter {
                 name.unwrap_or_else(|| format!("voter {id}"))
             };
             let mut names: Vec<String> = ids.into_iter().map(name).collect();
-            sort::ascending(&mut names);
+            names.sort();
             names
         };
 
@@ -171,7 +170,7 @@ fn news(state: &State, prefix: &str, after: u64) -> News {
             },
         });
     let mut entries: Vec<WireEntry> = entries.collect();
-    sort::by_key(&mut entries, |entry| entry.revision);
+    entries.sort_by_key(|entry| entry.revision);
     News::Changes { entries, revision }
 }
 

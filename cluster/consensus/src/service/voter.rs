@@ -7,7 +7,6 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
-use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task::erased;
 use treewarden_cluster::Node;
@@ -392,7 +391,7 @@ pub(crate) fn members(status: &Status) -> BTreeMap<u64, String> {
 /// Returns the sorted node names of the voters.
 pub(crate) fn voter_names(status: &Status) -> Vec<&str> {
     let mut names: Vec<&str> = status.voters.values().map(String::as_str).collect();
-    sort::ascending(&mut names);
+    names.sort();
     names
 }
 
@@ -400,7 +399,7 @@ pub(crate) fn voter_names(status: &Status) -> Vec<&str> {
 pub(crate) fn list_mismatch(node: &str, list: &[String], status: &Status) -> Option<String> {
     let mut listed: Vec<&str> = list.iter().map(String::as_str).collect();
     let found = voter_names(status);
-    sort::ascending(&mut listed);
+    listed.sort();
     (listed != found && !found.is_empty()).then(|| {
         format!(
             "the settings of {node} name the voters {}, but the current voters are {}; correct \

@@ -2,8 +2,6 @@
 
 #![cfg(any(test, debug_assertions))]
 
-use treewarden_base::sort;
-
 use super::{Command, ENTRIES_MAX, ITEMS_BYTES_MAX, LEASES_MAX, State};
 
 /// Up to this size, the whole state is checked. Beyond it, only what the command has touched.
@@ -29,7 +27,7 @@ impl State {
             self.check_lease(index, name);
             tokens.push(lease.token);
         }
-        sort::ascending(&mut tokens);
+        tokens.sort();
         assert!(
             tokens.windows(2).all(|pair| pair[0] < pair[1]),
             "two leases have one token"

@@ -38,12 +38,15 @@ async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let a = bench.asker("a");
     let b = bench.asker("b");
     let name = bench.name("away");
-    // The TTL must outlast a restart of the server.
+
+    // One lease is held during the outage, and one is free. The TTL must outlast the restart.
     let ttl = bench.long_ttl();
     let first = bench.ask(&a, &name, ttl).await.expect("a free lease");
     let released = bench.name("released before");
     let before = bench.take(&a, &released).await;
     bench.release(&a, &released, before.token).await;
+
+    // Without a server, a client must report neither a grant nor a refusal.
     if !bench.subject.set_running(false).await {
         left_out("stopping the server");
         return Ok(());
@@ -56,6 +59,8 @@ async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
         );
         assert!(is_no_answer, "{asked:?} from a server that is away");
     }
+
+    // The responses after the restart prove nothing if the lease may have expired by then.
     assert!(bench.subject.set_running(true).await);
     let other = bench.ask(&b, &name, ttl).await;
     let kept = bench.ask(&a, &name, ttl).await;
@@ -64,6 +69,8 @@ async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
     }
     assert!(other.is_none(), "the server has forgotten who has it");
     assert_eq!(kept.map(|kept| kept.token), Some(first.token));
+
+    // Fencing tokens must keep increasing, even for a lease that had no owner during the restart.
     let after = bench.take(&b, &released).await;
     assert!(after.token > before.token);
     Ok(())

@@ -53,6 +53,8 @@ async fn scripted(bench: &Bench<'_>) -> Result<(), TooSlow> {
 
 async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
     let mut random = Random::new(seed);
+
+    // The in-memory provider is the model: both sides get the same requests, and must agree.
     let memory = Memory::new();
     let in_memory = |owner: &&str| Asker {
         client: Arc::new(memory.clone()),
@@ -65,11 +67,14 @@ async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
         .iter()
         .map(|lease| bench.name(&format!("{seed} {lease}")))
         .collect();
+
+    // Expiries are limited, because each one has to wait for a TTL.
     let mut ends_left = ENDS_MAX;
     for step in 0..STEPS {
         let owner = random.next_u64() as usize % OWNERS.len();
         let lease = random.next_u64() as usize % LEASES.len();
         let name = &names[lease];
+
         match random.next_u64() % 10 {
             0 if ends_left > 0 => {
                 ends_left -= 1;
@@ -86,10 +91,12 @@ async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
                 expected.last.clear();
                 found.last.clear();
             }
+
             1..=2 => {
                 expected.release(owner, lease, name).await;
                 found.release(owner, lease, name).await;
             }
+
             _ => {
                 let wanted = expected.acquire(owner, lease, name).await?;
                 let answer = found.acquire(owner, lease, name).await?;

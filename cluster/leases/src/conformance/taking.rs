@@ -112,6 +112,8 @@ async fn dropped(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
+    // These names would collide or break a request if a provider normalized them, truncated them or
+    // failed to escape them.
     let long = "long/".repeat(NAME_MAX / 5 - 20);
     let longer = format!("{long}-");
     let names = [
@@ -149,6 +151,8 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
         &long,
         &longer,
     ];
+
+    // Owners are stored too, so they get the same characters.
     let owner = |at: usize| match at % 3 {
         0 => format!("owner {at}: {}", names[at]),
         1 => names[at].to_owned(),
@@ -156,6 +160,7 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     };
     let askers: Vec<Asker> = (0..names.len()).map(|at| bench.asker(&owner(at))).collect();
     let leases: Vec<String> = names.iter().map(|name| bench.name(name)).collect();
+
     // The TTL is long, because there are many leases and all must still be held at the end.
     let ttl = bench.long_ttl();
     let start = Instant::now();
@@ -166,6 +171,9 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
             Err(TooSlow)
         }
     };
+
+    // Each lease has a different owner, so two names that collide cause a refusal. The renewal
+    // shows that the provider recognizes the owner.
     for (asker, name) in askers.iter().zip(&leases) {
         let taken = bench.ask(asker, name, ttl).await;
         let taken = taken.unwrap_or_else(|| panic!("{name:?} is taken for another"));
@@ -174,6 +182,7 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
         let kept = kept.map(|kept| kept.token);
         assert_eq!(kept, Some(taken.token), "{name:?} is not kept");
     }
+
     let other = bench.asker("somebody else");
     for name in &leases {
         let taken = bench.ask(&other, name, bench.ttl).await;

@@ -103,11 +103,14 @@ impl Exchange for Agent {
     ) -> Result<Answer<String>, Failure> {
         // A transaction preserves the key exactly, whereas Consul would normalize it in a URL path.
         let transaction = |operation: Value| json!([{ "KV": operation }]);
+
         match request {
             Request::Read => {
                 let body = transaction(json!({ "Verb": "get", "Key": key }));
                 replies::entry(&self.put("/v1/txn?consistent", Some(body), time).await?)
             }
+
+            // Without node checks, the health of a Consul agent cannot end the session early.
             Request::Open(ttl) => {
                 let seconds = seconds(ttl, TTL_MIN);
                 let body = json!({
@@ -119,17 +122,20 @@ impl Exchange for Agent {
                 });
                 replies::opened(&self.put("/v1/session/create", Some(body), time).await?)
             }
+
             Request::Create { owner, session } => {
                 let value = BASE64.encode(owner);
                 let lock =
                     json!({ "Verb": "lock", "Key": key, "Value": value, "Session": session });
                 replies::created(&self.put("/v1/txn", Some(transaction(lock)), time).await?)
             }
+
             Request::Renew { session, ttl } => {
                 let path = format!("/v1/session/renew/{session}");
                 let reply = self.put(&path, None, time).await?;
                 replies::renewed(&reply, seconds(ttl, TTL_MIN))
             }
+
             Request::Close(session) => self.close(&session, time).await,
             Request::Remove { session, revision } => {
                 // A session that ends with a key in it would start the lock delay.

@@ -52,26 +52,50 @@ impl Transport {
             .map(|token| ("authorization", token.to_owned()))
             .into_iter()
             .collect();
-        if !self.uses_grpc.load(Ordering::Relaxed) {
-            let call = Call {
-                method: "POST",
-                path: M::GATEWAY,
-                headers: &headers,
-                body: Some(serde_json::json!(request)),
-            };
-            let reply = self.http.call(&call, timeout).await?;
-            let is_rejected = reply.status == 400 && reply.text().contains("CommonName");
-            if is_rejected && self.http.access.has_certificate() {
-                // This is etcd itself, so an earlier request reached a different kind of server.
-                self.uses_grpc.store(true, Ordering::Relaxed);
-                return Err(Failure::passing(reply.text()));
-            }
-            return from_gateway(&reply, M::IS_STREAM);
+
+        if self.uses_grpc.load(Ordering::Relaxed) {
+            self.call_grpc(request, &headers, timeout).await
+        } else {
+            self.call_gateway(request, &headers, timeout).await
         }
+    }
+
+    /// Calls the JSON gateway. If that rejects the client certificate, the next attempt uses gRPC.
+    async fn call_gateway<M: Method>(
+        &self,
+        request: &M,
+        headers: &[(&'static str, String)],
+        timeout: Duration,
+    ) -> Result<Result<M::Response, Status>, Failure> {
+        let call = Call {
+            method: "POST",
+            path: M::GATEWAY,
+            headers,
+            body: Some(serde_json::json!(request)),
+        };
+        let reply = self.http.call(&call, timeout).await?;
+
+        let is_rejected = reply.status == 400 && reply.text().contains("CommonName");
+        if is_rejected && self.http.access.has_certificate() {
+            // This is etcd itself, so an earlier request reached a different kind of server.
+            self.uses_grpc.store(true, Ordering::Relaxed);
+            return Err(Failure::passing(reply.text()));
+        }
+        from_gateway(&reply, M::IS_STREAM)
+    }
+
+    /// Calls the gRPC API. If the server has none, the next attempt uses the JSON gateway.
+    async fn call_grpc<M: Method>(
+        &self,
+        request: &M,
+        headers: &[(&'static str, String)],
+        timeout: Duration,
+    ) -> Result<Result<M::Response, Status>, Failure> {
         let message = request.encode_to_vec();
         let call = self
             .grpc
-            .call(&self.http, M::GRPC, &headers, &message, timeout);
+            .call(&self.http, M::GRPC, headers, &message, timeout);
+
         match call.await? {
             Response::Message(bytes) => M::Response::decode(bytes).map(Ok).map_err(|error| {
                 Failure::passing(format!("failed to decode etcd's response: {error}"))

@@ -63,19 +63,21 @@ pub async fn hold(
         machine: Mutex::new(machine),
         news: watch::Sender::new(()),
     });
+
+    // The caller's future does the waiting, so cancelling it leaves no task behind.
     let mut log = Log::default();
-    loop {
+    let token = loop {
         match shared.step(&mut log).await {
-            Change::Began(token) => {
-                let task = tokio::spawn(erased(renew(shared.clone())));
-                return Held {
-                    shared,
-                    token,
-                    task,
-                };
-            }
+            Change::Began(token) => break token,
             Change::None | Change::Ended(_) => {}
         }
+    };
+
+    let task = tokio::spawn(erased(renew(shared.clone())));
+    Held {
+        shared,
+        token,
+        task,
     }
 }
 

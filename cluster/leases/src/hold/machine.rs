@@ -156,6 +156,7 @@ impl Machine {
             // The lease has already ended, so the response is irrelevant.
             return Change::Ended(end);
         }
+
         match (self.phase, answer) {
             (Phase::Ended(_), _) => Change::None,
             (Phase::Waits, Ok(token)) => {
@@ -171,10 +172,14 @@ impl Machine {
                 self.keep(token);
                 Change::None
             }
+
+            // A different token is a new grant, so another owner may have held the lease in
+            // between.
             (Phase::Holds(_), Ok(_) | Err(LeaseError::Held)) => {
                 self.phase = Phase::Ended(End::Lost);
                 Change::Ended(End::Lost)
             }
+
             (Phase::Waits | Phase::Holds(_), Err(_)) => {
                 // A request that took longer than the pause is retried immediately.
                 self.ask_again_at = self.asked_at + (self.ttl / 16).min(PAUSE_MAX);

@@ -22,27 +22,31 @@ impl Endpoint {
             Ok(uri) => uri,
             Err(error) => return refused(&error.to_string()),
         };
+
         let is_encrypted = match uri.scheme_str() {
             Some("https") => true,
             Some("http") => false,
             _ => return refused("it must start with http:// or https://"),
         };
+
         let (Some(host), Some(authority)) = (uri.host(), uri.authority()) else {
             return refused("it names no host");
         };
         if host.is_empty() {
             return refused("it names no host");
         }
+
+        // `Uri` reports an invalid port as absent, which would silently select the default port.
         let has_port = authority.as_str().trim_end_matches(':') != host;
         if has_port && uri.port_u16().is_none() {
             return refused("the port must be a number up to 65535");
         }
+
+        let default_port = if is_encrypted { 443 } else { 80 };
         Ok(Self {
             is_encrypted,
             host: host.trim_matches(['[', ']']).to_owned(),
-            port: uri
-                .port_u16()
-                .unwrap_or(if is_encrypted { 443 } else { 80 }),
+            port: uri.port_u16().unwrap_or(default_port),
             authority: authority.to_string(),
             base: uri.path().trim_end_matches('/').to_owned(),
         })

@@ -38,6 +38,8 @@ pub(super) fn is_prefix(prefix: &str) -> bool {
 pub(super) fn object(prefix: &str, name: &str) -> String {
     let bytes = name.as_bytes();
     let mut object = prefix.to_owned();
+
+    // The result must be a DNS name. `-x` starts an escape, so a literal `-x` is escaped too.
     for (at, &byte) in bytes.iter().enumerate() {
         let before = at.checked_sub(1).map(|at| bytes[at]);
         let after = bytes.get(at + 1).copied();
@@ -53,10 +55,13 @@ pub(super) fn object(prefix: &str, name: &str) -> String {
             write!(object, "-x{byte:02x}").expect("writing to a string does not fail");
         }
     }
+
     // With an empty prefix, the name could start with a hyphen.
     if object.len() <= LENGTH_MAX && !object.starts_with('-') {
         return object;
     }
+
+    // Shortening loses information, so a hash of the whole name keeps the objects distinct.
     let mut hash = String::from("-xh");
     for byte in digest(&SHA256, bytes).as_ref() {
         write!(hash, "{byte:02x}").expect("writing to a string does not fail");

@@ -82,6 +82,7 @@ impl Statements {
         let add_column =
             format!("ALTER TABLE {schema}.lease ADD COLUMN IF NOT EXISTS renewed timestamptz");
         let table = format!("{schema}.lease").replace('\'', "''");
+
         // Rows are updated constantly. The low fill factor keeps these updates within their page.
         let setup = format!(
             "CREATE SCHEMA IF NOT EXISTS {schema};
@@ -113,16 +114,21 @@ END
 $$;
 "
         );
+
+        // `keep` and `take` each have a second form, for a table that lacks the column `renewed`.
         let keep = |ends: &str, renew: &str| {
             format!(
                 "UPDATE {schema}.lease SET ends = greatest({ends}, clock_timestamp() + $3 * interval '1 microsecond'){renew} \
              WHERE name = $1 AND owner = $2 AND ends > clock_timestamp() AND {DURABLY} RETURNING token"
             )
         };
+
+        // A renewal time in the future shows that the server's clock was set back.
         let correct = format!(
             "corrected AS (UPDATE {schema}.lease SET ends = {CORRECTED}{RENEW} \
              WHERE name = $1 AND owner IS NOT NULL AND clock_timestamp() < least(renewed, ends)),"
         );
+
         // A locked row is being acquired, or is in use by a transaction that called
         // `require_token`.
         let take = |correct: &str, renew: &str, column: &str, value: &str| {
@@ -143,9 +149,12 @@ $$;
              ) SELECT token FROM taken UNION ALL SELECT token FROM made"
             )
         };
+
+        // The row stays, because the next token must be greater than its token.
         let release = format!(
             "UPDATE {schema}.lease SET owner = NULL WHERE name = $1 AND owner = $2 AND token = $3 AND {DURABLY}"
         );
+
         Self {
             setup,
             add_column: format!("SET LOCAL lock_timeout = '100ms'; {add_column}"),

@@ -100,16 +100,21 @@ impl Acquire {
                     Next::Request(Request::Create)
                 }
             }
+
             Answer::Stored(Some(stored)) => {
                 let unchanged_for = unchanged_for(&stored.version);
                 let time_left = stored.record.ttl.saturating_sub(unchanged_for);
                 self.write(stored, time_left)
             }
+
             Answer::Created => Next::Request(Request::Read),
             Answer::Written(version) => {
+                // The version's age counts from now, not from the next time that it is read.
                 unchanged_for(&version);
                 Next::Done(Ok(self.token))
             }
+
+            // Another client wrote first, so the decision has to be made again.
             Answer::Changed => {
                 if self.is_over() {
                     Next::Done(Err(Failure::Held))
@@ -128,6 +133,8 @@ impl Acquire {
             version,
             revision,
         } = stored;
+
+        // A renewal keeps its token. A new grant gets one above all that are known.
         self.token = match &record.owner {
             Some(owner) if !has_run_out && *owner != self.owner => {
                 return Next::Done(Err(Failure::Held));
@@ -140,11 +147,13 @@ impl Acquire {
                 Token(highest.saturating_add(1))
             }
         };
+
         // The owner may still rely on its earlier grant, so a renewal never shortens that.
         let ttl = match record.owner {
             Some(_) => self.ttl.max(time_left),
             None => self.ttl,
         };
+
         let record = Record {
             owner: Some(self.owner.clone()),
             token: self.token,

@@ -51,6 +51,8 @@ where
             Next::Request(request) => request,
             Next::Done(outcome) => return outcome,
         };
+
+        // Only a write can grant the lease, so only its outcome can leave the caller in doubt.
         let answer = match request {
             Request::Write { .. } => {
                 let is_refusal = |answer: &Answer<V>| matches!(answer, Answer::Changed);
@@ -59,6 +61,7 @@ where
             }
             _ => server.request(ask.name, request, ask.time_each()).await?,
         };
+
         next = machine.answered(answer, |version| {
             let now = Instant::now();
             sightings.locked().see(ask.name, version, now)

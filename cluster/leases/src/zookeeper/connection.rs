@@ -167,7 +167,10 @@ where
 {
     let (mut incoming, mut outgoing) = tokio::io::split(stream);
     let mut buffer = BytesMut::new();
+
+    // ZooKeeper responds in the order of the requests, so a queue is enough to match them.
     let mut pending: VecDeque<Sent> = VecDeque::new();
+
     loop {
         tokio::select! {
             read = incoming.read_buf(&mut buffer) => {
@@ -175,6 +178,7 @@ where
                     return;
                 }
             }
+
             sent = requests.recv() => {
                 let Some(mut sent) = sent else { return };
                 let frame = std::mem::take(&mut sent.frame);
@@ -183,6 +187,8 @@ where
                     return;
                 }
             }
+
+            // The server expires a session that stays silent.
             () = sleep(idle) => {
                 let ping = Operation::Ping.encode(PING);
                 if outgoing.write_all(&ping).await.is_err() || outgoing.flush().await.is_err() {

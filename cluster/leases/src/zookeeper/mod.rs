@@ -153,6 +153,7 @@ impl Exchange for Nodes {
             node::name(name)
         );
         let path = &*path;
+
         match request {
             Request::Read => match self.call(Operation::Read { path }, time).await? {
                 Ok(mut reply) => {
@@ -167,10 +168,14 @@ impl Exchange for Nodes {
                 Err(Refusal::NO_NODE) => Ok(Answer::Stored(None)),
                 Err(refusal) => Err(refusal.failure(path)),
             },
+
             Request::Create => {
                 self.create(path, &node::free(), time).await?;
                 Ok(Answer::Created)
             }
+
+            // The version makes this a compare-and-swap, so only one of two competing writes
+            // succeeds.
             Request::Write { record, version } => {
                 let data = node::write(&record);
                 let operation = Operation::Write {
@@ -200,12 +205,15 @@ impl Nodes {
             .map(|(at, _)| at)
             .filter(|at| *at > chroot.len());
         let mut missing: Vec<&str> = ends.map(|end| &path[..end]).collect();
+
         let is_owned = self.servers.has_user();
         let create = |path, data| Operation::Create {
             path,
             data,
             is_owned,
         };
+
+        // The ancestors usually exist, so they are created only after the first attempt has failed.
         let mut above = Vec::new();
         loop {
             match self.call(create(path, data), time).await? {
@@ -213,6 +221,8 @@ impl Nodes {
                 Err(Refusal::NO_NODE) if above.is_empty() => above = std::mem::take(&mut missing),
                 Err(refusal) => return Err(refusal.failure(path)),
             }
+
+            // Parents come first. Another client may be creating the same nodes.
             for path in &above {
                 match self.call(create(path, b""), time).await? {
                     Ok(_) | Err(Refusal::NODE_EXISTS) => {}

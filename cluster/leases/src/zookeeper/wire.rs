@@ -58,19 +58,27 @@ impl Operation<'_> {
     /// Encodes the request as a frame.
     pub(super) fn encode(&self, number: i32) -> Vec<u8> {
         let mut frame = Vec::new();
-        let (number, kind) = match self {
-            Self::Create { .. } => (number, 1),
-            Self::Read { .. } => (number, 4),
-            Self::Write { .. } => (number, 5),
-            Self::Ping => (PING, 11),
-            Self::Login { .. } => (LOGIN, 100),
+
+        // The protocol reserves fixed request numbers for pings and logins.
+        let number = match self {
+            Self::Ping => PING,
+            Self::Login { .. } => LOGIN,
+            Self::Create { .. } | Self::Read { .. } | Self::Write { .. } => number,
+        };
+        let opcode = match self {
+            Self::Create { .. } => 1,
+            Self::Read { .. } => 4,
+            Self::Write { .. } => 5,
+            Self::Ping => 11,
+            Self::Login { .. } => 100,
         };
         frame.put_i32(number);
-        frame.put_i32(kind);
+        frame.put_i32(opcode);
+
         match *self {
             Self::Read { path } => {
                 put(&mut frame, path.as_bytes());
-                frame.put_u8(0);
+                frame.put_u8(0); // No watch.
             }
             Self::Create {
                 path,
@@ -79,6 +87,8 @@ impl Operation<'_> {
             } => {
                 put(&mut frame, path.as_bytes());
                 put(&mut frame, data);
+
+                // The access control list has one entry.
                 let (scheme, id) = if is_owned {
                     ("auth", "")
                 } else {
@@ -88,7 +98,8 @@ impl Operation<'_> {
                 frame.put_i32(ALL_RIGHTS);
                 put(&mut frame, scheme.as_bytes());
                 put(&mut frame, id.as_bytes());
-                frame.put_i32(0);
+
+                frame.put_i32(0); // No flags: the node is persistent.
             }
             Self::Write {
                 path,
@@ -106,6 +117,7 @@ impl Operation<'_> {
                 put(&mut frame, format!("{user}:{password}").as_bytes());
             }
         }
+
         framed(&frame)
     }
 }

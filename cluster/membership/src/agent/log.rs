@@ -12,6 +12,8 @@ pub(super) fn log(event: &Event) {
         Event::MemberReachable { id } => {
             tracing::info!(member = %id, "an unreachable member is reachable again")
         }
+
+        // Leaving is intended, so it is the only way to go down that is not a warning.
         Event::MemberDown {
             id,
             reason: DownReason::Left,
@@ -43,6 +45,8 @@ pub(super) fn log(event: &Event) {
         Event::Rejoined { id } => {
             tracing::info!(node = %id, "this node has rejoined under a new boot")
         }
+
+        // These problems need an operator, even if no member is down yet.
         Event::Paused { late } => tracing::warn!(
             ?late,
             "this process was paused; other members may declare it down"
@@ -55,6 +59,8 @@ pub(super) fn log(event: &Event) {
             member = %id,
             "a member responds over TCP but not over UDP; check for a firewall that drops datagrams"
         ),
+
+        // Joins and brief suspicions are routine in a healthy cluster.
         Event::MemberJoined(info) => tracing::debug!(member = %info.id, "a member has joined"),
         Event::MemberSuspected { id, accuser } => {
             tracing::debug!(member = %id, %accuser, "a member is suspected")
@@ -62,6 +68,7 @@ pub(super) fn log(event: &Event) {
         Event::Refuted { accuser, .. } => {
             tracing::debug!(%accuser, "this node was suspected, and has refuted the suspicion")
         }
+
         Event::MemberUpdated(_)
         | Event::SuspicionRefuted { .. }
         | Event::MemberForgotten { .. }

@@ -51,6 +51,8 @@ impl<M: RemoteMessage> ClusterRef<M> {
         F: FnOnce(Reply<T>) -> M + Send + Unpin,
     {
         let AskTerms { deadline, context } = terms;
+
+        // The two builders have the same methods, but are different types.
         match self {
             Self::Local(actor) => {
                 let mut ask = actor.ask(question);
@@ -62,6 +64,7 @@ impl<M: RemoteMessage> ClusterRef<M> {
                 }
                 Ok(ask.await?)
             }
+
             Self::Remote(actor) => {
                 let mut ask = actor.ask(question);
                 if let Some(context) = context {

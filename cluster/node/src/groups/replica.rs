@@ -5,12 +5,8 @@
 //! changes. It then sends the messages from [`Replica::poll_transmit`], and publishes the changes
 //! from [`Replica::poll_change`]. Messages may be lost.
 
-use std::collections::VecDeque;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
-
-use treewarden_base::sort;
-use treewarden_base::sorted::SortedMap;
 
 use super::change::Change;
 use super::entry::{
@@ -41,9 +37,9 @@ pub(crate) struct Replica {
     /// The keys of each local actor, by target.
     held: BTreeMap<String, BTreeSet<Key>>,
     /// The entries of the other nodes that are not down.
-    others: SortedMap<NodeId, VersionedEntries>,
+    others: BTreeMap<NodeId, VersionedEntries>,
     /// The other members that are not down.
-    members: SortedMap<NodeId, Standing>,
+    members: BTreeMap<NodeId, Standing>,
     my_standing: Standing,
     /// The last published holder of each name.
     holders: BTreeMap<String, Address>,
@@ -72,8 +68,8 @@ impl Replica {
             me,
             mine: VersionedEntries::default(),
             held: BTreeMap::new(),
-            others: SortedMap::new(),
-            members: SortedMap::new(),
+            others: BTreeMap::new(),
+            members: BTreeMap::new(),
             my_standing: Standing::default(),
             holders: BTreeMap::new(),
             told: 0,
@@ -238,7 +234,7 @@ impl Replica {
                     .map(|target| self.found(node, target)),
             );
         }
-        sort::by(&mut all, |one, other| one.address.cmp(&other.address));
+        all.sort_by(|one, other| one.address.cmp(&other.address));
         all
     }
 
@@ -325,7 +321,7 @@ impl Replica {
         me: Standing,
         members: impl IntoIterator<Item = (NodeId, Standing)>,
     ) -> bool {
-        let members: SortedMap<NodeId, Standing> = members.into_iter().collect();
+        let members: BTreeMap<NodeId, Standing> = members.into_iter().collect();
         let differs = self.my_standing != me || self.members != members;
         self.my_standing = me;
         let before = std::mem::replace(&mut self.members, members);
@@ -647,7 +643,7 @@ impl Replica {
     /// Chord, both the links of a node and the hops of an update grow only logarithmically.
     fn partners(&self) -> Vec<NodeId> {
         let mut ring: Vec<_> = self.reachable().collect();
-        sort::by_key(&mut ring, |node| **node < self.me);
+        ring.sort_by_key(|node| **node < self.me);
         (1usize..)
             .zip(ring)
             .filter(|(distance, _)| *distance <= crate::NEIGHBORS || distance.is_power_of_two())

@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sort;
 
 use super::entry::{ENTRIES_CEILING, Entry, Key, TOPIC_BYTES_MAX};
 use crate::membership::NodeId;
@@ -256,7 +255,7 @@ impl VersionedEntries {
 
         // A faulty node may have sent its removals out of order.
         let mut edits = Vec::from_iter(set.chain(removed).filter(|edit| edit.sequence > version));
-        sort::by_key(&mut edits, |edit| edit.sequence);
+        edits.sort_by_key(|edit| edit.sequence);
         edits.truncate(limit);
         edits
     }
@@ -307,7 +306,7 @@ impl VersionedEntries {
         }
 
         self.version = delta.version;
-        sort::ascending(&mut changed);
+        changed.sort();
         changed.dedup();
         Applied::Changed(changed)
     }

@@ -8,7 +8,7 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
-use treewarden_runtime::{HealthProblem, MetricFamily, Severity, SystemEvent};
+use treewarden_runtime::{HealthProblem, MetricFamily, Severity, SystemEvent, keys};
 
 use super::{Inner, state_kind};
 use crate::{
@@ -131,7 +131,8 @@ fn certificate(ends: Duration) -> MetricFamily {
 }
 
 fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
-    let mut events = MetricFamily::counter("link_events_total", "Events on links to other nodes.");
+    let mut events =
+        MetricFamily::counter(keys::link_events::METRIC, "Events on links to other nodes.");
     for what in LinkCount::ALL {
         events.push([("kind", what.kind().into())], counters.count(what) as f64);
     }

@@ -10,7 +10,7 @@
 
 use std::time::UNIX_EPOCH;
 
-use treewarden_runtime::Setup;
+use treewarden_runtime::{Setup, keys};
 
 use super::Inner;
 use crate::{agent::Seed, membership::Metadata};
@@ -36,10 +36,10 @@ impl Seeds {
 
 pub(super) fn of(node: &Inner) -> Vec<Setup> {
     let ends = node.certificate_ends().map(|since| UNIX_EPOCH + since);
-    let me = Setup::new("node", "node")
-        .with("seeds", node.seeds.fixed as u64)
-        .with("looks_up", node.seeds.looks_up)
-        .with_some("certificate_ends", ends);
+    let me = Setup::new(keys::node::KIND, "node")
+        .with(keys::node::SEEDS, node.seeds.fixed as u64)
+        .with(keys::node::LOOKS_UP, node.seeds.looks_up)
+        .with_some(keys::member::CERTIFICATE_ENDS, ends);
     let host = node.agent.addr().ip().to_string();
     let name = node.agent.id().name.to_string();
     let mut setups = vec![member(me, name, host, &node.agent.metadata())];
@@ -50,29 +50,29 @@ pub(super) fn of(node: &Inner) -> Vec<Setup> {
         let record = &other.record;
         let ends = super::secrets::renewed_until(&record.metadata)
             .or_else(|| node.credentials.as_ref()?.end_of_node(&name));
-        let setup = Setup::new("member", format!("member/{name}"))
-            .with_some("certificate_ends", ends.map(|since| UNIX_EPOCH + since));
+        let setup = Setup::new(keys::member::KIND, format!("member/{name}")).with_some(
+            keys::member::CERTIFICATE_ENDS,
+            ends.map(|since| UNIX_EPOCH + since),
+        );
         member(setup, name, record.addr.ip().to_string(), &record.metadata)
     }));
 
     if let Some(kept) = &node.consensus {
         let names = kept.settings.voters().to_vec();
-        setups.push(Setup::new("voters", "voters").with("names", names));
+        setups.push(Setup::new(keys::voters::KIND, "voters").with(keys::voters::NAMES, names));
     }
 
     let groups = node.directory.nodes_of_groups().into_iter();
-    setups.extend(
-        groups.map(|(group, nodes)| {
-            Setup::new("group", format!("group/{group}")).with("nodes", nodes)
-        }),
-    );
+    setups.extend(groups.map(|(group, nodes)| {
+        Setup::new(keys::group::KIND, format!("group/{group}")).with(keys::group::NODES, nodes)
+    }));
     setups
 }
 
 fn member(setup: Setup, name: String, host: String, metadata: &Metadata) -> Setup {
     setup
-        .with("name", name)
-        .with("host", host)
-        .with("zone", metadata.zone.clone())
-        .with("roles", metadata.roles.clone())
+        .with(keys::member::NAME, name)
+        .with(keys::member::HOST, host)
+        .with(keys::member::ZONE, metadata.zone.clone())
+        .with(keys::member::ROLES, metadata.roles.clone())
 }

@@ -4,11 +4,11 @@
 //! run a singleton if they are the oldest of all members. Such a member therefore counts as a
 //! candidate for every singleton, so that no younger member starts a second instance.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
 use tokio::sync::watch;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::task;
 
 use crate::agent::AgentHandle;
@@ -50,14 +50,14 @@ impl Participation {
 /// The candidacies of this node, by the number of their election.
 #[derive(Clone, Debug)]
 pub(super) struct Candidacies {
-    all: watch::Sender<SortedMap<u64, Candidacy>>,
+    all: watch::Sender<BTreeMap<u64, Candidacy>>,
     runtime: Handle,
 }
 
 impl Candidacies {
     /// Starts a task that passes each change to the agent, until all clones are dropped.
     pub(super) fn publish(agent: AgentHandle) -> Self {
-        let (all, mut changes) = watch::channel(SortedMap::new());
+        let (all, mut changes) = watch::channel(BTreeMap::new());
         task::spawn(async move {
             while changes.changed().await.is_ok() {
                 let all = changes.borrow_and_update().values().copied().collect();

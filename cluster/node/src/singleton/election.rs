@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::Instant;
-use treewarden_base::sort;
 use treewarden_base::task;
 
 use super::candidates::{Candidacies, Participation};
@@ -159,7 +158,7 @@ impl SingletonElection {
             in_line.take(2).map(|member| member.id.clone()).collect()
         });
         line.extend(mine);
-        sort::by(&mut line, |a, b| age(a).cmp(&age(b)));
+        line.sort_by(|a, b| age(a).cmp(&age(b)));
         let mut line = line.into_iter();
         [line.next(), line.next()]
     }

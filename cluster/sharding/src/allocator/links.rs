@@ -4,10 +4,9 @@
 //! unable to reach storage on the other. Moving their ranges to third nodes solves both problems
 //! if links are not relayed. The moves are ordinary drains, so every release takes part.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use treewarden_base::sort;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::membership::NodeName;
 
 use super::{Availability, Member};
@@ -19,7 +18,7 @@ const CONFIRM_AFTER: Duration = Duration::from_secs(4);
 const REMAINING_ONE_IN: usize = 3;
 
 /// For each node that reports them, the peers that it cannot reach.
-pub(crate) type Reports = SortedMap<NodeName, SortedSet<NodeName>>;
+pub(crate) type Reports = BTreeMap<NodeName, BTreeSet<NodeName>>;
 
 /// The broken links that a coordinator knows.
 #[derive(Debug)]
@@ -27,17 +26,17 @@ pub(crate) struct BrokenLinks {
     /// How long a node gets no ranges after its link has healed, in case the link breaks again.
     hold: Duration,
     /// The time since which each link has been reported.
-    links: SortedMap<[NodeName; 2], Duration>,
+    links: BTreeMap<[NodeName; 2], Duration>,
     /// The latest time at which each node was at the end of a confirmed broken link.
-    affected: SortedMap<NodeName, Duration>,
+    affected: BTreeMap<NodeName, Duration>,
 }
 
 impl BrokenLinks {
     pub(crate) fn new(hold: Duration) -> Self {
         Self {
             hold,
-            links: SortedMap::new(),
-            affected: SortedMap::new(),
+            links: BTreeMap::new(),
+            affected: BTreeMap::new(),
         }
     }
 
@@ -66,11 +65,11 @@ impl BrokenLinks {
 
     fn update(&mut self, now: Duration, reports: &Reports) {
         // The ends are sorted, so that the reports of both name the same link.
-        let mut links = SortedSet::new();
+        let mut links = BTreeSet::new();
         for (node, unreachable) in reports {
             links.extend(unreachable.iter().map(|peer| {
                 let mut link = [node.clone(), peer.clone()];
-                sort::ascending(&mut link);
+                link.sort();
                 link
             }));
         }
@@ -78,14 +77,14 @@ impl BrokenLinks {
         // A node that most nodes cannot reach has failed. Its peers are not affected.
         let is_isolated = |node: &NodeName| {
             let others = reports.iter().filter(|(other, _)| *other != node);
-            let is_cut = |(other, unreachable): &(&NodeName, &SortedSet<NodeName>)| {
+            let is_cut = |(other, unreachable): &(&NodeName, &BTreeSet<NodeName>)| {
                 unreachable.contains(node)
                     || reports.get(node).is_some_and(|own| own.contains(*other))
             };
             2 * others.clone().filter(is_cut).count() > others.count()
         };
-        let ends: SortedSet<&NodeName> = links.iter().flatten().collect();
-        let isolated: SortedSet<NodeName> = ends
+        let ends: BTreeSet<&NodeName> = links.iter().flatten().collect();
+        let isolated: BTreeSet<NodeName> = ends
             .into_iter()
             .filter(|end| is_isolated(end))
             .cloned()
@@ -115,7 +114,7 @@ mod tests {
     fn apply(links: &mut BrokenLinks, now: u64, nodes: &str, cut: &[&str]) -> String {
         let name = |name: &str| owner(name, 1).node.name;
         let names = || nodes.split_inclusive(|_| true);
-        let mut reports: Reports = names().map(|one| (name(one), SortedSet::new())).collect();
+        let mut reports: Reports = names().map(|one| (name(one), BTreeSet::new())).collect();
         for (node, peer) in cut.iter().map(|pair| pair.split_at(1)) {
             reports.get_mut(&name(node)).unwrap().insert(name(peer));
         }

@@ -7,10 +7,8 @@
 //! The [primary](View::primary) of a range is preferred, and then any node that has the range's
 //! data on its own disk, within the limit of [`NEAR`].
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-use treewarden_base::sort;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 
 use super::{Member, View};
 use crate::table::{Owner, Range, Table, range_count};
@@ -31,10 +29,10 @@ const SMOOTHED_OVER: Duration = Duration::from_secs(30);
 pub(super) struct Loads<'v> {
     view: &'v View,
     /// The nodes that can get ranges.
-    nodes: SortedMap<&'v Owner, NodeLoad<'v>>,
+    nodes: BTreeMap<&'v Owner, NodeLoad<'v>>,
     weights: Vec<f32>,
     /// The ranges that this round has already reassigned.
-    given: SortedSet<Range>,
+    given: BTreeSet<Range>,
 }
 
 struct NodeLoad<'v> {
@@ -107,7 +105,7 @@ impl<'v> Loads<'v> {
     pub(super) fn new(table: &Table, view: &'v View, weights: &Weights) -> Self {
         let weights = weights.weights.clone();
         let candidates = view.candidates().into_iter();
-        let mut nodes: SortedMap<&Owner, NodeLoad<'_>> = candidates
+        let mut nodes: BTreeMap<&Owner, NodeLoad<'_>> = candidates
             .map(|member| {
                 (
                     &member.owner,
@@ -129,7 +127,7 @@ impl<'v> Loads<'v> {
             view,
             nodes,
             weights,
-            given: SortedSet::new(),
+            given: BTreeSet::new(),
         }
     }
 
@@ -165,7 +163,7 @@ impl<'v> Loads<'v> {
         is_wanted: impl Fn(&Member) -> bool,
     ) -> Option<Owner> {
         let weight = self.weights[range.index()];
-        let mut zones: SortedMap<&str, f32> = SortedMap::new();
+        let mut zones: BTreeMap<&str, f32> = BTreeMap::new();
         for node in self.nodes.values() {
             *zones.entry(&node.member.zone).or_default() += node.weight;
         }
@@ -215,9 +213,7 @@ impl<'v> Loads<'v> {
         has_started: bool,
     ) -> Option<(Range, Owner, Owner)> {
         let mut nodes: Vec<&NodeLoad<'_>> = self.nodes.values().collect();
-        sort::by(&mut nodes, |one, other| {
-            one.fullness(0.0).total_cmp(&other.fullness(0.0))
-        });
+        nodes.sort_by(|one, other| one.fullness(0.0).total_cmp(&other.fullness(0.0)));
         let total: f32 = nodes.iter().map(|node| node.fullness(0.0)).sum();
         let share = if has_started { STOP_AT } else { START_AT };
         let gap_min = share * total / nodes.len() as f32;

@@ -1,6 +1,6 @@
 //! Tests of the allocator's decisions, and of the convergence of the assignment.
 
-use treewarden_base::sorted::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 use crate::table::RANGES;
@@ -17,8 +17,8 @@ struct Cluster {
     allocator: Allocator,
     table: Table,
     now: Duration,
-    members: SortedMap<&'static str, Member>,
-    over: SortedSet<Owner>,
+    members: BTreeMap<&'static str, Member>,
+    over: BTreeSet<Owner>,
     /// The highest number of concurrent planned moves.
     moving_max: usize,
     moves: usize,
@@ -30,8 +30,8 @@ impl Cluster {
             allocator: Allocator::new(LIMITS),
             table: Table::default(),
             now: Duration::ZERO,
-            members: SortedMap::new(),
-            over: SortedSet::new(),
+            members: BTreeMap::new(),
+            over: BTreeSet::new(),
             moving_max: 0,
             moves: 0,
         }
@@ -102,8 +102,8 @@ impl Cluster {
         panic!("it never comes to rest");
     }
 
-    fn counts(&self) -> SortedMap<String, usize> {
-        let mut counts = SortedMap::new();
+    fn counts(&self) -> BTreeMap<String, usize> {
+        let mut counts = BTreeMap::new();
         for (_, place) in self.table.places() {
             let owner = place
                 .owner
@@ -292,7 +292,7 @@ fn move_timeout_doubles_with_each_attempt_up_to_a_limit() {
 fn failed_move_goes_to_untried_nodes_and_then_rotates() {
     let attempts = attempts(&["b", "c", "d", "e"], 9);
     let names: Vec<&str> = attempts.iter().map(|(_, name)| &**name).collect();
-    assert_eq!(SortedSet::from_iter(&names[..3]).len(), 3, "{names:?}");
+    assert_eq!(BTreeSet::from_iter(&names[..3]).len(), 3, "{names:?}");
     assert_eq!(names[3..], names[..6]);
 }
 
@@ -527,7 +527,7 @@ fn a_refused_range_returns_to_its_previous_owner_and_stays() {
     let moved = Range::all()
         .find(|range| cluster.owner_of(*range) == "b")
         .unwrap();
-    cluster.member("b").refused = Some(SortedSet::from([moved]));
+    cluster.member("b").refused = Some(BTreeSet::from([moved]));
     cluster.rest();
     assert_eq!(cluster.owner_of(moved), "a");
 
@@ -550,7 +550,7 @@ fn a_lost_store_is_not_assigned_to_a_node_that_would_start_it_empty() {
     cluster.member("old").refused = None;
     cluster.lose("a");
     cluster.rest();
-    assert_eq!(cluster.counts(), SortedMap::from([("new".into(), RANGES)]));
+    assert_eq!(cluster.counts(), BTreeMap::from([("new".into(), RANGES)]));
 }
 
 const NAMES: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];

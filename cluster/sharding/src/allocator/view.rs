@@ -1,8 +1,9 @@
 //! The state of the nodes, as they have reported it to the coordinator.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 use treewarden_base::env::HashMap;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 
 use crate::table::{Owner, Range};
 
@@ -31,19 +32,19 @@ pub(crate) struct Member {
     /// The messages per second of each range that has any.
     pub(crate) busy: HashMap<Range, f32>,
     /// The ranges whose data is on its own disk, regardless of their owner.
-    pub(crate) near: SortedSet<Range>,
+    pub(crate) near: BTreeSet<Range>,
     /// Ranges whose store it refuses to open. `None` for a node of an earlier release, which would
     /// start such a range empty. It is sent in a trailing field of the status.
     #[serde(skip)]
-    pub(crate) refused: Option<SortedSet<Range>>,
+    pub(crate) refused: Option<BTreeSet<Range>>,
     /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the
     /// status.
     #[serde(skip)]
-    pub(crate) awaited: SortedSet<Range>,
+    pub(crate) awaited: BTreeSet<Range>,
     /// The ranges whose writes pass through this node, regardless of their owner. It is sent in a
     /// trailing field of the status.
     #[serde(skip)]
-    pub(crate) primary: SortedSet<Range>,
+    pub(crate) primary: BTreeSet<Range>,
     /// Set by the coordinator for a node that it drains because of a [broken link](super::links).
     #[serde(skip)]
     pub(crate) has_broken_link: bool,
@@ -60,10 +61,10 @@ impl Member {
             health_percent: 100,
             open: HashMap::default(),
             busy: HashMap::default(),
-            near: SortedSet::new(),
-            refused: Some(SortedSet::new()),
-            awaited: SortedSet::new(),
-            primary: SortedSet::new(),
+            near: BTreeSet::new(),
+            refused: Some(BTreeSet::new()),
+            awaited: BTreeSet::new(),
+            primary: BTreeSet::new(),
             has_broken_link: false,
         }
     }
@@ -86,13 +87,13 @@ impl Member {
 /// All members, and the sessions that have ended.
 #[derive(Debug, Default)]
 pub(crate) struct View {
-    members: SortedMap<Owner, Member>,
+    members: BTreeMap<Owner, Member>,
     /// The sessions whose lease the coordinator has acquired, which proves that they have ended.
-    over: SortedSet<Owner>,
+    over: BTreeSet<Owner>,
 }
 
 impl View {
-    pub(crate) fn new(members: impl IntoIterator<Item = Member>, over: SortedSet<Owner>) -> Self {
+    pub(crate) fn new(members: impl IntoIterator<Item = Member>, over: BTreeSet<Owner>) -> Self {
         let members = members
             .into_iter()
             .map(|member| (member.owner.clone(), member));
@@ -153,7 +154,7 @@ impl View {
     /// A version is as old as its oldest session. An old node that restarts during a rolling update
     /// therefore does not make its version the newest.
     pub(crate) fn candidates(&self) -> Vec<&Member> {
-        let mut began: SortedMap<&str, u64> = SortedMap::new();
+        let mut began: BTreeMap<&str, u64> = BTreeMap::new();
         for member in self.members.values() {
             let first = began.entry(&member.version).or_insert(u64::MAX);
             *first = (*first).min(member.owner.session);

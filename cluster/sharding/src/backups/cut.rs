@@ -5,6 +5,7 @@
 //! 3. Resume them. If all confirm their pause, there was a moment between steps 2 and 3 at which
 //!    every view was current.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -14,7 +15,6 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use treewarden_base::join::{join_all, try_join_all};
 use treewarden_base::random::fresh_seed;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_cluster::membership::NodeId;
@@ -101,7 +101,7 @@ fn check_complete<'a>(
     shared: &Shared,
     parts: impl Iterator<Item = &'a PartId>,
 ) -> Result<(), String> {
-    let mut counts = SortedMap::<PartId, usize>::new();
+    let mut counts = BTreeMap::<PartId, usize>::new();
     for stores in shared.catalog.registry.all().iter().map(name_of) {
         let part = |Range(range)| PartId {
             stores: stores.clone(),
@@ -129,7 +129,7 @@ struct Cut {
     state: Arc<NodeState>,
     owners: Vec<(NodeId, RemoteRef<Request>)>,
     /// The index of each part's owner, and its mark.
-    parts: SortedMap<PartId, (usize, Mark)>,
+    parts: BTreeMap<PartId, (usize, Mark)>,
     keep_alive: JoinSet<()>,
 }
 
@@ -143,7 +143,7 @@ impl Cut {
             number,
             owners: nodes.into_iter().map(control).collect(),
             state,
-            parts: SortedMap::new(),
+            parts: BTreeMap::new(),
             keep_alive: JoinSet::new(),
         };
 

@@ -10,9 +10,9 @@ mod cut;
 mod owner;
 mod restore;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
 use treewarden_persistence::backup::service::internal::{PartId, Placement};
@@ -30,7 +30,7 @@ pub(crate) struct State {
     /// It is set if this node takes part in backups.
     placement: OnceLock<Placement>,
     /// The open stores of the ranges that this node owns.
-    stores: Mutex<SortedMap<PartId, Arc<Store>>>,
+    stores: Mutex<BTreeMap<PartId, Arc<Store>>>,
     cuts: owner::Cuts,
     restore: restore::State,
 }

@@ -195,6 +195,8 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
             let parts = state.stores.locked().keys().cloned().collect();
             reply.send(parts);
         }
+
+        // Requests that have to wait run in tasks, so that they do not delay other requests.
         Request::Pause(cut, limit, reply) => {
             // An expired session never becomes valid again.
             let session = node.expiry.locked().clone();
@@ -205,6 +207,7 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
             let resumed = state.resume(cut);
             task::spawn(async move { reply.send(resumed.await) });
         }
+
         Request::Read(cut, part, request, reply) => {
             let parts = state.cuts.0.locked().get(&cut).map(|cut| cut.parts.clone());
             task::spawn(async move {
@@ -214,6 +217,7 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
                 });
             });
         }
+
         Request::KeepAlive(cut) => {
             if let Some(entry) = state.cuts.0.locked().get(&cut) {
                 entry.alive.send_replace(());

@@ -9,11 +9,11 @@
 
 mod peers;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_runtime::wire::codec::take_from_bytes;
@@ -50,11 +50,11 @@ pub(crate) struct Catalog {
     pub(crate) backups: Arc<crate::backups::State>,
     raft_calls: Semaphore,
     /// The entries, if there is no Raft store.
-    entries: Mutex<SortedMap<Slot, Entry>>,
+    entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
-    learned: Mutex<SortedSet<Slot>>,
+    learned: Mutex<BTreeSet<Slot>>,
     /// The nodes whose entries have been fetched.
-    synced: Mutex<SortedSet<NodeId>>,
+    synced: Mutex<BTreeSet<NodeId>>,
 }
 
 impl Catalog {

@@ -3,12 +3,12 @@
 //! A node announces each entry that it writes, fetches all entries from each node that it meets,
 //! and asks all nodes before it opens a store. With a Raft store, these functions do nothing.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden_base::join::join_all;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
@@ -64,7 +64,7 @@ impl Catalog {
 
     /// Fetches the entries of nodes that were not asked before. Returns the ranges whose stores
     /// this node has learned of since the last call.
-    pub(crate) async fn sync(&self) -> SortedSet<Slot> {
+    pub(crate) async fn sync(&self) -> BTreeSet<Slot> {
         let mut peers = self.peers();
         {
             let mut synced = self.synced.locked();

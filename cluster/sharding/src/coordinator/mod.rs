@@ -14,6 +14,7 @@ mod outage;
 mod probation;
 mod roster;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +23,6 @@ use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::join::join_all;
 use treewarden_base::lease::{LeaseError, Token};
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::task;
 use treewarden_cluster::membership::{NodeName, State};
 use treewarden_cluster::remote::SharedBytes;
@@ -90,9 +90,9 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             lease: TermLease { name, holder, ttl },
             token: held.token(),
             changes: 0,
-            over: SortedSet::new(),
+            over: BTreeSet::new(),
             taken: Vec::new(),
-            cut_off: SortedSet::new(),
+            cut_off: BTreeSet::new(),
         };
 
         let is_stopped = tokio::select! {
@@ -150,11 +150,11 @@ struct Term<'s> {
     /// The number of changes to the assignment in this term.
     changes: u64,
     /// The sessions that have ended.
-    over: SortedSet<Owner>,
+    over: BTreeSet<Owner>,
     /// The names and tokens of their leases, which are held until the loss is in the assignment.
     taken: Vec<(String, Token)>,
     /// The nodes that are being drained because of a broken link.
-    cut_off: SortedSet<NodeName>,
+    cut_off: BTreeSet<NodeName>,
 }
 
 impl Term<'_> {
@@ -329,7 +329,7 @@ impl Term<'_> {
     /// `false` if the fate of such a node is still unknown.
     async fn detect_lost(&mut self, table: &Table) -> bool {
         let owners = table.owners();
-        let mut suspects: SortedSet<&NodeName> = (owners.iter())
+        let mut suspects: BTreeSet<&NodeName> = (owners.iter())
             .filter(|owner| !self.roster.has_confirmed(owner) && !self.over.contains(owner))
             .map(|owner| &owner.node.name)
             .collect();
@@ -376,7 +376,7 @@ impl Term<'_> {
         let reports = self.roster.broken_links();
         self.links.apply(now, &reports, &mut members);
         let cut_off = members.iter().filter(|member| member.has_broken_link);
-        let cut_off: SortedSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
+        let cut_off: BTreeSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
         for node in cut_off.difference(&self.cut_off) {
             tracing::warn!(sharding = self.shared.state.config.name, %node, "moving all ranges off a node, because its link to another node is broken");
         }
@@ -450,7 +450,7 @@ impl Term<'_> {
     /// Logs the moves, and emits an event for them.
     fn log(&self, changes: &[Change]) {
         let name = &self.shared.state.config.name;
-        let mut moves: SortedMap<(&'static str, String), usize> = SortedMap::new();
+        let mut moves: BTreeMap<(&'static str, String), usize> = BTreeMap::new();
         for change in changes {
             if let (To::New(owner), why) = (&change.to, change.why)
                 && why != Why::Done

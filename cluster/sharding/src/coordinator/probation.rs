@@ -4,9 +4,8 @@
 //! ranges back at once. Only the loss of a session that this term has seen counts. An outage of the
 //! authority ends the term too, so it puts no node on probation.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
-
-use treewarden_base::sorted::SortedMap;
 
 use crate::allocator::{Availability, Member};
 use crate::table::Owner;
@@ -22,9 +21,9 @@ pub(super) struct Probation {
     /// Whether a node that has not restarted is excused for its first loss. A failover of a
     /// database ends all sessions, and the coordinator may be the last to notice.
     excuses_first: bool,
-    sessions: SortedMap<Owner, Seen>,
+    sessions: BTreeMap<Owner, Seen>,
     /// The latest loss of each machine.
-    losses: SortedMap<String, Loss>,
+    losses: BTreeMap<String, Loss>,
 }
 
 #[derive(Debug)]
@@ -48,8 +47,8 @@ impl Probation {
         Self {
             shortest,
             excuses_first,
-            sessions: SortedMap::new(),
-            losses: SortedMap::new(),
+            sessions: BTreeMap::new(),
+            losses: BTreeMap::new(),
         }
     }
 

@@ -3,13 +3,13 @@
 //! A round waits only briefly. A request that is still unanswered stays open, and a later round
 //! uses its reply, so a slow node still takes part in rebalancing.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio::time::{Instant, timeout_at};
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::membership::{NodeId, NodeName, State};
 use treewarden_cluster::remote::RemoteAskError;
 use treewarden_runtime::MessageContext;
@@ -37,17 +37,17 @@ type Response = (NodeId, Result<Status, RemoteAskError>);
 #[derive(Default)]
 pub(super) struct Roster {
     /// The latest status of each node that had a session.
-    pub(super) members: SortedMap<NodeName, Member>,
+    pub(super) members: BTreeMap<NodeName, Member>,
     /// The members that have not confirmed their session in the latest round.
-    silent: SortedSet<NodeName>,
+    silent: BTreeSet<NodeName>,
     pub(super) reports: Reports,
     requests: FuturesUnordered<BoxFuture<'static, Response>>,
     /// The nodes with an open request.
-    asked: SortedSet<NodeId>,
+    asked: BTreeSet<NodeId>,
     /// The nodes whose request has failed in the latest round.
-    failed: SortedSet<NodeId>,
+    failed: BTreeSet<NodeId>,
     /// For each node without this sharding: since when, and the time of the next request.
-    absent: SortedMap<NodeId, (Instant, Instant)>,
+    absent: BTreeMap<NodeId, (Instant, Instant)>,
 }
 
 impl Roster {
@@ -65,7 +65,7 @@ impl Roster {
         }
 
         let now = Instant::now();
-        let mut deadlines = SortedMap::new();
+        let mut deadlines = BTreeMap::new();
         for node in self.due(state, now) {
             let wait = if was_silent.contains(&node.name) {
                 SILENT_TIMEOUT
@@ -131,10 +131,10 @@ impl Roster {
     }
 
     /// Returns the nodes to ask now, and drops the records of nodes that have left the cluster.
-    fn due(&mut self, state: &NodeState, now: Instant) -> SortedSet<NodeId> {
+    fn due(&mut self, state: &NodeState, now: Instant) -> BTreeSet<NodeId> {
         let members = state.node.members().into_iter();
         let members = members.filter(|member| !matches!(member.state, State::Down(_)));
-        let mut nodes: SortedSet<NodeId> = members.map(|member| member.id).collect();
+        let mut nodes: BTreeSet<NodeId> = members.map(|member| member.id).collect();
         self.absent.retain(|node, _| nodes.contains(node));
         self.reports
             .retain(|name, _| nodes.iter().any(|node| node.name == *name));

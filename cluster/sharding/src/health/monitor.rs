@@ -1,10 +1,9 @@
 //! Finds the problems that show only over time, and logs each problem once.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::LinkCount;
 
@@ -31,8 +30,8 @@ pub(crate) async fn monitor(shared: &Shared) {
     let misdirected =
         || count(LinkCount::MessagesMisdirected) + count(LinkCount::MessagesUndecodable);
     let mut stream = Stream::new(misdirected());
-    let mut unsettled_since = SortedMap::new();
-    let mut logged = SortedSet::new();
+    let mut unsettled_since = BTreeMap::new();
+    let mut logged = BTreeSet::new();
     let mut starting_until = Instant::now() + FIRST_SESSION_WITHIN;
     loop {
         sleep(INTERVAL).await;
@@ -48,7 +47,7 @@ pub(crate) async fn monitor(shared: &Shared) {
     }
 }
 
-fn find_stuck(shared: &Shared, now: Instant, since: &mut SortedMap<Range, Instant>) -> Vec<Range> {
+fn find_stuck(shared: &Shared, now: Instant, since: &mut BTreeMap<Range, Instant>) -> Vec<Range> {
     let table = shared.state.table();
     let kinds = shared.kinds();
     // This is the time for the first two attempts at a move.
@@ -67,8 +66,8 @@ fn find_stuck(shared: &Shared, now: Instant, since: &mut SortedMap<Range, Instan
     stuck
 }
 
-fn log_changes(shared: &Shared, logged: &mut SortedSet<(String, Cause)>, is_starting: bool) {
-    let mut current = SortedSet::new();
+fn log_changes(shared: &Shared, logged: &mut BTreeSet<(String, Cause)>, is_starting: bool) {
+    let mut current = BTreeSet::new();
     for (cause, problem) in problems(shared) {
         // Refusals are logged where they are found.
         let key = (problem.component.clone(), cause);

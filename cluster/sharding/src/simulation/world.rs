@@ -1,11 +1,10 @@
 //! The simulated nodes, their connections and the faults.
 
-use std::collections::BTreeMap;
 use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use treewarden_base::random::Random;
-use treewarden_base::sorted::SortedSet;
 
 use super::Entities;
 use super::node::{Node, TTL};
@@ -135,6 +134,7 @@ impl<'e> World<'e> {
 
     fn handle(&mut self, event: Event) {
         match event {
+            // The periodic work of a node.
             Event::Session(to) => {
                 if self.admit(to, || Event::Session(to)) {
                     self.look_after_session(to);
@@ -167,6 +167,8 @@ impl<'e> World<'e> {
                     self.at(37, Event::Write(to));
                 }
             }
+
+            // The steps by which a range moves between nodes.
             Event::Take(to, range, token) => {
                 if self.admit(to, || Event::Take(to, range, token)) {
                     self.take(to, range, token);
@@ -179,6 +181,8 @@ impl<'e> World<'e> {
                     if let Some(owner) = &self.nodes[to.0].owner {
                         self.journals.open(range, token, owner);
                     }
+
+                    // A paused node may still have a range open that it has lost.
                     if !self.trouble.pauses {
                         self.check_is_open_once(range);
                     }
@@ -204,6 +208,7 @@ impl<'e> World<'e> {
                     done.insert(owner);
                 }
             }
+
             Event::Written(to, table, after, taken) => {
                 // The write was in flight, so it takes effect even if its sender has failed.
                 if self.store.write(table.clone(), after) {
@@ -217,6 +222,7 @@ impl<'e> World<'e> {
                     self.store.release(&name, &owner);
                 }
             }
+
             Event::Fault => self.fault(),
         }
     }
@@ -348,7 +354,7 @@ impl<'e> World<'e> {
         let revision = self.store.revision;
 
         let mut members = Vec::new();
-        let mut silent: SortedSet<&str> = SortedSet::new();
+        let mut silent: BTreeSet<&str> = BTreeSet::new();
         for (at, name) in NAMES.iter().enumerate().take(self.nodes.len()) {
             let is_away = self.nodes[at].paused_until > self.now || !self.nodes[at].is_up;
             let is_lost = at != to.0 && self.loses_message();
@@ -369,8 +375,8 @@ impl<'e> World<'e> {
         let named = table
             .places()
             .flat_map(|(_, place)| place.owner.iter().chain(&place.from));
-        let named: SortedSet<Owner> = named.cloned().collect();
-        let mut over = SortedSet::new();
+        let named: BTreeSet<Owner> = named.cloned().collect();
+        let mut over = BTreeSet::new();
         let mut taken = Vec::new();
         for owner in named {
             let name = owner.node.name.as_str();

@@ -1,6 +1,7 @@
 //! Keeps a range from starting empty: compares this node's storage with the
 //! [catalog](crate::catalog) before a store is opened, and in the background.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -8,7 +9,6 @@ use std::time::Duration;
 use tokio::sync::OnceCell;
 use treewarden_base::join::try_join_all;
 use treewarden_base::lease::Token;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::{Key, KeyTypeError};
 use treewarden_persistence::backup::{BackupError, StoreFiles};
@@ -229,7 +229,7 @@ impl Stores {
 
     /// Compares the storage with the catalog for the ranges that are unchecked, refused or newly
     /// `learned`. Stores that the catalog does not have are added to it.
-    pub(crate) async fn audit(&self, learned: &SortedSet<Slot>) {
+    pub(crate) async fn audit(&self, learned: &BTreeSet<Slot>) {
         let Some((guard, catalog)) = self.guard() else {
             return;
         };

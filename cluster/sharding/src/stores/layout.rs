@@ -4,8 +4,9 @@
 //! layout reveals such a change. It also gives each set of stores a name in the catalog that stays
 //! the same when types are added, removed or reordered.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
-use treewarden_base::sorted::{SortedMap, SortedSet};
 
 /// New fields go to the end.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,7 +14,7 @@ pub(super) struct Layout {
     /// Counts the changes.
     pub(super) revision: u64,
     /// The name of the stores of each type. A removed type stays, because its data does.
-    names: SortedMap<String, String>,
+    names: BTreeMap<String, String>,
 }
 
 /// Why the stores of a program do not fit its data.
@@ -57,12 +58,12 @@ impl Layout {
     pub(super) fn with(
         &self,
         groups: &[Vec<String>],
-        given_up: &SortedSet<String>,
+        given_up: &BTreeSet<String>,
     ) -> Result<Self, LayoutError> {
         let mut names = self.names.clone();
         names.retain(|kind, _| !given_up.contains(kind));
 
-        let mut users: SortedMap<String, &String> = SortedMap::new();
+        let mut users: BTreeMap<String, &String> = BTreeMap::new();
         for group in groups {
             // The known types of a group must all have used the same stores.
             let mut known = group

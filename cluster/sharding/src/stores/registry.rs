@@ -4,11 +4,11 @@
 //! so an assignment without a layout shows that an earlier release has run the sharding. Each store
 //! also holds a [`Marker`] with a copy, which is the only record if there is no Raft store.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
 use treewarden_base::env::thread::spawn_blocking;
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::backup::StoreView;
 use treewarden_persistence::{Expected, NewEvent, Snapshot, Store};
@@ -77,7 +77,7 @@ pub(crate) struct Registry {
 struct State {
     verdict: Option<Result<Arc<Layout>, LayoutError>>,
     /// The types whose previous stores an operator has given up.
-    given_up: SortedSet<String>,
+    given_up: BTreeSet<String>,
     /// The result of a complete survey, so that a refusing node does not repeat it.
     contents: Option<Contents>,
 }
@@ -261,8 +261,7 @@ impl Contents {
                 let (first, rest) = name.split_once('/')?;
                 Some(if first.starts_with('$') { rest } else { first }.to_owned())
             };
-            let present: SortedSet<_> =
-                journals.iter().filter_map(|one| owner(&one.name)).collect();
+            let present: BTreeSet<_> = journals.iter().filter_map(|one| owner(&one.name)).collect();
             self.absent.retain(|kind| !present.contains(kind));
         }
         self.stores >= SAMPLES && (self.layout.is_some() || self.absent.is_empty())
@@ -274,7 +273,7 @@ impl Contents {
     }
 
     /// Data without a layout does not show whether an absent type is new or is stored elsewhere.
-    fn check_absent(&self, given_up: &SortedSet<String>) -> Result<(), LayoutError> {
+    fn check_absent(&self, given_up: &BTreeSet<String>) -> Result<(), LayoutError> {
         let mut unknown = self.absent.clone();
         unknown.retain(|kind| !given_up.contains(kind));
         if unknown.is_empty() {

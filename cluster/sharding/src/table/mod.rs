@@ -11,10 +11,10 @@ mod format;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sorted::SortedSet;
 use treewarden_cluster::membership::NodeId;
 use treewarden_entities::{Key, SHARDS, ShardId};
 
@@ -216,23 +216,23 @@ impl Table {
     }
 
     /// Returns all owners and previous owners.
-    pub(crate) fn owners(&self) -> SortedSet<&Owner> {
+    pub(crate) fn owners(&self) -> BTreeSet<&Owner> {
         let places = self.places.iter();
         let owners = places.flat_map(|place| place.owner.iter().chain(&place.from));
         owners.collect()
     }
 
     /// Returns the nodes of all owners and previous owners.
-    pub(crate) fn nodes(&self) -> SortedSet<NodeId> {
+    pub(crate) fn nodes(&self) -> BTreeSet<NodeId> {
         let owners = self.owners().into_iter();
         owners.map(|owner| owner.node.clone()).collect()
     }
 
     /// Returns the owners in `older` whose ranges were reassigned because their session had ended.
-    pub(crate) fn lost_since<'t>(&self, older: &'t Self) -> SortedSet<&'t Owner> {
+    pub(crate) fn lost_since<'t>(&self, older: &'t Self) -> BTreeSet<&'t Owner> {
         let places = older.places.iter().zip(&self.places);
         let reassigned = places.filter(|(old, new)| new.was_lost() && new.token != old.token);
-        let mut lost: SortedSet<_> = reassigned
+        let mut lost: BTreeSet<_> = reassigned
             .filter_map(|(old, _)| old.owner.as_ref())
             .collect();
         // Versions in between may have moved the range to the node that was lost.

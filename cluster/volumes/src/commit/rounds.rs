@@ -5,9 +5,7 @@
 //! nodes and the syncs of the nodes' logs. The next round starts when all batches have ended, or
 //! when the driver [stops waiting](Rounds::end) for them.
 
-use std::collections::VecDeque;
-
-use treewarden_base::sorted::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The size limit of a batch in bytes. A single write may exceed it.
 const BATCH_BYTES: usize = 512 << 10;
@@ -15,19 +13,19 @@ const BATCH_BYTES: usize = 512 << 10;
 /// The pending writes of one node.
 pub(super) struct Rounds<W> {
     /// The writes to each volume with their sizes, oldest first.
-    pending: SortedMap<u16, VecDeque<(W, usize)>>,
+    pending: BTreeMap<u16, VecDeque<(W, usize)>>,
     /// The volumes that have a batch in flight.
-    busy: SortedSet<u16>,
+    busy: BTreeSet<u16>,
     /// Those among them for which the next round waits.
-    awaited: SortedSet<u16>,
+    awaited: BTreeSet<u16>,
 }
 
 impl<W> Default for Rounds<W> {
     fn default() -> Self {
         Self {
-            pending: SortedMap::new(),
-            busy: SortedSet::new(),
-            awaited: SortedSet::new(),
+            pending: BTreeMap::new(),
+            busy: BTreeSet::new(),
+            awaited: BTreeSet::new(),
         }
     }
 }

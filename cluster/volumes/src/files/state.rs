@@ -214,6 +214,7 @@ impl State {
     /// Applies a command, and returns its effects on the file contents.
     pub(crate) fn apply<'c>(&mut self, command: &'c Command) -> (Outcome, Vec<Effect<'c>>) {
         match command {
+            // A new epoch fences the previous writer, and restarts the numbering of writes.
             Command::Claim { folder, floor } => {
                 let found = self.folders.entry(folder.clone()).or_default();
                 found.epoch = found.epoch.max(*floor) + 1;
@@ -222,6 +223,7 @@ impl State {
                 let epoch = found.epoch;
                 (Outcome::Claimed { epoch }, Vec::new())
             }
+
             Command::Write {
                 folder,
                 epoch,
@@ -233,6 +235,8 @@ impl State {
                 };
                 found.write(*epoch, *number, changes, &mut self.last_id)
             }
+
+            // A batch is not atomic: each command has its own outcome.
             Command::Batch(all) => {
                 let mut effects = Vec::with_capacity(all.len());
                 let outcomes = all.iter().map(|one| {

@@ -29,7 +29,6 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{AsyncRuntime, ChangeMembers, Instant, RaftMetrics};
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::task;
 use treewarden_consensus::engine::{Peers, Timing};
 use treewarden_consensus::raft::{
@@ -171,7 +170,7 @@ impl From<GroupError> for ReplicaError {
 pub(crate) struct Status {
     pub(crate) leader: Option<u64>,
     /// The node name of each replica, by ID.
-    pub(crate) members: SortedMap<u64, String>,
+    pub(crate) members: BTreeMap<u64, String>,
     pub(crate) applied: u64,
     pub(crate) folders: usize,
     pub(crate) bytes: u64,
@@ -287,7 +286,7 @@ impl<R: AsyncRuntime> Replica<R> {
 
     /// Bootstraps the Raft group with these replicas and their nodes. All must be empty, and only
     /// one of them may call this.
-    pub(crate) async fn bootstrap(&self, members: &SortedMap<u64, String>) -> Result<(), Failure> {
+    pub(crate) async fn bootstrap(&self, members: &BTreeMap<u64, String>) -> Result<(), Failure> {
         if self.0.group.raft.is_initialized().await? {
             return Ok(());
         }
@@ -391,7 +390,7 @@ impl<R: AsyncRuntime> Replica<R> {
     /// can be cancelled at any point, and called again with other replicas.
     pub(crate) async fn reconfigure(
         &self,
-        wanted: &SortedMap<u64, String>,
+        wanted: &BTreeMap<u64, String>,
     ) -> Result<bool, Failure> {
         let Ok(_only) = self.0.changing.try_lock() else {
             return Ok(false);
@@ -400,7 +399,7 @@ impl<R: AsyncRuntime> Replica<R> {
         changed.unwrap_or(Ok(false))
     }
 
-    async fn change(&self, wanted: &SortedMap<u64, String>) -> Result<bool, Failure> {
+    async fn change(&self, wanted: &BTreeMap<u64, String>) -> Result<bool, Failure> {
         let raft = &self.0.group.raft;
         let server = raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();

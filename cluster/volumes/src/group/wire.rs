@@ -4,10 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
-use treewarden_consensus::engine::PeerError;
-use treewarden_consensus::raft::{
-    Append, Ballot, Content, Entry, Position, Request, Response, Transfer, Vote, Voted,
-};
+use treewarden_consensus::raft::{Append, Ballot, Content, Entry, Position, Transfer, Vote, Voted};
 
 use crate::files::state::Command;
 use crate::files::tally::Offer;
@@ -110,45 +107,7 @@ pub(crate) fn is_from_earlier_version(refusal: &str) -> bool {
     refusal.contains("the request has format")
 }
 
-impl From<Request> for Call {
-    fn from(request: Request) -> Self {
-        match request {
-            Request::Append(append) => Self::Append(append.map(Entry::downcast)),
-            Request::Vote(ballot) => Self::Vote(ballot),
-            Request::PreVote(ballot) => Self::PreVote(ballot),
-            Request::Transfer(transfer) => Self::Transfer(transfer),
-        }
-    }
-}
-
-impl From<Response> for Reply {
-    fn from(response: Response) -> Self {
-        match response {
-            Response::Appended => Self::Appended,
-            Response::AppendedUpTo(last) => Self::AppendedUpTo(last),
-            Response::Conflict => Self::Conflict,
-            Response::HigherVote(vote) => Self::HigherVote(vote),
-            Response::Voted(voted) => Self::Voted(voted),
-            Response::TransferReceived => Self::Understood,
-        }
-    }
-}
-
-impl TryFrom<Reply> for Response {
-    type Error = PeerError;
-
-    fn try_from(reply: Reply) -> Result<Self, PeerError> {
-        Ok(match reply {
-            Reply::Appended => Self::Appended,
-            Reply::AppendedUpTo(last) => Self::AppendedUpTo(last),
-            Reply::Conflict => Self::Conflict,
-            Reply::HigherVote(vote) => Self::HigherVote(vote),
-            Reply::Voted(voted) => Self::Voted(voted),
-            Reply::Understood => Self::TransferReceived,
-            other => return Err(PeerError::unexpected(&other)),
-        })
-    }
-}
+treewarden_consensus::impl_raft_conversions!(Call, Reply);
 
 pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     let (envelope, rest): (Envelope, _) =
@@ -165,7 +124,7 @@ pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
 
 #[cfg(test)]
 mod tests {
-    use treewarden_consensus::raft::encode;
+    use treewarden_consensus::raft::{Response, encode};
 
     use super::*;
 

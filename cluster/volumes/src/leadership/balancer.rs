@@ -4,10 +4,8 @@
 //! current leaders. All nodes therefore compute the same result without coordination, and a volume
 //! that has reached its preferred leader stays there.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
-
-use treewarden_base::sorted::{SortedMap, SortedSet};
 
 /// The delay doubles with each transfer of the same volume, at most this many times.
 const DOUBLINGS_MAX: u32 = 6;
@@ -18,9 +16,9 @@ const FORGET_AFTER: Duration = Duration::from_secs(15 * 60);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct View {
     /// The replica IDs of each volume. All replicas on one node have the same ID.
-    pub(super) replicas: SortedMap<u16, Vec<u64>>,
+    pub(super) replicas: BTreeMap<u16, Vec<u64>>,
     /// The IDs on nodes that are reachable and accept new work.
-    pub(super) eligible: SortedSet<u64>,
+    pub(super) eligible: BTreeSet<u64>,
 }
 
 /// The decisions of one node.
@@ -29,11 +27,11 @@ pub(super) struct Balancer {
     me: u64,
     delay: Duration,
     view: View,
-    preferred: SortedMap<u16, u64>,
+    preferred: BTreeMap<u16, u64>,
     /// For each volume that this node leads but should not: the preferred leader, and since when.
-    misplaced: SortedMap<u16, (u64, Duration)>,
+    misplaced: BTreeMap<u16, (u64, Duration)>,
     /// How often this node has transferred each volume recently, and when it last did.
-    transfers: SortedMap<u16, (u32, Duration)>,
+    transfers: BTreeMap<u16, (u32, Duration)>,
 }
 
 impl Balancer {
@@ -52,7 +50,7 @@ impl Balancer {
         &mut self,
         now: Duration,
         view: View,
-        led: &SortedSet<u16>,
+        led: &BTreeSet<u16>,
     ) -> Option<(u16, u64)> {
         if view != self.view {
             self.preferred = preferred_leaders(&view);
@@ -88,13 +86,13 @@ impl Balancer {
 }
 
 /// The volumes that each replica ID leads.
-type Leaders = SortedMap<u64, SortedSet<u16>>;
+type Leaders = BTreeMap<u64, BTreeSet<u16>>;
 
 /// Returns the most even assignment of volumes to eligible replicas.
 ///
 /// It starts from the assignment for all replicas, so that the loss of a node mostly moves the
 /// volumes of that node. A volume without an eligible replica has no preferred leader.
-fn preferred_leaders(view: &View) -> SortedMap<u16, u64> {
+fn preferred_leaders(view: &View) -> BTreeMap<u16, u64> {
     let mut leaders = Leaders::new();
     for volume in view.replicas.keys() {
         assign(&mut leaders, view, *volume, |_| true);
@@ -121,9 +119,9 @@ fn preferred_leaders(view: &View) -> SortedMap<u16, u64> {
 /// A replica can take the volume and pass one of its own volumes on, and so on. A breadth-first
 /// search finds the shortest such chain that ends at the least loaded replica.
 fn assign(leaders: &mut Leaders, view: &View, volume: u16, is_eligible: impl Fn(u64) -> bool) {
-    let load = |id: u64| leaders.get(&id).map_or(0, SortedSet::len);
+    let load = |id: u64| leaders.get(&id).map_or(0, BTreeSet::len);
     // For each replica that was reached: the volume that it would take, and from which replica.
-    let mut takes: SortedMap<u64, (u16, Option<u64>)> = SortedMap::new();
+    let mut takes: BTreeMap<u64, (u16, Option<u64>)> = BTreeMap::new();
     let mut queue = VecDeque::from([(volume, None)]);
     let mut end = None;
     while let Some((volume, from)) = queue.pop_front() {
@@ -163,10 +161,10 @@ mod tests {
             node: format!("n{number}"),
             zone: String::new(),
             standing: Standing::Active,
-            leads: SortedSet::new(),
+            leads: BTreeSet::new(),
         };
         let nodes: Vec<_> = (0..nodes).map(candidate).collect();
-        let plan = Planner::new(volumes, 3, SECOND).plan(SECOND, &nodes, &SortedMap::new(), || 1);
+        let plan = Planner::new(volumes, 3, SECOND).plan(SECOND, &nodes, &BTreeMap::new(), || 1);
         let replicas = plan
             .into_iter()
             .map(|(volume, one)| (volume, one.replicas.into_keys().collect()));
@@ -176,7 +174,7 @@ mod tests {
         }
     }
 
-    fn loads(view: &View, leaders: &SortedMap<u16, u64>) -> Vec<usize> {
+    fn loads(view: &View, leaders: &BTreeMap<u16, u64>) -> Vec<usize> {
         let load = |id| leaders.values().filter(|leader| *leader == id).count();
         let mut loads: Vec<_> = view.eligible.iter().map(load).collect();
         loads.sort_unstable();
@@ -194,13 +192,13 @@ mod tests {
             );
             // The same node wins every election that it can.
             let first = view.replicas.iter().map(|(volume, ids)| (*volume, ids[0]));
-            let mut leaders: SortedMap<u16, u64> = first.collect();
+            let mut leaders: BTreeMap<u16, u64> = first.collect();
             let balancers = view
                 .eligible
                 .iter()
                 .map(|id| Balancer::new(*id, 5 * SECOND));
             let mut balancers: Vec<_> = balancers.collect();
-            let mut moved = SortedSet::new();
+            let mut moved = BTreeSet::new();
             for now in (0..60).map(|seconds| seconds * SECOND) {
                 for balancer in &mut balancers {
                     let led = leaders.iter().filter(|(_, id)| **id == balancer.me);
@@ -232,7 +230,7 @@ mod tests {
                 .all(|(volume, id)| *id == lost || after[volume] == *id)
         );
         view.eligible.clear();
-        assert_eq!(preferred_leaders(&view), SortedMap::new());
+        assert_eq!(preferred_leaders(&view), BTreeMap::new());
     }
 
     #[test]

@@ -6,11 +6,11 @@
 
 mod balancer;
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
-use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::{Metadata, State};
 use treewarden_consensus::disks::{Triage, Verdict};
@@ -36,7 +36,7 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
 
     loop {
         let disks = triage.poll(&shared.config.consensus);
-        let led: SortedSet<u16> = {
+        let led: BTreeSet<u16> = {
             let replicas = local.replicas.locked();
             let led = replicas.iter().filter(|(_, hosted)| hosted.replica.leads());
             led.map(|(volume, _)| *volume).collect()
@@ -79,7 +79,7 @@ fn view(shared: &Shared, disks: &Verdict) -> View {
         }
     };
     let nodes = table.values().flat_map(|(known, _)| &known.replicas);
-    let nodes: SortedSet<_> = nodes.collect();
+    let nodes: BTreeSet<_> = nodes.collect();
     let eligible = nodes
         .into_iter()
         .filter(|(_, node)| is_eligible(node) && !disks.evacuates(node));

@@ -8,7 +8,7 @@ use std::{
 
 use serde_json::Value;
 use treewarden_base::text;
-use treewarden_runtime::{Setup, System};
+use treewarden_runtime::{Setup, System, keys};
 
 /// The size limit of a report file. A report has at most a few thousand events.
 const REPORT_BYTES_MAX: u64 = 16 << 20;
@@ -29,9 +29,9 @@ const REPORT_BYTES_MAX: u64 = 16 << 20;
 pub fn register_reports(system: &System, place: impl Into<PathBuf>) {
     let place = place.into();
     system.setups().add(move || {
-        let setup = Setup::new("reports", "reports")
-            .with("place", place.display().to_string())
-            .with_some("game_day", last_game_day(&place));
+        let setup = Setup::new(keys::reports::KIND, "reports")
+            .with(keys::reports::PLACE, place.display().to_string())
+            .with_some(keys::reports::GAME_DAY, last_game_day(&place));
         Some(vec![setup])
     });
 }

@@ -2,8 +2,6 @@
 
 use std::{borrow::Cow, collections::BTreeMap, time::SystemTime};
 
-use treewarden_base::sort;
-
 use super::{
     Expr, Fold, Operator, Series,
     history::{History, Labels, Point, seconds},
@@ -129,7 +127,7 @@ fn quantiles(quantile: f64, buckets: BTreeMap<Labels, f64>) -> BTreeMap<Labels, 
         }
     }
     let values = histograms.into_iter().filter_map(|(labels, mut buckets)| {
-        sort::by(&mut buckets, |one, other| one.0.total_cmp(&other.0));
+        buckets.sort_by(|one, other| one.0.total_cmp(&other.0));
         Some((labels, quantile_of(quantile, &buckets)?))
     });
     values.collect()
@@ -153,6 +151,7 @@ fn quantile_of(quantile: f64, buckets: &[(f64, f64)]) -> Option<f64> {
 }
 
 fn pair(left: Value, operator: Operator, right: Value) -> Value {
+    let is_arithmetic = matches!(operator, Operator::Minus | Operator::DividedBy);
     let apply = |left: f64, right: f64| match operator {
         Operator::Minus => Some(left - right),
         Operator::DividedBy => Some(left / right),
@@ -165,11 +164,13 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
     };
 
     Value::Vector(match (left, right) {
-        // A false comparison of two scalars has no value.
-        (Value::Number(left), Value::Number(right)) => {
-            let value = apply(left, right).map(|value| (Labels::new(), value));
-            value.into_iter().collect()
-        }
+        (Value::Number(left), Value::Number(right)) => match apply(left, right) {
+            // The result must stay a scalar: a vector would match only series without labels.
+            Some(number) if is_arithmetic => return Value::Number(number),
+            Some(number) => BTreeMap::from([(Labels::new(), number)]),
+            // A false comparison of two scalars has no value.
+            None => BTreeMap::new(),
+        },
         (Value::Vector(left), Value::Number(right)) => {
             let kept = left
                 .into_iter()
@@ -177,9 +178,12 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
             kept.collect()
         }
         (Value::Number(left), Value::Vector(right)) => {
-            let kept = right
-                .into_iter()
-                .filter_map(|(labels, right)| Some((labels, apply(left, right)?)));
+            let kept = right.into_iter().filter_map(|(labels, sample)| {
+                let result = apply(left, sample)?;
+                // A comparison only filters, so `5 < metric` has the values of `metric > 5`.
+                let value = if is_arithmetic { result } else { sample };
+                Some((labels, value))
+            });
             kept.collect()
         }
         // A series that has no partner with the same labels is left out.
@@ -191,4 +195,49 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
             kept.collect()
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns one series with a label for each value.
+    fn metric(values: &[f64]) -> Value {
+        let series = values.iter().map(|&value| {
+            let labels = Labels::from([("node".to_owned(), value.to_string())]);
+            (labels, value)
+        });
+        Value::Vector(series.collect())
+    }
+
+    fn samples(value: Value) -> Vec<f64> {
+        match value {
+            Value::Vector(vector) => vector.into_values().collect(),
+            Value::Number(number) => panic!("expected a vector, found the scalar {number}"),
+        }
+    }
+
+    #[test]
+    fn comparison_with_a_scalar_on_the_left_keeps_the_samples() {
+        let five = |operator| samples(pair(Value::Number(5.0), operator, metric(&[2.0, 5.0, 8.0])));
+        assert_eq!(five(Operator::Below), [8.0]);
+        assert_eq!(five(Operator::Above), [2.0]);
+        assert_eq!(five(Operator::AtLeast), [2.0, 5.0]);
+        assert_eq!(five(Operator::Equals), [5.0]);
+        assert_eq!(five(Operator::Differs), [2.0, 8.0]);
+    }
+
+    #[test]
+    fn arithmetic_with_a_scalar_on_the_left_returns_its_result() {
+        let five = |operator| samples(pair(Value::Number(5.0), operator, metric(&[2.0])));
+        assert_eq!(five(Operator::Minus), [3.0]);
+        assert_eq!(five(Operator::DividedBy), [2.5]);
+    }
+
+    #[test]
+    fn computed_threshold_applies_to_series_with_labels() {
+        let half = pair(Value::Number(1.0), Operator::DividedBy, Value::Number(2.0));
+        let above = pair(metric(&[0.25, 0.75]), Operator::Above, half);
+        assert_eq!(samples(above), [0.75]);
+    }
 }

@@ -43,7 +43,8 @@ pub enum Fold {
     Count,
 }
 
-/// A binary operator. A comparison keeps the left-hand series for which it is true.
+/// A binary operator. A comparison keeps the series for which it is true, with their values. If
+/// both sides have series, it keeps the left-hand ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Operator {

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::{MetricFamily, Setup};
+use treewarden_runtime::{MetricFamily, Setup, keys};
 
 /// Everything that the audit knows about a service. Unknown values are empty or `None`.
 #[derive(Clone, Debug)]
@@ -156,69 +156,72 @@ impl Inventory {
     fn add(&mut self, setup: &Setup) {
         let path = setup.path.to_string();
         match setup.kind {
-            "child" => self.children.push(Child {
+            keys::child::KIND => self.children.push(Child {
                 path,
-                crashes: setup.count("crashes"),
-                is_task: !setup.is("unbounded") && setup.count("capacity").is_none(),
-                is_unbounded: setup.is("unbounded"),
-                is_watched: setup.is("budget"),
-                start_timeout: setup.time("start_timeout"),
-                stop_time: setup.time("stop_time"),
+                crashes: setup.count(keys::child::CRASHES),
+                is_task: !setup.is(keys::child::UNBOUNDED)
+                    && setup.count(keys::child::CAPACITY).is_none(),
+                is_unbounded: setup.is(keys::child::UNBOUNDED),
+                is_watched: setup.is(keys::child::BUDGET),
+                start_timeout: setup.time(keys::child::START_TIMEOUT),
+                stop_time: setup.time(keys::child::STOP_TIME),
             }),
-            "supervisor" if setup.is("equal") => self.teams.push(Team {
+            keys::supervisor::KIND if setup.is(keys::supervisor::EQUAL) => self.teams.push(Team {
                 path,
-                workers: setup.count("children").unwrap_or(0),
+                workers: setup.count(keys::supervisor::CHILDREN).unwrap_or(0),
             }),
-            "call" => self.calls.push(Call {
+            keys::call::KIND => self.calls.push(Call {
                 from: path,
-                to: setup.text("to").into(),
-                timeout: setup.time("timeout"),
-                attempts: setup.count("attempts").unwrap_or(1),
-                has_budget: setup.is("budget"),
+                to: setup.text(keys::call::TO).into(),
+                timeout: setup.time(keys::call::TIMEOUT),
+                attempts: setup.count(keys::call::ATTEMPTS).unwrap_or(1),
+                has_budget: setup.is(keys::call::BUDGET),
             }),
 
-            "node" => {
-                self.seeds = setup.count("seeds").map(|fixed| Seeds {
+            keys::node::KIND => {
+                self.seeds = setup.count(keys::node::SEEDS).map(|fixed| Seeds {
                     fixed,
-                    looks_up: setup.is("looks_up"),
+                    looks_up: setup.is(keys::node::LOOKS_UP),
                 });
                 self.members.insert(0, Member::of(setup));
             }
-            "member" => self.members.push(Member::of(setup)),
-            "voters" => self.voters = setup.list("names").to_vec(),
+            keys::member::KIND => self.members.push(Member::of(setup)),
+            keys::voters::KIND => self.voters = setup.list(keys::voters::NAMES).to_vec(),
             // Groups whose names start with `~` are internal to placement.
-            "group" if !path.starts_with("group/~") => self.groups.push(Group {
+            keys::group::KIND if !path.starts_with("group/~") => self.groups.push(Group {
                 path,
-                nodes: setup.list("nodes").to_vec(),
+                nodes: setup.list(keys::group::NODES).to_vec(),
             }),
-            "singleton" => self.singletons.push(Singleton {
+            keys::singleton::KIND => self.singletons.push(Singleton {
                 path,
-                role: setup.text("role").into(),
+                role: setup.text(keys::singleton::ROLE).into(),
             }),
 
-            "backup" => self.backups.push(Backup {
+            keys::backup::KIND => self.backups.push(Backup {
                 path,
-                place: setup.text("place").into(),
-                newest: setup.moment("newest"),
-                drilled: setup.moment("drilled"),
+                place: setup.text(keys::backup::PLACE).into(),
+                newest: setup.moment(keys::backup::NEWEST),
+                drilled: setup.moment(keys::backup::DRILLED),
             }),
-            "load" => self
-                .loads
-                .extend(setup.count("percent").map(|percent| Load { path, percent })),
-            "reports" => self.reports.push(Reports {
+            keys::load::KIND => self.loads.extend(
+                setup
+                    .count(keys::load::PERCENT)
+                    .map(|percent| Load { path, percent }),
+            ),
+            keys::reports::KIND => self.reports.push(Reports {
                 path,
-                place: setup.text("place").into(),
-                game_day: setup.moment("game_day"),
+                place: setup.text(keys::reports::PLACE).into(),
+                game_day: setup.moment(keys::reports::GAME_DAY),
             }),
-            "dashboard" if setup.is("public") => {
-                self.public_dashboards.push(setup.text("address").into())
-            }
-            "deployment" => {
+            keys::dashboard::KIND if setup.is(keys::dashboard::PUBLIC) => self
+                .public_dashboards
+                .push(setup.text(keys::dashboard::ADDRESS).into()),
+            keys::deployment::KIND => {
                 self.deployment = Some(Deployment {
-                    grace: setup.time("grace"),
-                    killed_after: setup.time("killed_after"),
-                    left_alone_after: setup.time("left_alone_after"),
-                    is_killed_unready: setup.is("killed_unready"),
+                    grace: setup.time(keys::deployment::GRACE),
+                    killed_after: setup.time(keys::deployment::KILLED_AFTER),
+                    left_alone_after: setup.time(keys::deployment::LEFT_ALONE_AFTER),
+                    is_killed_unready: setup.is(keys::deployment::KILLED_UNREADY),
                 });
             }
             _ => {}
@@ -262,11 +265,11 @@ impl Default for Inventory {
 impl Member {
     fn of(setup: &Setup) -> Self {
         Self {
-            name: setup.text("name").into(),
-            host: setup.text("host").into(),
-            zone: setup.text("zone").into(),
-            roles: setup.list("roles").to_vec(),
-            certificate_ends: setup.moment("certificate_ends"),
+            name: setup.text(keys::member::NAME).into(),
+            host: setup.text(keys::member::HOST).into(),
+            zone: setup.text(keys::member::ZONE).into(),
+            roles: setup.list(keys::member::ROLES).to_vec(),
+            certificate_ends: setup.moment(keys::member::CERTIFICATE_ENDS),
         }
     }
 }
@@ -276,9 +279,12 @@ fn routers(figures: &[MetricFamily]) -> Vec<Team> {
     let mut teams: Vec<Team> = Vec::new();
     let shown = figures
         .iter()
-        .filter(|family| family.name == "router_workers");
+        .filter(|family| family.name == keys::router_workers::METRIC);
     for sample in shown.flat_map(|family| &family.samples) {
-        let name = sample.labels.iter().find(|(label, _)| *label == "router");
+        let name = sample
+            .labels
+            .iter()
+            .find(|(label, _)| *label == keys::router_workers::ROUTER);
         let Some((_, path)) = name else { continue };
         let workers = sample.value as u64;
         match teams.iter_mut().find(|team| team.path == **path) {

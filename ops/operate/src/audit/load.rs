@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use treewarden_runtime::Setup;
+use treewarden_runtime::{Setup, keys};
 
 use crate::{Operate, Point};
 
@@ -13,7 +13,7 @@ const SPAN: Duration = Duration::from_secs(5 * 60);
 pub(super) fn of(operate: &Operate) -> Option<Setup> {
     let threads = operate.worker_threads();
     let percent = busiest(&operate.history(), threads)?;
-    Some(Setup::new("load", "node").with("percent", percent))
+    Some(Setup::new(keys::load::KIND, "node").with(keys::load::PERCENT, percent))
 }
 
 /// Returns the utilization in the busiest five minutes, or `None` if the history is shorter.

@@ -14,7 +14,6 @@ mod tests;
 
 use std::time::SystemTime;
 
-use treewarden_base::sort;
 use treewarden_base::task;
 use treewarden_runtime::Setup;
 
@@ -80,15 +79,13 @@ impl Audit {
         let mut left_out = 0;
         for rule in rules() {
             let mut found = (rule.find)(inventory);
-            sort::ascending(&mut found);
+            found.sort();
             found.dedup_by(|a, b| a.0 == b.0);
             left_out += found.len().saturating_sub(FINDINGS_MAX);
             let told = found.into_iter().take(FINDINGS_MAX);
             findings.extend(told.map(|(path, reason)| Finding { rule, path, reason }));
         }
-        sort::by_key(&mut findings, |finding| {
-            std::cmp::Reverse(finding.rule.risk)
-        });
+        findings.sort_by_key(|finding| std::cmp::Reverse(finding.rule.risk));
         Self {
             at: inventory.now,
             findings,

@@ -8,7 +8,6 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_base::sort;
 use treewarden_runtime::SystemEvent;
 
 use super::{
@@ -170,7 +169,7 @@ impl EventLog {
         let kept = all.clone().filter(new).count() as u64;
         let changed = all.filter(|kept| kept.changed > cursor.change);
         let mut events: Vec<_> = changed.map(|kept| kept.event.clone()).collect();
-        sort::by_key(&mut events, |event| event.number);
+        events.sort_by_key(|event| event.number);
         EventPage {
             events,
             missed: self.last.number - cursor.number - kept,

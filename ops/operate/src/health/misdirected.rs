@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use treewarden_runtime::{HealthProblem, MetricFamily};
+use treewarden_runtime::{HealthProblem, MetricFamily, keys};
 
 const WINDOW: Duration = Duration::from_secs(60);
 /// This many messages per window are a problem.
@@ -34,13 +34,13 @@ impl Misdirected {
     pub(crate) fn count_in(metrics: &[MetricFamily]) -> f64 {
         let families = metrics
             .iter()
-            .filter(|metric| metric.name == "link_events_total");
+            .filter(|metric| metric.name == keys::link_events::METRIC);
         let samples = families.flat_map(|family| &family.samples);
         let samples = samples.filter(|sample| {
             sample
                 .labels
                 .iter()
-                .any(|(_, kind)| kind == "messages_misdirected")
+                .any(|(_, kind)| kind == keys::link_events::MISDIRECTED)
         });
         samples.map(|sample| sample.value).sum()
     }

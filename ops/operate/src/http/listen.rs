@@ -7,7 +7,7 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
 };
 
-use treewarden_runtime::Setup;
+use treewarden_runtime::{Setup, keys};
 
 use super::wire::Acceptor;
 use crate::actions::{Access, TOKEN_MIN, Token};
@@ -190,9 +190,12 @@ impl Listen {
 
     /// Describes the dashboard to the audit.
     pub(super) fn setup(&self) -> Option<Setup> {
-        let setup = Setup::new("dashboard", "dashboard")
-            .with("address", self.page?.to_string())
-            .with("public", !self.is_local() && !self.requires_token);
+        let setup = Setup::new(keys::dashboard::KIND, "dashboard")
+            .with(keys::dashboard::ADDRESS, self.page?.to_string())
+            .with(
+                keys::dashboard::PUBLIC,
+                !self.is_local() && !self.requires_token,
+            );
         Some(setup)
     }
 }
@@ -209,7 +212,11 @@ mod tests {
     fn dashboard_is_public_off_loopback_unless_reads_need_the_token() {
         let local = || Listen::from(SocketAddr::from(([0, 0, 0, 0], 9464)));
         let remote = || local().page(([0, 0, 0, 0], 9465).into());
-        let is_public = |listen: Listen| listen.setup().map(|setup| setup.is("public"));
+        let is_public = |listen: Listen| {
+            listen
+                .setup()
+                .map(|setup| setup.is(keys::dashboard::PUBLIC))
+        };
         assert_eq!(is_public(local()), Some(false));
         assert_eq!(is_public(remote()), Some(true));
         assert_eq!(is_public(remote().token("t")), Some(true));

@@ -8,7 +8,6 @@ use std::{
     collections::{HashMap, hash_map::Entry},
 };
 
-use treewarden_base::sort;
 use treewarden_runtime::{MetricFamily, MetricKind};
 
 /// Gauges whose lowest value is the worst.
@@ -48,7 +47,7 @@ fn merge_samples(family: &mut MetricFamily) {
             }
         }
         let mut key = sample.labels.clone();
-        sort::ascending(&mut key);
+        key.sort();
         match positions.entry(key) {
             Entry::Vacant(entry) => {
                 entry.insert(family.samples.len());

@@ -198,68 +198,50 @@ fn dead_letters(reading: &Reading) -> MetricFamily {
 }
 
 fn workers(workers: &WorkersReading) -> Vec<MetricFamily> {
+    let lag = MetricFamily::gauge(
+        "runtime_lag_seconds",
+        "Scheduling delay of an empty task, capped at one second.",
+    );
+    let busy = MetricFamily::counter(
+        "runtime_busy_seconds_total",
+        "Total busy time of all worker threads.",
+    );
+    let threads = MetricFamily::gauge("runtime_threads", "Worker threads of tokio.");
+    let tasks = MetricFamily::gauge("runtime_tasks", "Live tasks.");
+    let queue = MetricFamily::gauge("runtime_queue", "Tasks in the global run queue.");
+
     let main = |family: MetricFamily, value| family.sample([("runtime", "main".into())], value);
     vec![
-        main(
-            MetricFamily::gauge(
-                "runtime_lag_seconds",
-                "Scheduling delay of an empty task, capped at one second.",
-            ),
-            workers.lag.as_secs_f64(),
-        ),
-        main(
-            MetricFamily::counter(
-                "runtime_busy_seconds_total",
-                "Total busy time of all worker threads.",
-            ),
-            workers.busy.as_secs_f64(),
-        ),
-        main(
-            MetricFamily::gauge("runtime_threads", "Worker threads of tokio."),
-            workers.threads as f64,
-        ),
-        main(
-            MetricFamily::gauge("runtime_tasks", "Live tasks."),
-            workers.tasks as f64,
-        ),
-        main(
-            MetricFamily::gauge("runtime_queue", "Tasks in the global run queue."),
-            workers.queued as f64,
-        ),
+        main(lag, workers.lag.as_secs_f64()),
+        main(busy, workers.busy.as_secs_f64()),
+        main(threads, workers.threads as f64),
+        main(tasks, workers.tasks as f64),
+        main(queue, workers.queued as f64),
     ]
 }
 
 /// Returns the process metrics. They have the standard Prometheus names, without our prefix.
 fn process(process: &ProcessReading) -> Vec<MetricFamily> {
+    let cpu = MetricFamily::counter("process_cpu_seconds_total", "CPU time of this process.");
+    let memory = MetricFamily::gauge("process_resident_memory_bytes", "Resident memory.");
+    let open_fds = MetricFamily::gauge("process_open_fds", "Open files, sockets included.");
+    let max_fds = MetricFamily::gauge("process_max_fds", "Limit on open file descriptors.");
+    let start_time = MetricFamily::gauge(
+        "process_start_time_seconds",
+        "Start of this process, as a Unix time.",
+    );
+    let build_info = MetricFamily::gauge(
+        "build_info",
+        "Always 1; the label has the Treewarden version.",
+    );
+
     vec![
-        single(
-            MetricFamily::counter("process_cpu_seconds_total", "CPU time of this process."),
-            process.cpu.as_secs_f64(),
-        ),
-        single(
-            MetricFamily::gauge("process_resident_memory_bytes", "Resident memory."),
-            process.resident_bytes as f64,
-        ),
-        single(
-            MetricFamily::gauge("process_open_fds", "Open files, sockets included."),
-            process.open_fds as f64,
-        ),
-        single(
-            MetricFamily::gauge("process_max_fds", "Limit on open file descriptors."),
-            process.max_fds as f64,
-        ),
-        single(
-            MetricFamily::gauge(
-                "process_start_time_seconds",
-                "Start of this process, as a Unix time.",
-            ),
-            process.start_time,
-        ),
-        MetricFamily::gauge(
-            "build_info",
-            "Always 1; the label has the Treewarden version.",
-        )
-        .sample([("version", env!("CARGO_PKG_VERSION").into())], 1.0),
+        single(cpu, process.cpu.as_secs_f64()),
+        single(memory, process.resident_bytes as f64),
+        single(open_fds, process.open_fds as f64),
+        single(max_fds, process.max_fds as f64),
+        single(start_time, process.start_time),
+        build_info.sample([("version", env!("CARGO_PKG_VERSION").into())], 1.0),
     ]
 }
 

@@ -18,7 +18,7 @@ use axum::{
 };
 use serde::Deserialize;
 use serde_json::json;
-use treewarden_runtime::{Setup, Severity};
+use treewarden_runtime::{Setup, Severity, keys};
 
 pub(crate) use self::json::time as unix_millis;
 use crate::{Cursor, Operate, rows::Wanted, service};
@@ -198,11 +198,14 @@ struct Deployment {
 impl Deployment {
     fn setup(&self) -> Setup {
         let time = |seconds: Option<u32>| Some(Duration::from_secs(seconds?.into()));
-        Setup::new("deployment", "deployment")
-            .with_some("grace", time(self.grace))
-            .with_some("killed_after", time(self.killed_after))
-            .with_some("left_alone_after", time(self.left_alone_after))
-            .with("killed_unready", self.killed_unready)
+        Setup::new(keys::deployment::KIND, "deployment")
+            .with_some(keys::deployment::GRACE, time(self.grace))
+            .with_some(keys::deployment::KILLED_AFTER, time(self.killed_after))
+            .with_some(
+                keys::deployment::LEFT_ALONE_AFTER,
+                time(self.left_alone_after),
+            )
+            .with(keys::deployment::KILLED_UNREADY, self.killed_unready)
     }
 }
 

@@ -6,7 +6,6 @@
 
 use std::{cmp::Reverse, collections::HashMap, sync::Arc};
 
-use treewarden_base::sort;
 use treewarden_runtime::{NodeReading, Slice, Totals, group_of};
 
 use super::GroupReading;
@@ -79,7 +78,7 @@ impl Groups {
 
         // The largest groups go first, so they get the remaining series.
         let mut found: Vec<_> = found.0.into_values().collect();
-        sort::by(&mut found, |a, b| {
+        found.sort_by(|a, b| {
             let key = |group: &GroupReading| Reverse(group.children());
             key(a).cmp(&key(b)).then_with(|| a.name.cmp(&b.name))
         });

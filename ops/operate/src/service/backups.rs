@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use treewarden_base::task::{Task, spawn_blocking};
-use treewarden_runtime::System;
+use treewarden_runtime::{System, keys};
 
 use crate::page::unix_millis;
 
@@ -49,11 +49,11 @@ impl Cache {
 fn read(system: &System) -> Vec<Backup> {
     let setups = system.read_setups().into_iter();
     let backups = setups
-        .filter(|setup| setup.kind == "backup")
+        .filter(|setup| setup.kind == keys::backup::KIND)
         .map(|setup| Backup {
             name: setup.path.trim_start_matches("backup/").to_owned(),
-            newest: setup.moment("newest").map(unix_millis),
-            drilled: setup.moment("drilled").map(unix_millis),
+            newest: setup.moment(keys::backup::NEWEST).map(unix_millis),
+            drilled: setup.moment(keys::backup::DRILLED).map(unix_millis),
         });
     backups.take(super::ROWS_MAX).collect()
 }

@@ -3,7 +3,6 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sort;
 use treewarden_runtime::{Action, Failure};
 
 use super::{
@@ -75,7 +74,8 @@ impl Row for EntityType {
             }
         }
         self.hot_keys.retain(|hot| hot.percent > 0);
-        sort::by_key(&mut self.hot_keys, |hot| std::cmp::Reverse(hot.percent));
+        self.hot_keys
+            .sort_by_key(|hot| std::cmp::Reverse(hot.percent));
         self.hot_keys.truncate(HOT_KEYS_MAX);
 
         self.active += other.active;

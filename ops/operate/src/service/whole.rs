@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use treewarden_base::sort;
 
 use super::{
     ROWS_MAX, Service,
@@ -100,7 +99,9 @@ impl Whole {
             });
         }
 
-        sort::by_key(&mut whole.events, |event| Reverse(event["at"].as_u64()));
+        whole
+            .events
+            .sort_by_key(|event| Reverse(event["at"].as_u64()));
         whole.events.truncate(ROWS_MAX);
         Some(whole)
     }
@@ -148,9 +149,7 @@ impl Whole {
             }
         }
         if let Some((_, rest)) = findings.split_first_mut() {
-            sort::by_key(rest, |event| {
-                !is_about_member(event) && event["caused_by"].is_null()
-            });
+            rest.sort_by_key(|event| !is_about_member(event) && event["caused_by"].is_null());
         }
     }
 

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use treewarden_base::sort;
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 
 use super::{
@@ -124,9 +123,7 @@ pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
         indexes: indexes(reading, &projection.name),
     };
     let mut read_models: Vec<_> = projections.map(read_model).collect();
-    sort::by(&mut read_models, |a, b| {
-        (!a.is_failing, &a.name).cmp(&(!b.is_failing, &b.name))
-    });
+    read_models.sort_by(|a, b| (!a.is_failing, &a.name).cmp(&(!b.is_failing, &b.name)));
     read_models.truncate(ROWS_MAX);
     read_models
 }

@@ -2,7 +2,6 @@
 
 use std::time::{Duration, SystemTime};
 
-use treewarden_base::sort;
 use treewarden_runtime::protection::Passage;
 
 use super::Finding;
@@ -58,7 +57,7 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
         .iter()
         .filter(|group| group.queue_fullness >= FULLNESS_MAX)
         .collect();
-    sort::by_key(&mut full, |group| std::cmp::Reverse(group.queued));
+    full.sort_by_key(|group| std::cmp::Reverse(group.queued));
     findings.extend(full.into_iter().take(GROUPS_TOLD).map(|group| {
         let percent = (100.0 * group.queue_fullness) as u64;
         Finding::new(

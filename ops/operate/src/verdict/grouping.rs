@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use treewarden_base::sort;
+use treewarden_runtime::keys;
 
 use super::Finding;
 use crate::{
@@ -57,9 +57,7 @@ pub(super) fn grouped(mut findings: Vec<Finding>, reading: &Reading) -> Vec<Find
     {
         finding.caused_by = Some(root.path.clone());
     }
-    sort::by_key(&mut findings, |finding| {
-        (!is_lost(finding), finding.caused_by.is_none())
-    });
+    findings.sort_by_key(|finding| (!is_lost(finding), finding.caused_by.is_none()));
     findings
 }
 
@@ -71,7 +69,7 @@ fn sort_layers(findings: &mut [Finding]) {
         .filter(|finding| has_layer(finding))
         .cloned()
         .collect();
-    sort::by_key(&mut sorted, layer);
+    sorted.sort_by_key(layer);
     let positions = findings.iter_mut().filter(|finding| has_layer(finding));
     for (position, finding) in positions.zip(sorted) {
         *position = finding;
@@ -95,25 +93,27 @@ fn may_explain(root: &Finding, finding: &Finding) -> bool {
 
 /// Returns what the loss of a node costs. On their own, these states are brief and normal.
 fn lost_data(reading: &Reading) -> Vec<Finding> {
-    let metrics = [
-        (
-            ("volumes_degraded", "volumes"),
+    let mut findings = Vec::new();
+    let above_zero = |metric| samples(reading, metric).filter(|sample| sample.value > 0.0);
+
+    for sample in above_zero(keys::volumes_degraded::METRIC) {
+        let name = label(sample, keys::volumes_degraded::VOLUMES);
+        findings.push(Finding::new(
+            format!("volumes/{name}"),
             "has volumes that lack a replica or a leader",
             "Do not stop another node until the lost node is back or its replicas are rebuilt.",
-        ),
-        (
-            ("sharding_ranges_unowned", "sharding"),
+        ));
+    }
+
+    for sample in above_zero(keys::ranges_unowned::METRIC) {
+        let name = label(sample, keys::ranges_unowned::SHARDING);
+        findings.push(Finding::new(
+            format!("sharding/{name}"),
             "has ranges without an owner",
             "Check that another node has a session and is not cordoned.",
-        ),
-    ];
-    let mut findings = Vec::new();
-    for ((metric, component), what, remedy) in metrics {
-        for sample in samples(reading, metric).filter(|sample| sample.value > 0.0) {
-            let path = format!("{component}/{}", label(sample, component));
-            findings.push(Finding::new(path, what, remedy));
-        }
+        ));
     }
+
     findings
 }
 

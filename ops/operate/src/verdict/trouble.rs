@@ -9,7 +9,6 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_base::sort;
 use treewarden_runtime::Severity;
 
 use super::Finding;
@@ -144,7 +143,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
     let mut courses: BTreeMap<&Arc<str>, Course<'_>> = BTreeMap::new();
     // Repeats are merged into one event, so events are ordered by their last occurrence.
     let mut in_time: Vec<_> = events.iter().collect();
-    sort::by_key(&mut in_time, |event| (event.last_at, event.number));
+    in_time.sort_by_key(|event| (event.last_at, event.number));
     for event in in_time {
         courses.entry(&event.path).or_default().note(event);
     }
@@ -182,7 +181,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
         findings.push((first.number, finding));
     }
 
-    sort::by_key(&mut findings, |(first, _)| *first);
+    findings.sort_by_key(|(first, _)| *first);
     findings.into_iter().map(|(_, finding)| finding).collect()
 }
 

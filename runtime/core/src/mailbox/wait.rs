@@ -382,13 +382,6 @@ mod tests {
     fn list_is_watched_from_first_sender_until_found_empty() {
         let mut line = WaitList::new();
         let waker = Waker::noop();
-        assert_eq!(line.look(), None);
-        let keys = [0, 1, 2].map(|number| line.join(number, waker));
-        assert_eq!(
-            keys.each_ref().map(WaitKey::is_unwatched),
-            [true, false, false]
-        );
-        line.cancel(&keys[1]);
         let view = |front, count| {
             Some(WaitersView {
                 front,
@@ -396,24 +389,34 @@ mod tests {
                 count,
             })
         };
+        assert_eq!(line.look(), None);
+
+        // Only the first sender has to start the watch.
+        let keys = [0, 1, 2].map(|number| line.join(number, waker));
+        let unwatched = keys.each_ref().map(WaitKey::is_unwatched);
+        assert_eq!(unwatched, [true, false, false]);
+
+        // A cancelled sender is neither counted nor woken.
+        line.cancel(&keys[1]);
         assert_eq!(line.look(), view(0, 2));
-        assert_eq!(
-            keys.each_ref().map(|key| line.holds(key.ticket())),
-            [true, false, true]
-        );
-        assert_eq!(
-            (line.wakers(None, 2).len(), line.wakers(Some(0), 2).len()),
-            (2, 1)
-        );
+        let waiting = keys.each_ref().map(|key| line.holds(key.ticket()));
+        assert_eq!(waiting, [true, false, true]);
+        assert_eq!(line.wakers(None, 2).len(), 2);
+        assert_eq!(line.wakers(Some(0), 2).len(), 1);
+
         line.pop_front();
         assert_eq!(line.look(), view(2, 1));
         line.pop_front();
+
         // The list keeps its memory while it is watched.
         line.trim();
         assert!(!line.join(3, waker).is_unwatched());
+
+        // The watch ends only when a check finds the list empty.
         line.pop_front();
         assert_eq!(line.look(), None);
         line.trim();
-        assert!(line.entries.is_none() && line.join(4, waker).is_unwatched());
+        assert!(line.entries.is_none());
+        assert!(line.join(4, waker).is_unwatched());
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Balancer, Router, Routes};
-use crate::{metric::MetricFamily, system::System};
+use crate::{keys, metric::MetricFamily, system::System};
 
 impl<M: Send + 'static> Router<M> {
     /// Registers the number of workers in the [metrics](System::metrics) of `system`, until the
@@ -41,9 +41,12 @@ fn family<M: Send + 'static>(name: &str, balancer: &Balancer, router: &Router<M>
             (false, false) => away += 1,
         }
     }
-    let mut family = MetricFamily::gauge("router_workers", "Workers behind a router.");
+    let mut family = MetricFamily::gauge(keys::router_workers::METRIC, "Workers behind a router.");
     for (state, count) in [("ready", ready), ("ejected", ejected), ("away", away)] {
-        let labels = [("router", name.to_owned().into()), ("state", state.into())];
+        let labels = [
+            (keys::router_workers::ROUTER, name.to_owned().into()),
+            ("state", state.into()),
+        ];
         family.push(labels, f64::from(count));
     }
     family

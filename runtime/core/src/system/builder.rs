@@ -107,6 +107,12 @@ impl SystemBuilder {
 
     /// Creates the system. Nothing is spawned or installed.
     pub fn build(self) -> System {
+        // The process ID is the fallback so that processes on one host make different choices.
+        let seed = self
+            .seed
+            .or_else(env::seeded)
+            .unwrap_or_else(|| std::process::id().into());
+
         System {
             inner: Arc::new(Inner {
                 name: self.name,
@@ -128,10 +134,7 @@ impl SystemBuilder {
                 watchdog: Arc::new(Watchdog::new(self.hung_max)),
                 deadlock_detector: Arc::default(),
                 wheels: Wheels::default(),
-                seed: self
-                    .seed
-                    .or_else(env::seeded)
-                    .unwrap_or_else(|| std::process::id().into()),
+                seed,
                 propagates_spans: self.propagates_spans,
                 task_scheduler: self.task_scheduler,
                 closed: AtomicBool::new(false),

@@ -64,6 +64,8 @@ impl Arguments {
     fn parse_one(&mut self, input: ParseStream<'_>) -> Result<()> {
         let key = key(OF_ENTITY, input)?;
         let span = key.span();
+
+        // The key determines how its value is parsed, so these run only on demand.
         let ty = || value(OF_ENTITY, span, input, "a type", Type::parse);
         let ident = || {
             value(
@@ -74,6 +76,7 @@ impl Arguments {
                 Ident::parse,
             )
         };
+
         match key.to_string().as_str() {
             "name" => set(&mut self.name, span, text(OF_ENTITY, span, input)?),
             "key" => set(&mut self.key, span, ty()?),
@@ -85,6 +88,8 @@ impl Arguments {
             "repeatable" => set(&mut self.repeatable, span, ()),
             "command" => set(&mut self.command, span, ident()?),
             "client" => set(&mut self.client, span, ident()?),
+
+            // Both keys set the same field, so using both is reported as a duplicate.
             "snapshot_every" => {
                 let events = value(OF_ENTITY, span, input, "a number above 0", positive)?;
                 set(&mut self.snapshots, span, (span, Snapshots::Every(events)))
@@ -93,6 +98,7 @@ impl Arguments {
                 let policy = value(OF_ENTITY, span, input, "an expression", Expr::parse)?;
                 set(&mut self.snapshots, span, (span, Snapshots::Policy(policy)))
             }
+
             "crate" => {
                 let path = value(OF_ENTITY, span, input, "a path", Path::parse_mod_style)?;
                 set(&mut self.krate, span, path)

@@ -88,6 +88,8 @@ pub(super) fn take(
     is_event_sourced: bool,
 ) -> Result<Option<Command>> {
     let mut errors = Errors::default();
+
+    // The attributes are removed before any return, because the compiler does not know them.
     let options = Options::take(&mut method.attrs, &mut errors);
     let inputs = method.sig.inputs.iter_mut();
     let inputs = inputs.filter_map(|input| match input {
@@ -95,6 +97,7 @@ pub(super) fn take(
         FnArg::Receiver(_) => None,
     });
     let inputs: Vec<_> = inputs.collect();
+
     let signature = &method.sig;
     let is_apply = is_event_sourced && signature.ident == "apply";
     if is_apply && let Some(asyncness) = &signature.asyncness {
@@ -103,7 +106,10 @@ pub(super) fn take(
             "`apply` runs again in each recovery, so it cannot be `async`",
         );
     }
-    if is_apply || signature.receiver().is_none() || matches!(method.vis, Visibility::Inherited) {
+
+    let is_private = matches!(method.vis, Visibility::Inherited);
+    let is_helper = is_apply || signature.receiver().is_none() || is_private;
+    if is_helper {
         let all = inputs.iter().map(|(options, _)| options).chain([&options]);
         for attribute in all.filter_map(|options| options.attribute.as_ref()) {
             let what = "this method is not a command: a command is `pub` and takes `&self` or \
@@ -112,10 +118,12 @@ pub(super) fn take(
         }
         return errors.finish().map(|()| None);
     }
+
     if let Some(default) = &options.default {
         let what = "`default` goes on a parameter: `#[command(default)] note: String`";
         errors.at(&default.expression, what);
     }
+
     let command = Command {
         method: signature.ident.clone(),
         variant: variant(&signature.ident),
@@ -125,17 +133,22 @@ pub(super) fn take(
         is_async: signature.asyncness.is_some(),
         is_mutating: check_signature(signature, is_event_sourced, &mut errors),
         parameters: parameters(inputs, entity, &mut errors),
-        reply: returned(&signature.output).map(|ty| {
-            let ty = without_self(ty, entity);
-            let owned = owned(&ty).unwrap_or_else(|| behind_reference(&ty).unwrap_or(&ty).clone());
-            Encodable(&mut errors).visit_type(&owned);
-            OpaqueErrors(&mut errors).visit_type(&owned);
-            owned
-        }),
+        reply: returned(&signature.output).map(|ty| reply_type(ty, entity, &mut errors)),
     };
+
     // `pub` marks a command, even if the entity's type is private.
     method.attrs.push(parse_quote!(#[allow(unreachable_pub)]));
     errors.finish().map(|()| Some(command))
+}
+
+/// Returns the owned type into which a client decodes the method's result.
+fn reply_type(returned: &Type, entity: &Type, errors: &mut Errors) -> Type {
+    let ty = without_self(returned, entity);
+    let owned = owned(&ty).unwrap_or_else(|| behind_reference(&ty).unwrap_or(&ty).clone());
+
+    Encodable(errors).visit_type(&owned);
+    OpaqueErrors(errors).visit_type(&owned);
+    owned
 }
 
 /// Returns whether the method takes `&mut self`.
@@ -148,12 +161,15 @@ fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut E
     } else if let Some(clause) = &generics.where_clause {
         errors.at(clause, what);
     }
+
     if let Some(unsafety) = &signature.unsafety {
         errors.at(
             unsafety,
             "any client can send a command, so it cannot be `unsafe`",
         );
     }
+
+    // The receiver's type is checked, so that `self: &mut Self` counts as `&mut self`.
     let Some(receiver) = signature.receiver() else {
         return false;
     };
@@ -166,6 +182,7 @@ fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut E
             false
         }
     };
+
     if is_mutating && is_event_sourced {
         let what = "an event-sourced entity changes only in `apply`, so this change would not be \
             stored: take `&self` and `cx: &mut Context<Self>`, and call `cx.persist(event)`";
@@ -189,6 +206,7 @@ fn parameters(
         } else {
             Some(field(index, options, &input, entity, errors))
         };
+
         // The compiler checks parameters that may belong to different configurations.
         let is_conditional = input.attrs.iter().any(|a| a.path().is_ident("cfg"));
         for other in parameters.iter().filter(|_| !is_conditional) {
@@ -202,6 +220,7 @@ fn parameters(
                 _ => {}
             }
         }
+
         parameters.push(Parameter {
             attributes: input.attrs,
             field,
@@ -228,6 +247,8 @@ fn field(
             format_ident!("argument_{index}")
         }
     };
+
+    // The command owns its arguments. A borrowed type is kept for the signature of the client.
     let ty = without_self(&input.ty, entity);
     let (owned, borrowed) = match owned(&ty) {
         Some(owned) => (owned, Some(ty)),
@@ -240,6 +261,7 @@ fn field(
         );
     }
     Encodable(errors).visit_type(&owned);
+
     Field {
         names: Names::new(&ident, &options),
         ident,

@@ -55,6 +55,7 @@ impl Entity {
         let serde_path = serde.to_string().replace(' ', "");
         let doc = format!(" The commands of `{}`.", self.ident);
         let name = self.command_name();
+
         let variants = self.commands.iter().map(|command| {
             let cfgs = selected(&command.attributes, &["cfg"]);
             let doc = format!(" Calls `{}::{}`.", self.ident, command.method);
@@ -70,6 +71,9 @@ impl Entity {
             });
             quote!(#cfgs #[doc = #doc] #[serde(#names)] #variant { #(#fields)* },)
         });
+
+        // Unknown fields are rejected, so that an older node does not silently ignore a new
+        // argument.
         quote! {
             #[doc = #doc]
             #[derive(#serde::Serialize, #serde::Deserialize)]
@@ -240,6 +244,7 @@ impl Entity {
         let this = this(at);
         let cx = local("cx", at);
         let next = local("next", at);
+
         let arguments = command.parameters.iter().map(|parameter| {
             let cfgs = selected(&parameter.attributes, &["cfg"]);
             match &parameter.field {
@@ -260,6 +265,8 @@ impl Entity {
         let wait = command.is_async.then(|| quote_spanned!(at=> .await));
         let entity = &self.block.self_ty;
         let call = quote_spanned!(at=> <#entity>::#method(#receiver #(, #arguments)*) #wait);
+
+        // The reply is checked for an error only if a rollback or a state change depends on that.
         let krate = self.facade();
         let is_err = local("is_err", at);
         let (mut body, is_err) = match &command.reply {
@@ -279,6 +286,8 @@ impl Entity {
                 (body, quote!(#is_err))
             }
         };
+
+        // The method changes a clone, so the current state stays intact until the change is stored.
         if command.is_mutating {
             body = quote_spanned! {at=>
                 let mut #next = <#entity as ::core::clone::Clone>::clone(#this);
@@ -286,6 +295,7 @@ impl Entity {
                 #cx.persist_changed(#this, #next, #is_err);
             };
         }
+
         let cfgs = selected(&command.attributes, &["cfg"]);
         let fields = command.fields().map(|(attributes, Field { ident, .. })| {
             let cfgs = selected(attributes, &["cfg"]);
@@ -309,6 +319,7 @@ impl Entity {
             .commands
             .iter()
             .map(|command| self.client_method(command));
+
         [
             quote! {
                 #[doc = #doc]
@@ -349,22 +360,27 @@ impl Entity {
         } = command;
         let attributes = selected(&command.attributes, &["cfg", "deprecated"]);
         let doc = copied_doc(&command.attributes, &self.ident, method);
-        let (parameters, fields): (Vec<_>, Vec<_>) = command
-            .fields()
-            .map(|(attributes, field)| {
-                let cfgs = selected(attributes, &["cfg"]);
-                let ident = &field.ident;
-                let ty = field.borrowed.as_ref().unwrap_or(&field.owned);
-                let to_owned = field.borrowed.iter();
-                let value = to_owned.map(|_| quote!(: ::std::borrow::ToOwned::to_owned(#ident)));
-                (quote!(#cfgs #ident: #ty), quote!(#cfgs #ident #(#value)*))
-            })
-            .unzip();
+
+        // The client takes the same types as the method, but the command must own its arguments.
+        let mut parameters = Vec::new();
+        let mut fields = Vec::new();
+        for (attributes, field) in command.fields() {
+            let cfgs = selected(attributes, &["cfg"]);
+            let ident = &field.ident;
+            let ty = field.borrowed.as_ref().unwrap_or(&field.owned);
+            parameters.push(quote!(#cfgs #ident: #ty));
+            fields.push(match field.borrowed {
+                Some(_) => quote!(#cfgs #ident: ::std::borrow::ToOwned::to_owned(#ident)),
+                None => quote!(#cfgs #ident),
+            });
+        }
+
         let reply = command.reply.as_ref().map_or(quote!(()), |ty| quote!(#ty));
         // Without this bound, a reply that cannot be decoded would be reported at each `.await`.
         let bound = command.reply.as_ref().map(|ty| {
             quote_spanned!(ty.span()=> where #ty: #krate::__private::serde::de::DeserializeOwned,)
         });
+
         let entity = &self.block.self_ty;
         let name = self.command_name();
         quote! {

@@ -15,6 +15,13 @@ impl Entity {
         let mut uses = TokenStream::new();
         for item in &mut self.block.items {
             let ImplItem::Fn(method) = item else { continue };
+
+            // A private method can belong to a type that is also an actor.
+            let is_command = self.commands.iter().any(|c| c.method == method.sig.ident);
+            if !is_command {
+                continue;
+            }
+
             for input in &mut method.sig.inputs {
                 if let FnArg::Typed(input) = input
                     && let Type::Reference(reference) = &mut *input.ty
@@ -23,8 +30,6 @@ impl Entity {
                     && let [this] = *arguments
                     && name == "Context"
                     && names_last(this, "Self")
-                    // A private method can belong to a type that is also an actor.
-                    && self.commands.iter().any(|c| c.method == method.sig.ident)
                 {
                     let cfgs = [&self.block.attrs, &method.attrs, &input.attrs];
                     let cfgs = cfgs.map(|attributes| selected(attributes, &["cfg"]));
@@ -35,6 +40,7 @@ impl Entity {
                             use #name as _;
                         };
                     });
+
                     *reference.elem = parse_quote_spanned!(name.span()=> #krate::app::#name<#this>);
                 }
             }

@@ -31,20 +31,26 @@ pub(crate) fn expand(arguments: TokenStream, item: TokenStream) -> TokenStream {
             return quote!(#error #item);
         }
     };
+
     let mut errors = Errors::default();
     let arguments = Arguments::read(arguments, &mut errors);
     let is_event_sourced = arguments.as_ref().is_some_and(|a| a.event.is_some());
     let commands = commands(&mut block, is_event_sourced, &mut errors);
     let ident = errors.keep(ident(&block, is_event_sourced));
+
+    // After another error, the list may be empty only because a command was rejected.
     if commands.is_empty() && errors.is_empty() {
         let what = "this entity has no commands: a command is a `pub` method that takes `&self` \
             or `&mut self`";
         errors.at(&block.self_ty, what);
     }
+
+    // The block is emitted in any case, so that callers of its methods get no further errors.
     let error = errors.finish().err().map(Error::into_compile_error);
     let (Some(arguments), Some(ident)) = (arguments, ident) else {
         return quote!(#error #block);
     };
+
     let mut entity = Entity {
         ident,
         block,

@@ -69,20 +69,24 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let message = &names.message;
     let reply = local("reply");
     let cfgs = method.attributes(&["cfg"]);
+
+    // A message without arguments or a reply is a unit variant, which takes no parentheses.
     let mut bound: Vec<_> = method.fields().map(|(name, _)| quote!(#name)).collect();
     if method.answer().is_some() {
         bound.push(quote!(#reply));
     }
-    let bound = if bound.is_empty() {
+    let pattern = if bound.is_empty() {
         TokenStream::new()
     } else {
         quote!((#(#bound),*))
     };
+
     let inputs = method.inputs.iter().map(|input| match input {
         method::Input::Context => quote!(#cx),
         method::Input::Reply(_) => quote!(#reply),
         method::Input::Field { name, .. } => quote!(#name),
     });
+
     // Give the call the method's span, so that errors are reported there. A `Failure` records the
     // line of its `?`.
     let at = match &method.fails {
@@ -93,6 +97,7 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let wait = method.is_async.then(|| quote_spanned!(at=> .await));
     let fail = method.fails.as_ref().map(|_| quote_spanned!(at=> ?));
     let call = quote_spanned!(at=> Self::#name(#this #(, #inputs)*) #wait #fail);
+
     let is_alias = method.fails.as_ref().is_some_and(|fails| fails.is_alias);
     let done = match method.answer {
         Answer::Returned(_) => quote!(#reply.send(#call)),
@@ -100,7 +105,7 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
         Answer::None | Answer::Replied(_) if is_alias => quote_spanned!(at=> { let () = #call; }),
         Answer::None | Answer::Replied(_) => call,
     };
-    quote!(#cfgs #message::#variant #bound => #done,)
+    quote!(#cfgs #message::#variant #pattern => #done,)
 }
 
 fn needs_label(input: &Input) -> bool {

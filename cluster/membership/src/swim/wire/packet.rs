@@ -223,6 +223,7 @@ fn read_body(kind: u8, mut part: Reader<'_>) -> Result<Body, PacketError> {
         KIND_RELAYED_ACK => Body::RelayedAck {
             seq: part.varint()?,
         },
+
         KIND_GOSSIP => Body::Gossip,
         KIND_SYNC_REQUEST => {
             let mut buckets = Box::new([0; BUCKETS]);
@@ -234,6 +235,8 @@ fn read_body(kind: u8, mut part: Reader<'_>) -> Result<Body, PacketError> {
         KIND_SYNC_REPLY => {
             let more = part.u8()? != 0;
             let differing = part.u64()?;
+
+            // There is no length field: one digest follows for each bit that is set.
             let digests = (0..differing.count_ones())
                 .map(|_| part.u32())
                 .collect::<Result<_, _>>()?;
@@ -243,6 +246,7 @@ fn read_body(kind: u8, mut part: Reader<'_>) -> Result<Body, PacketError> {
                 more,
             }
         }
+
         unknown => return Err(PacketError::Kind(unknown)),
     })
 }
@@ -361,9 +365,14 @@ fn put_body(out: &mut Vec<u8>, body: &Body) {
             out.extend_from_slice(&nack_after_ms.to_le_bytes());
         }
         Body::Gossip => {}
-        Body::SyncRequest { buckets } => buckets
-            .iter()
-            .for_each(|digest| out.extend_from_slice(&digest.to_le_bytes())),
+
+        // Neither list needs a length: a request has all buckets, and a reply has one digest for
+        // each bit of `differing`.
+        Body::SyncRequest { buckets } => {
+            for digest in buckets.iter() {
+                out.extend_from_slice(&digest.to_le_bytes());
+            }
+        }
         Body::SyncReply {
             differing,
             digests,
@@ -371,9 +380,9 @@ fn put_body(out: &mut Vec<u8>, body: &Body) {
         } => {
             out.push(u8::from(*more));
             out.extend_from_slice(&differing.to_le_bytes());
-            digests
-                .iter()
-                .for_each(|digest| out.extend_from_slice(&digest.to_le_bytes()));
+            for digest in digests {
+                out.extend_from_slice(&digest.to_le_bytes());
+            }
         }
     }
 }

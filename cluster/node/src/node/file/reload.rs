@@ -4,12 +4,12 @@
 //! links and the membership state machine, so they need a restart.
 
 use std::{
+    collections::{BTreeMap, BTreeSet},
     fmt,
     path::{Path, PathBuf},
     sync::Mutex,
 };
 
-use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::{
     config::{Field, Value},
     sync::MutexExt,
@@ -23,7 +23,7 @@ use crate::membership::Metadata;
 const LIVE: &str = "metadata.";
 
 /// The values of a file by their full names, as text.
-type Table = SortedMap<String, String>;
+type Table = BTreeMap<String, String>;
 
 /// The file that a node was started with, and the values from it that are in effect.
 #[derive(Debug)]
@@ -129,7 +129,7 @@ fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
 
 /// Returns a line for each changed field, such as `links.asks_max: 100 becomes 200`.
 fn differences(old: &Table, new: &Table) -> Vec<String> {
-    let names: SortedSet<_> = old.keys().chain(new.keys()).collect();
+    let names: BTreeSet<_> = old.keys().chain(new.keys()).collect();
     let changed = names
         .into_iter()
         .filter(|name| old.get(*name) != new.get(*name));

@@ -23,7 +23,6 @@ use openraft::AsyncRuntime;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use treewarden_base::random::Random;
-use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::engine::{Call, PeerError, Peers, Timing, VoterId};
 use treewarden_consensus::raft::{self, Group, LogBounds};
@@ -59,9 +58,9 @@ struct Inner {
     is_over: bool,
     machines: BTreeMap<u64, Machine>,
     /// The intended replicas.
-    wanted: SortedMap<u64, String>,
+    wanted: BTreeMap<u64, String>,
     /// The last membership that a leader reported as complete.
-    settled: SortedMap<u64, String>,
+    settled: BTreeMap<u64, String>,
     cuts: BTreeSet<(u64, u64)>,
     lost_in: u64,
     next: u64,
@@ -93,8 +92,8 @@ impl World {
             prints,
             is_over: false,
             machines: BTreeMap::new(),
-            wanted: SortedMap::new(),
-            settled: SortedMap::new(),
+            wanted: BTreeMap::new(),
+            settled: BTreeMap::new(),
             cuts: BTreeSet::new(),
             lost_in: 0,
             next: 0,

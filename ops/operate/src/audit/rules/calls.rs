@@ -2,8 +2,6 @@
 
 use std::collections::VecDeque;
 
-use treewarden_base::sort;
-
 use super::{Found, in_words};
 use crate::audit::inventory::{Call, Inventory};
 
@@ -71,7 +69,7 @@ pub(super) fn retries_multiply(inventory: &Inventory) -> Found {
         }
     }
     // Each caller is reported once, with its highest number of attempts.
-    sort::by(&mut found, |a, b| (&a.1, b.0).cmp(&(&b.1, a.0)));
+    found.sort_by(|a, b| (&a.1, b.0).cmp(&(&b.1, a.0)));
     found.dedup_by(|a, b| a.1 == b.1);
     found
         .into_iter()

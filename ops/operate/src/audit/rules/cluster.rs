@@ -5,8 +5,6 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_base::sort;
-
 use super::{DAY, Found, in_words};
 use crate::audit::inventory::{Inventory, Member};
 
@@ -111,7 +109,7 @@ const TOGETHER: Duration = Duration::from_secs(12 * 3600);
 pub(super) fn certificates_together(inventory: &Inventory) -> Found {
     let of_member = |member: &Member| member.certificate_ends;
     let mut ends: Vec<_> = inventory.members.iter().filter_map(of_member).collect();
-    sort::ascending(&mut ends);
+    ends.sort();
     let all = inventory.members.len();
     // If fewer certificates expire together, a majority of the nodes keeps running.
     let at_once = all.div_ceil(2).max(2);

@@ -1,7 +1,5 @@
 //! Rules about supervised children and pools of workers.
 
-use treewarden_base::sort;
-
 use super::Found;
 use crate::audit::inventory::{Child, Inventory};
 
@@ -33,9 +31,7 @@ pub(super) fn low_intensity(inventory: &Inventory) -> Found {
     let mut tasks: Vec<_> = fragile(inventory)
         .filter(|(child, ..)| child.is_task)
         .collect();
-    sort::by_key(&mut tasks, |(child, tree, crashes)| {
-        (*tree, *crashes, &child.path)
-    });
+    tasks.sort_by_key(|(child, tree, crashes)| (*tree, *crashes, &child.path));
     tasks.dedup_by_key(|(_, tree, _)| *tree);
     let found = tasks.into_iter().map(|(child, tree, crashes)| {
         let reason = match crashes {

@@ -1,0 +1,172 @@
+//! Internal API: the names under which components report to audits and health checks.
+//!
+//! A lookup of an unknown name finds nothing, so a misspelled literal would silently disable a
+//! check. Writers and readers both use these constants, which makes it a compiler error instead.
+//!
+//! Each kind of [`Setup`](crate::Setup) has a module with its `KIND` and its settings. The comment
+//! on a setting starts with its variant of [`Setting`](crate::Setting). Each metric that a check
+//! reads has a module too. Applications use the same names as strings, so the values must not
+//! change.
+
+/// A child of a tree, or several children with the same specification.
+pub mod child {
+    pub const KIND: &str = "child";
+    /// Text: the type of the child, such as `actor`.
+    pub const WHAT: &str = "what";
+    /// Count: how many consecutive crashes stop the whole tree.
+    pub const CRASHES: &str = "crashes";
+    /// Count: the capacity of the mailbox.
+    pub const CAPACITY: &str = "capacity";
+    /// Flag: the mailbox has no limit.
+    pub const UNBOUNDED: &str = "unbounded";
+    /// Flag: the child has a handler budget, or has no handlers.
+    pub const BUDGET: &str = "budget";
+    /// Time: how long the child may take to start.
+    pub const START_TIMEOUT: &str = "start_timeout";
+    /// Time: how long the child may take to stop before it is killed.
+    pub const STOP_TIME: &str = "stop_time";
+}
+
+/// A supervisor.
+pub mod supervisor {
+    pub const KIND: &str = "supervisor";
+    /// Count: the number of children.
+    pub const CHILDREN: &str = "children";
+    /// Flag: the children are interchangeable.
+    pub const EQUAL: &str = "equal";
+}
+
+/// A call from one component to another.
+pub mod call {
+    pub const KIND: &str = "call";
+    /// Text: the callee.
+    pub const TO: &str = "to";
+    /// Time: the timeout for all attempts together.
+    pub const TIMEOUT: &str = "timeout";
+    /// Count: the number of attempts, including the first.
+    pub const ATTEMPTS: &str = "attempts";
+    /// Flag: a budget limits the retries.
+    pub const BUDGET: &str = "budget";
+}
+
+/// This node. It also has the settings of a `member`.
+pub mod node {
+    pub const KIND: &str = "node";
+    /// Count: the number of fixed seed addresses.
+    pub const SEEDS: &str = "seeds";
+    /// Flag: the node resolves further seeds.
+    pub const LOOKS_UP: &str = "looks_up";
+}
+
+/// Another member of the cluster that is not down.
+pub mod member {
+    pub const KIND: &str = "member";
+    /// Text: the node name.
+    pub const NAME: &str = "name";
+    /// Text: the IP address.
+    pub const HOST: &str = "host";
+    /// Text: the zone, or an empty string.
+    pub const ZONE: &str = "zone";
+    /// List: the roles.
+    pub const ROLES: &str = "roles";
+    /// Moment: when the certificate of its links expires.
+    pub const CERTIFICATE_ENDS: &str = "certificate_ends";
+}
+
+/// The voters of the Raft store.
+pub mod voters {
+    pub const KIND: &str = "voters";
+    /// List: their node names.
+    pub const NAMES: &str = "names";
+}
+
+/// The actors that are registered under one name in the cluster.
+pub mod group {
+    pub const KIND: &str = "group";
+    /// List: the node of each actor.
+    pub const NODES: &str = "nodes";
+}
+
+/// A cluster singleton.
+pub mod singleton {
+    pub const KIND: &str = "singleton";
+    /// Text: the role that a member needs to run it, or an empty string.
+    pub const ROLE: &str = "role";
+}
+
+/// The backups of a store or a service.
+pub mod backup {
+    pub const KIND: &str = "backup";
+    /// Text: where they are stored.
+    pub const PLACE: &str = "place";
+    /// Moment: when the newest backup was taken.
+    pub const NEWEST: &str = "newest";
+    /// Moment: when a restore was last tested.
+    pub const DRILLED: &str = "drilled";
+}
+
+/// The load of a component.
+pub mod load {
+    pub const KIND: &str = "load";
+    /// Count: the peak utilization.
+    pub const PERCENT: &str = "percent";
+}
+
+/// The reports of chaos experiments.
+pub mod reports {
+    pub const KIND: &str = "reports";
+    /// Text: where they are stored.
+    pub const PLACE: &str = "place";
+    /// Moment: when the last game day was held.
+    pub const GAME_DAY: &str = "game_day";
+}
+
+/// The dashboard.
+pub mod dashboard {
+    pub const KIND: &str = "dashboard";
+    /// Text: the address that it listens on.
+    pub const ADDRESS: &str = "address";
+    /// Flag: other machines can read it without a token.
+    pub const PUBLIC: &str = "public";
+}
+
+/// The configuration of the orchestrator that runs this process.
+pub mod deployment {
+    pub const KIND: &str = "deployment";
+    /// Time: the grace period in which the process must exit.
+    pub const GRACE: &str = "grace";
+    /// Time: how long the liveness probe may fail before the process is killed.
+    pub const KILLED_AFTER: &str = "killed_after";
+    /// Time: how long the readiness probe may fail before requests stop.
+    pub const LEFT_ALONE_AFTER: &str = "left_alone_after";
+    /// Flag: the process is killed when it is not ready.
+    pub const KILLED_UNREADY: &str = "killed_unready";
+}
+
+/// The metric of a router's workers, by state.
+pub mod router_workers {
+    pub const METRIC: &str = "router_workers";
+    /// The label that names the router.
+    pub const ROUTER: &str = "router";
+}
+
+/// The metric of events on links to other nodes.
+pub mod link_events {
+    pub const METRIC: &str = "link_events_total";
+    /// The label value for messages that have no recipient on this node.
+    pub const MISDIRECTED: &str = "messages_misdirected";
+}
+
+/// The metric of volumes that lack a replica or a leader.
+pub mod volumes_degraded {
+    pub const METRIC: &str = "volumes_degraded";
+    /// The label that names the set of volumes.
+    pub const VOLUMES: &str = "volumes";
+}
+
+/// The metric of shard ranges without an owner.
+pub mod ranges_unowned {
+    pub const METRIC: &str = "sharding_ranges_unowned";
+    /// The label that names the sharding.
+    pub const SHARDING: &str = "sharding";
+}
