@@ -17,6 +17,8 @@ usage: blackbox [options]
                     app-cluster-postgres or app-replicas
   --faults LIST     comma-separated faults, injected in this order
                     (default: checkpoints, then all that apply, in an order chosen by the seed)
+  --wire            runs app-replicas with exports and an inbox, behind proxies; the seed chooses a
+                    pooler, the latency, an old snapshot and, by default, three faults of the wire
   --seed N          determines the operations, the victims and the damage (default: random)
   --nodes N         the initial number of nodes, 3 to 5 (default: 3)
   --slowdown N      multiplies the nodes' timeouts for a busy machine, 1 to 10 (default: 1)
@@ -31,9 +33,13 @@ faults:
 /// The number of violations that are printed. The saved history contains all operations.
 const PRINTED_MAX: usize = 12;
 
+/// The number of faults that a seed chooses with `--wire`.
+const WIRE_FAULTS: usize = 3;
+
 struct Plan {
     deployment: Deployment,
     faults: Vec<Fault>,
+    has_wire: bool,
     seed: u64,
     nodes: usize,
     slowdown: u32,
@@ -72,6 +78,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     let mut plan = Plan {
         deployment: Deployment::Assembled,
         faults: Vec::new(),
+        has_wire: false,
         seed: fresh_seed() % 1_000_000,
         nodes: 3,
         slowdown: 1,
@@ -84,6 +91,10 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
             Short('h') | Long("help") => return Ok(None),
             Long("deployment") => plan.deployment = args.value()?.parse()?,
             Long("faults") => plan.faults = args.value()?.parse_with(faults_named)?,
+            Long("wire") => {
+                plan.has_wire = true;
+                plan.deployment = Deployment::Replicas;
+            }
             Long("seed") => plan.seed = args.value()?.parse()?,
             Long("nodes") => plan.nodes = args.value()?.parse()?,
             Long("slowdown") => plan.slowdown = args.value()?.parse()?,
@@ -92,42 +103,65 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
             other => return Err(other.unexpected()),
         }
     }
+
+    if plan.program.is_empty() {
+        plan.program = this.with_file_name("test_node").display().to_string();
+    }
+    if plan.faults.is_empty() {
+        plan.faults = default_faults(&plan);
+    }
+    check(&plan)?;
+    Ok(Some(plan))
+}
+
+fn default_faults(plan: &Plan) -> Vec<Fault> {
+    let mut faults = FAULTS.to_vec();
+    Random::new(plan.seed).shuffle(&mut faults[1..]);
+    // The first fault is `checkpoint`. Repeating it reaches most volumes.
+    faults.splice(..0, [faults[0]; 4]);
+
+    faults.retain(|fault| fault.applies_to(plan.deployment) && !fault.changes_version());
+    faults.retain(|fault| fault.needs_wire() == plan.has_wire);
+    if plan.has_wire {
+        faults.truncate(WIRE_FAULTS);
+    }
+    faults
+}
+
+fn check(plan: &Plan) -> Result<(), String> {
+    let deployment = plan.deployment;
     if !(3..=5).contains(&plan.nodes) {
         return Err("--nodes must be between 3 and 5".into());
     }
     if !(1..=10).contains(&plan.slowdown) {
         return Err("--slowdown must be between 1 and 10".into());
     }
-    let deployment = plan.deployment;
-    let name = "test_node";
-    if plan.program.is_empty() {
-        plan.program = this.with_file_name(name).display().to_string();
+    if plan.has_wire && deployment != Deployment::Replicas {
+        return Err("--wire needs the deployment app-replicas".into());
     }
-    if plan.faults.is_empty() {
-        plan.faults = FAULTS.to_vec();
-        Random::new(plan.seed).shuffle(&mut plan.faults[1..]);
-        // The first fault is `checkpoint`. Repeating it reaches most volumes.
-        plan.faults.splice(..0, [plan.faults[0]; 4]);
-        plan.faults
-            .retain(|fault| fault.applies_to(deployment) && !fault.changes_version());
-    }
-    if let Some(fault) = plan
-        .faults
-        .iter()
-        .find(|fault| !fault.applies_to(deployment))
-    {
-        return Err(format!("the fault {} does not apply to {deployment}", fault.name).into());
-    }
-    if plan.previous.is_none() && plan.faults.iter().any(Fault::changes_version) {
-        return Err("the faults upgrade and roll-back need --previous".into());
-    }
-    for program in plan.previous.iter().chain([&plan.program]) {
-        if !Path::new(program).is_file() {
-            let remedy = format!("build it with `cargo build -p treewarden-tests --bin {name}`");
-            return Err(format!("the node program {program} does not exist; {remedy}").into());
+
+    for fault in &plan.faults {
+        let name = fault.name;
+        if fault.needs_wire() && !plan.has_wire {
+            return Err(format!("the fault {name} needs --wire"));
+        }
+        if !fault.applies_to(deployment) {
+            return Err(format!("the fault {name} does not apply to {deployment}"));
+        }
+        if fault.changes_version() && plan.previous.is_none() {
+            return Err("the faults upgrade and roll-back need --previous".into());
         }
     }
-    Ok(Some(plan))
+
+    for program in plan.previous.iter().chain([&plan.program]) {
+        if !Path::new(program).is_file() {
+            let remedy = "build it with `cargo build -p treewarden-tests --bin test_node`";
+            return Err(format!(
+                "the node program {program} does not exist; {remedy}"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn faults_named(names: &str) -> Result<Vec<Fault>, String> {
@@ -149,6 +183,10 @@ fn run(plan: &Plan) -> io::Result<bool> {
         plan.seed,
         driver.dir().display()
     ));
+    if plan.has_wire {
+        driver.insert_wire()?;
+    }
+
     let mut failures = Vec::new();
     if let Err(error) = driver.run(&plan.faults) {
         failures.push(error.to_string());
@@ -195,6 +233,9 @@ fn command(plan: &Plan) -> String {
         format!("{this} --seed {seed} --nodes {nodes} --faults {faults} --program {program}");
     command += &format!(" --slowdown {}", plan.slowdown);
     command += &format!(" --deployment {}", plan.deployment);
+    if plan.has_wire {
+        command += " --wire";
+    }
     if let Some(previous) = &plan.previous {
         command += &format!(" --previous {previous}");
     }

@@ -10,7 +10,7 @@ use super::driver::{Access, Driver};
 /// Text that the error for a schema of another service contains.
 const REFUSAL: &str = "belongs to";
 
-fn server(driver: &Driver) -> &Server {
+pub(super) fn server(driver: &Driver) -> &Server {
     driver
         .database
         .as_ref()

@@ -16,6 +16,7 @@ use super::checker::{Operation, check};
 use super::deployment::Deployment;
 use super::effects::KeyedAppend;
 use super::protocol::{ALONE, Call, Key, Outcome, Request, SLOWDOWN, has_idempotency_key};
+use super::wire::Wire;
 use crate::nodes::{Cluster, Hosts, Said, node_name};
 
 /// The time limit for anything that must happen. It is generous, because the machine may be busy.
@@ -59,6 +60,8 @@ struct Member {
 pub struct Driver {
     pub(super) cluster: Cluster,
     pub(super) deployment: Deployment,
+    /// It comes before the database, so that its clients are dropped first.
+    pub(super) wire: Option<Wire>,
     pub(crate) database: Option<Server>,
     /// The subcommand of the node program.
     pub(crate) subcommand: &'static str,
@@ -98,6 +101,7 @@ impl Driver {
         let mut driver = Self {
             cluster: Cluster::new(hosts, Vec::new(), "blackbox")?.with_log_files(),
             deployment,
+            wire: None,
             database: None,
             subcommand: deployment.subcommand(),
             variables: Vec::new(),
@@ -237,6 +241,7 @@ impl Driver {
             let slowdown = format!("{SLOWDOWN}={}", self.slowdown);
             let mut command = vec!["env".into(), slowdown];
             command.extend(self.variables.iter().cloned());
+            command.extend(self.wire_variables(node));
             command.extend(self.fault_variables(node));
             command.extend([program.clone(), self.subcommand.into()]);
             self.cluster.set_command(command);

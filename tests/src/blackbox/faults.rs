@@ -15,6 +15,7 @@ use super::deployment::Deployment;
 use super::driver::{Access, Driver, LIMIT, NODES_MAX};
 use super::machine::{sick_disk, wrong_clock};
 use super::protocol::{Key, Request};
+use super::wire::faults as wire;
 use crate::nodes::node_name;
 
 /// The size of a volume's Raft log at which a replica writes a checkpoint, with a margin.
@@ -44,6 +45,7 @@ enum Needs {
     AppWithDisk,
     Database,
     ClusterOnPostgres,
+    Wire,
 }
 
 impl Fault {
@@ -56,12 +58,18 @@ impl Fault {
             Needs::Volumes => deployment.has_volumes(),
             Needs::Database => deployment.has_database(),
             Needs::ClusterOnPostgres => deployment.is_cluster() && deployment.has_database(),
+            Needs::Wire => deployment == Deployment::Replicas,
             Needs::App => deployment.is_app(),
             Needs::AppWithDisk => {
                 deployment.is_app()
                     && !matches!(deployment, Deployment::Postgres | Deployment::Replicas)
             }
         }
+    }
+
+    /// Returns whether the fault needs [proxies](Driver::insert_wire) in front of the database.
+    pub fn needs_wire(&self) -> bool {
+        matches!(self.needs, Needs::Wire)
     }
 
     /// Returns whether the fault needs the node program of an earlier release.
@@ -116,6 +124,12 @@ pub const FAULTS: &[Fault] = faults! {
     "db-crash", Database, "PostgreSQL crashes and restarts", database::crash;
     "db-rollback", Database, "PostgreSQL fails over to a standby that lags", database::lossy_failover;
     "db-intruder", ClusterOnPostgres, "another cluster starts on the same schema", database::second_cluster;
+    "wire-noise", Wire, "statements are cut, delayed and refused, also during a failover", wire::noise;
+    "wire-dead", Wire, "single connections fall silent forever", wire::dead_connections;
+    "wire-loss", Wire, "one node's large packets or commits are dropped", wire::lossy_path;
+    "lock-stores", Wire, "a table of the stores is locked for 30 seconds", wire::locked_stores;
+    "lock-target", Wire, "an export or the inbox is locked", wire::locked_target;
+    "switchover", Wire, "all open connections become read-only forever", wire::switchover;
     "upgrade", Cluster, "one node restarts with the current version (needs --previous)", upgrade;
     "roll-back", Cluster, "one node restarts with the earlier version (needs --previous)", roll_back;
 };
@@ -163,6 +177,9 @@ impl Driver {
         if is_app {
             self.check_effects()?;
         }
+        if self.wire.is_some() {
+            self.require_full_service()?;
+        }
         // A read that follows every reply lets the checker account for every acknowledged write.
         self.access(&self.nodes(), &Self::all_keys(), Access::Read)
     }
@@ -173,6 +190,9 @@ impl Driver {
     ///
     /// Fails if that takes too long or a node exits.
     pub fn recover(&mut self) -> io::Result<()> {
+        if self.wire.is_some() {
+            self.require_full_service()?;
+        }
         self.access(&self.nodes(), &Self::hot_keys(), Access::Write(0))?;
         self.until_solved(Self::problem)?;
         self.access(&self.nodes(), &Self::all_keys(), Access::Read)
@@ -204,7 +224,7 @@ impl Driver {
         Ok(None)
     }
 
-    fn others(&self, nodes: &[usize]) -> Vec<usize> {
+    pub(super) fn others(&self, nodes: &[usize]) -> Vec<usize> {
         let all = self.nodes().into_iter();
         all.filter(|node| !nodes.contains(node)).collect()
     }

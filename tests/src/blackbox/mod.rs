@@ -18,6 +18,7 @@
 //! | `damage` | damage to files |
 //! | `machine` | sick disks and wrong clocks |
 //! | `database` | faults of PostgreSQL |
+//! | `wire/` | faults between the nodes and PostgreSQL |
 //! | `effects` | the checks of an app's effects and idempotency keys |
 //! | `checker` | the linearizability check |
 
@@ -30,6 +31,7 @@ mod effects;
 mod faults;
 mod machine;
 mod protocol;
+mod wire;
 
 pub use checker::{Anomaly, AnomalyKind, Operation, check};
 pub use deployment::Deployment;
@@ -37,6 +39,7 @@ pub use driver::{Access, Driver};
 pub use effects::KeyedAppend;
 pub use faults::{FAULTS, Fault};
 pub use protocol::{
-    ALONE, Call, DELIVERED_FILE, Effects, FED_FILE, HOLD_FILE, Key, LISTS_FILE, ListStep, Outcome,
-    Request, SAVED_FILE, SLOWDOWN, Step, VOLUMES, has_idempotency_key,
+    ALONE, Call, DELIVERED_FILE, Effects, FED_FILE, HOLD_FILE, INBOX_SCHEMA, Key, LIST_EXPORT,
+    LISTS_FILE, ListStep, MIRROR_EXPORT, Outcome, Request, SAVED_FILE, SLOWDOWN, Step,
+    TARGET_CONNECTIONS, TARGET_URL, VOLUMES, has_idempotency_key,
 };

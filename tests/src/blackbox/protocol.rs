@@ -32,6 +32,21 @@ pub const LISTS_FILE: &str = "lists";
 /// The file in the cluster's directory to which the feed of those lists appends each number.
 pub const FED_FILE: &str = "fed";
 
+/// The environment variable with the URL for the exports and the inbox of `app-sql`.
+pub const TARGET_URL: &str = "BLACKBOX_TARGET_URL";
+
+/// The number of connections for its exports.
+pub const TARGET_CONNECTIONS: usize = 3;
+
+/// The table to which it exports the lists.
+pub const LIST_EXPORT: &str = "list_export";
+
+/// The table to which it exports the receivers of messages.
+pub const MIRROR_EXPORT: &str = "mirror_export";
+
+/// The schema of its inbox.
+pub const INBOX_SCHEMA: &str = "lab_inbox";
+
 /// Returns whether an app writes this value with an idempotency key.
 pub fn has_idempotency_key(value: u64) -> bool {
     value.is_multiple_of(2)

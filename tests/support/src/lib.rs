@@ -9,6 +9,8 @@ mod files;
 pub mod http;
 mod isolation;
 pub mod lease_server;
+#[cfg(unix)]
+pub mod pooler;
 mod ports;
 #[cfg(unix)]
 pub mod postgres;

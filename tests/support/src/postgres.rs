@@ -1,9 +1,10 @@
 //! A PostgreSQL server on loopback. It stops and removes its directory when the test process exits.
 
 use std::fs;
+use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 
 use crate::process::{Process, installed, quoted, unprivileged};
@@ -165,9 +166,37 @@ impl Server {
         rows.trim_end().to_owned()
     }
 
+    /// Runs a statement without output in a transaction that keeps its snapshot and its locks.
+    pub fn begin(&self, statement: &str) -> OpenTransaction {
+        let mut command = self.program("psql");
+        command.args(["-XqAt", "-v", "ON_ERROR_STOP=1"]);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut transaction = OpenTransaction(command.spawn().expect("failed to start psql"));
+
+        let input = transaction.0.stdin.as_mut().expect("it is piped");
+        let script = format!("BEGIN ISOLATION LEVEL REPEATABLE READ; {statement}; SELECT 'open';");
+        writeln!(input, "{script}").expect("psql has exited");
+
+        let mut reply = String::new();
+        let output = transaction.0.stdout.as_mut().expect("it is piped");
+        BufReader::new(output).read_line(&mut reply).expect("text");
+        assert_eq!(reply, "open\n", "{statement}");
+        transaction
+    }
+
     /// Returns the directory that holds the socket, the log and `data`.
     pub fn directory(&self) -> &Path {
         self.process.directory()
+    }
+}
+
+/// A transaction that is rolled back when it is dropped.
+pub struct OpenTransaction(Child);
+
+impl Drop for OpenTransaction {
+    fn drop(&mut self) {
+        // Waiting closes the input, so psql exits.
+        let _ = self.0.wait();
     }
 }
 

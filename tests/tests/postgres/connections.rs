@@ -7,12 +7,12 @@ use tokio::time::sleep;
 use treewarden_postgres::Address;
 use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
+use treewarden_test_support::pooler::Pooler;
 use treewarden_test_support::{soon, until};
 
 use super::Session;
 use super::proxy::{Cut, Proxy};
 use super::server::Server;
-use crate::pooler::Pooler;
 
 const INSERT: &str = "INSERT INTO numbers VALUES (1)";
 /// A dead connection is given up within this time.

@@ -2,9 +2,9 @@
 
 use treewarden_persistence::Expected;
 use treewarden_persistence::storage::Postgres;
+use treewarden_test_support::pooler::Pooler;
 
 use super::{append, open, payloads, sql_at};
-use crate::pooler::Pooler;
 use treewarden_test_support::postgres::Server;
 
 #[test]

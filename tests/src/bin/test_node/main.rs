@@ -2,6 +2,7 @@
 //! program takes seconds to build.
 
 mod app;
+mod app_sql;
 mod assembled;
 mod blackbox;
 mod jobs;
@@ -11,13 +12,13 @@ use std::process::ExitCode;
 
 use treewarden_tests::{nodes, voters};
 
-const USAGE: &str =
-    "usage: test_node (app | assembled | jobs | lab | voter) SETTINGS, or test_node mailer";
+const USAGE: &str = "usage: test_node (app | app-sql | assembled | jobs | lab | voter) SETTINGS, or test_node mailer";
 
 fn main() -> ExitCode {
     let argument = |index| std::env::args().nth(index).unwrap_or_default();
     let result = match &*argument(1) {
         "app" => return blackbox::run::<app::Service>(),
+        "app-sql" => return blackbox::run::<app_sql::Service>(),
         "assembled" => return blackbox::run::<assembled::Service>(),
         "jobs" => return blackbox::run::<jobs::Service>(),
         "mailer" => return mailer::run(),

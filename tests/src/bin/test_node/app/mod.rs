@@ -4,7 +4,7 @@
 //! API of 7e3d4b6. It wrote the data in `tests/released/*/data`, so its stored formats must not
 //! change.
 
-mod entities;
+pub(crate) mod entities;
 
 use std::fs::File;
 use std::io::Write;
@@ -46,8 +46,12 @@ pub(crate) struct Service {
     view: View<List, Row>,
 }
 
-impl crate::blackbox::Service for Service {
-    async fn start(settings: &NodeSettings) -> Result<(Self, Tree), Failure> {
+impl Service {
+    /// Starts the app. `extend` can add features that the oldest release lacks.
+    pub(crate) async fn start_with(
+        settings: &NodeSettings,
+        extend: impl FnOnce(&mut App, &Entities<List>, &Entities<Mirror>) -> Result<(), Failure>,
+    ) -> Result<(Self, Tree), Failure> {
         let system = System::new(settings.name.as_str());
         let dir = settings.dir.join(&settings.name);
         let (network, mut node) = Network::new(settings)?;
@@ -90,9 +94,17 @@ impl crate::blackbox::Service for Service {
             lists,
             view,
         };
+        extend(&mut app, &service.lists, &service.mirrors)?;
+
         let tree = Supervisor::one_for_one("service").child(app.child());
         let tree = tree.start(&service.system).await?;
         Ok((service, tree))
+    }
+}
+
+impl crate::blackbox::Service for Service {
+    async fn start(settings: &NodeSettings) -> Result<(Self, Tree), Failure> {
+        Self::start_with(settings, |_, _, _| Ok(())).await
     }
 
     fn node(&self) -> Option<&Node> {

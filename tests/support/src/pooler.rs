@@ -1,22 +1,29 @@
-//! PgBouncer on loopback, in transaction mode with two connections to its server.
+//! PgBouncer on loopback, in transaction mode.
 
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
-use treewarden_test_support::process::{installed, unprivileged};
-use treewarden_test_support::{free_port, postgres::Server, skip, until_blocking};
+use crate::process::{installed, unprivileged};
+use crate::{free_port, postgres::Server, skip, until_blocking};
 
 /// Runs PgBouncer until the script's input ends.
 const POOLER: &str = r#""$1" -q "$2" & read -r _; kill $!"#;
 
-pub(crate) struct Pooler {
-    pub(crate) port: u16,
+/// A running pooler.
+pub struct Pooler {
+    /// The TCP port on 127.0.0.1.
+    pub port: u16,
     script: Child,
 }
 
 impl Pooler {
-    /// Starts a pooler that connects as `role`. Calls [`skip`] if PgBouncer is not installed.
-    pub(crate) fn start(server: &Server, role: &str) -> Option<Self> {
+    /// Starts a pooler with two connections as `role`. Calls [`skip`] if PgBouncer is not installed.
+    pub fn start(server: &Server, role: &str) -> Option<Self> {
+        Self::with_connections(server, role, 2)
+    }
+
+    /// Like [`start`](Self::start), with up to this many connections to the server.
+    pub fn with_connections(server: &Server, role: &str, connections: usize) -> Option<Self> {
         let places = [
             "/usr/sbin/pgbouncer",
             "/usr/bin/pgbouncer",
@@ -26,6 +33,7 @@ impl Pooler {
             skip("pgbouncer");
             return None;
         };
+
         let port = free_port();
         let directory = server.directory().display();
         let settings = format!(
@@ -37,7 +45,7 @@ impl Pooler {
              unix_socket_dir =
              auth_type = any
              pool_mode = transaction
-             default_pool_size = 2
+             default_pool_size = {connections}
              logfile = {directory}/pgbouncer.log\n",
             server.port
         );
@@ -47,6 +55,7 @@ impl Pooler {
             .collect();
         let file = server.directory().join("pgbouncer.ini");
         std::fs::write(&file, settings).expect("a file");
+
         let mut pooler = unprivileged(POOLER)
             .args([pgbouncer, file])
             .stdin(Stdio::piped())
