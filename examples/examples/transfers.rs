@@ -57,6 +57,13 @@ struct Plan {
     parent: PathBuf,
 }
 
+/// The longest wait of a caller in each round, in milliseconds.
+#[derive(Default)]
+struct Waits {
+    kills: Vec<u64>,
+    drains: Vec<u64>,
+}
+
 fn main() -> ExitCode {
     let args: Vec<String> = std::env::args().collect();
     let outcome = match args.get(1).map(String::as_str) {
@@ -93,6 +100,7 @@ fn parse() -> Outcome<Option<Plan>> {
         seed: fresh_seed() % 1_000_000,
         parent: program.parent().map(PathBuf::from).unwrap_or_default(),
     };
+
     let mut args = lexopt::Parser::from_env();
     while let Some(arg) = args.next()? {
         match arg {
@@ -107,22 +115,22 @@ fn parse() -> Outcome<Option<Plan>> {
             other => return Err(other.unexpected().into()),
         }
     }
-    for (flag, value, least, most) in [
-        ("accounts", plan.accounts, 2, 100_000_000),
-        ("rate", plan.rate.into(), 5, 100_000),
-        ("rounds", plan.rounds as u64, 0, 1000),
-        ("storms", plan.storms, 0, 1000),
-    ] {
-        if !(least..=most).contains(&value) {
-            return Err(
-                format!("--{flag} is {value}; it must be between {least} and {most}").into(),
-            );
-        }
-    }
+
+    check_range("accounts", plan.accounts, 2, 100_000_000)?;
+    check_range("rate", plan.rate.into(), 5, 100_000)?;
+    check_range("rounds", plan.rounds as u64, 0, 1000)?;
+    check_range("storms", plan.storms, 0, 1000)?;
     if !plan.parent.is_dir() {
         return Err(format!("--dir: {} is not a directory", plan.parent.display()).into());
     }
     Ok(Some(plan))
+}
+
+fn check_range(flag: &str, value: u64, least: u64, most: u64) -> Outcome {
+    if !(least..=most).contains(&value) {
+        return Err(format!("--{flag} is {value}; it must be between {least} and {most}").into());
+    }
+    Ok(())
 }
 
 fn program(args: &[String]) -> Outcome<Command> {
@@ -139,31 +147,57 @@ fn run(plan: &Plan) -> Outcome {
         account::INITIAL_BALANCE,
         plan.seed
     );
+
     let mut nodes = Nodes::new(program, &plan.parent, plan.accounts)?;
     for name in nodes::NAMES {
         nodes.start(name)?;
     }
     nodes.wait_for_all()?;
     println!("all accounts are active; the total is {}", nodes.total()?.0);
+
+    // Reading the longest wait resets it, so the warm-up does not count toward the first round.
     nodes.start_transfers(plan.rate)?;
     std::thread::sleep(CALM);
     nodes.slowest()?;
-    let mut waits = [Vec::new(), Vec::new()];
+
+    let waits = run_rounds(plan, &mut nodes, &mut random)?;
+    for _ in 0..plan.storms {
+        run_storm(plan, &mut nodes, &mut random)?;
+    }
+
+    // The total is exact only while no money is in transit.
+    nodes.stop_transfers()?;
+    check_books(plan, &mut nodes)?;
+    if plan.has_budget {
+        check_budget(&waits)
+    } else {
+        Ok(())
+    }
+}
+
+/// Kills and drains random nodes in turn, and restarts each before the next round.
+fn run_rounds(plan: &Plan, nodes: &mut Nodes, random: &mut Random) -> Outcome<Waits> {
+    let mut waits = Waits::default();
     for round in 0..plan.rounds {
         // Let the restarted node catch up, and measure a baseline.
         std::thread::sleep(2 * CALM);
         println!("baseline   callers waited {} ms at most", nodes.slowest()?);
+
         let name = nodes::NAMES[random.below(nodes::NAMES.len())];
-        let what = if round % 2 == 0 { "killed" } else { "drained" };
-        match round % 2 {
-            0 => nodes.kill(name)?,
-            _ => nodes.drain(name)?,
-        }
+        let (what, recorded) = if round % 2 == 0 {
+            nodes.kill(name)?;
+            ("killed", &mut waits.kills)
+        } else {
+            nodes.drain(name)?;
+            ("drained", &mut waits.drains)
+        };
+
         // This is long enough for the failover, and for a request to every account.
         std::thread::sleep(3 * CALM);
         let slowest = nodes.slowest()?;
         println!("{name} {what:<8} callers waited {slowest} ms at most");
-        waits[round % 2].push(slowest);
+        recorded.push(slowest);
+
         nodes.start(name)?;
         nodes.wait_for_all()?;
         nodes.start_transfers(plan.rate)?;
@@ -173,41 +207,46 @@ fn run(plan: &Plan) -> Outcome {
             nodes.slowest()?
         );
     }
-    for _ in 0..plan.storms {
-        let mut names = nodes::NAMES;
-        random.shuffle(&mut names);
-        let [paused, cut, lost, ..] = names;
-        println!("pausing {paused}, partitioning {cut}, and deleting the replicas of {lost}");
-        nodes.storm([paused, cut, lost], 3 * CALM)?;
-        nodes.wait_for_all()?;
-        nodes.wait_for_replicas()?;
-        println!("killing all nodes");
-        nodes.black_out()?;
-        nodes.wait_for_all()?;
-        nodes.start_transfers(plan.rate)?;
-        std::thread::sleep(2 * CALM);
-    }
-    nodes.stop_transfers()?;
+    Ok(waits)
+}
+
+/// Injects three faults at once, and kills all nodes when the cluster has recovered.
+fn run_storm(plan: &Plan, nodes: &mut Nodes, random: &mut Random) -> Outcome {
+    let mut names = nodes::NAMES;
+    random.shuffle(&mut names);
+    let [paused, cut, lost, ..] = names;
+    println!("pausing {paused}, partitioning {cut}, and deleting the replicas of {lost}");
+    nodes.storm([paused, cut, lost], 3 * CALM)?;
+    nodes.wait_for_all()?;
+    nodes.wait_for_replicas()?;
+
+    println!("killing all nodes");
+    nodes.black_out()?;
+    nodes.wait_for_all()?;
+    nodes.start_transfers(plan.rate)?;
+    std::thread::sleep(2 * CALM);
+    Ok(())
+}
+
+/// Checks that no confirmed transfer is missing, and that no money was created or lost.
+fn check_books(plan: &Plan, nodes: &mut Nodes) -> Outcome {
     let (total, transfers) = nodes.total()?;
     println!(
         "all {} confirmed transfers are in the journals",
         nodes.check_receipts()?
     );
+
     let expected = plan.accounts * account::INITIAL_BALANCE;
     println!("{transfers} transfers; the total is {total}");
     if total != expected {
         return Err(format!("the total should be {expected}").into());
     }
-    if plan.has_budget {
-        check_budget(&waits)
-    } else {
-        Ok(())
-    }
+    Ok(())
 }
 
 /// Applies the budget. Only most drains must pass, because a stalled disk delays callers just as
 /// much.
-fn check_budget([kills, drains]: &[Vec<u64>; 2]) -> Outcome {
+fn check_budget(Waits { kills, drains }: &Waits) -> Outcome {
     if kills.iter().any(|wait| *wait > AFTER_KILL_MAX) {
         return Err(format!(
             "after kills callers waited {kills:?} ms; the budget is {AFTER_KILL_MAX}"

@@ -2,6 +2,7 @@
 //! them, and `.config/nextest.toml` limits how many run at once.
 #![cfg(target_os = "linux")]
 
+#[path = "../app/e2e/mod.rs"]
 mod app;
 mod cluster_wordcount;
 mod consensus;
@@ -15,7 +16,6 @@ mod operate;
 mod operations;
 mod orders;
 mod otp;
-mod pooler;
 mod postgres;
 mod processes;
 mod released_data;

@@ -2,6 +2,7 @@
 #![allow(missing_docs)]
 
 mod actor;
+#[path = "../../tests/app/full/mod.rs"]
 mod app;
 mod exclusive;
 mod http;

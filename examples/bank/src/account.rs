@@ -82,23 +82,36 @@ impl EventSourced for Account {
                     cx.reply(reply, Ok(amount));
                 }
             },
-            Msg::Pay(transfer, reply) => match state.decide(&transfer) {
-                Err(refusal) => cx.reply(reply, Err(refusal)),
-                Ok(Decision::DoneBefore(balance)) => cx.reply(reply, Ok(balance)),
-                Ok(Decision::Pay) => {
-                    // The event and the message commit atomically, so the money arrives despite any
-                    // crash.
-                    cx.deliver(&self.transfers, transfer.clone())?;
-                    cx.persist(Event::Sent(transfer));
-                    cx.reply_with(reply, |state| Ok(state.balance.unwrap_or_default()));
-                }
-            },
+            Msg::Pay(transfer, reply) => self.pay(transfer, reply, state, cx)?,
             Msg::Receive(transfer, reply) => {
                 // The outbox delivers at least once, so the receiver deduplicates.
                 if !state.received.contains(&key(&transfer)) {
                     cx.persist(Event::Received(transfer));
                 }
                 cx.reply(reply, ());
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Account {
+    /// Sends a transfer, unless the account rejects it or has already sent it.
+    fn pay(
+        &self,
+        transfer: Transfer,
+        reply: Reply<Result<Money, Refusal>>,
+        state: &State,
+        cx: &mut Effects<'_, Self>,
+    ) -> Result<(), Failure> {
+        match state.decide(&transfer) {
+            Err(refusal) => cx.reply(reply, Err(refusal)),
+            Ok(Decision::DoneBefore(balance)) => cx.reply(reply, Ok(balance)),
+            Ok(Decision::Pay) => {
+                // The event and the message commit atomically, so a crash loses no money.
+                cx.deliver(&self.transfers, transfer.clone())?;
+                cx.persist(Event::Sent(transfer));
+                cx.reply_with(reply, |state| Ok(state.balance.unwrap_or_default()));
             }
         }
         Ok(())

@@ -62,8 +62,21 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Arg
             _ => return Err(argument.unexpected().to_string()),
         }
     }
+
+    // Options can follow the command, so the words are interpreted last.
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let order = match words[..] {
+    let order = order(&words, id, times, audience)?;
+    Ok(Arguments { data, order })
+}
+
+/// Combines the positional arguments with the options that their command uses.
+fn order(
+    words: &[&str],
+    id: Option<String>,
+    times: Option<u32>,
+    audience: Audience,
+) -> Result<Order, String> {
+    let order = match *words {
         [] | ["help"] => Order::Help,
         ["list"] => Order::List,
         ["run"] => Order::Run(audience),
@@ -83,7 +96,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Arg
         ["pay", ..] => return Err("expected `pay FROM TO AMOUNT`".into()),
         [word, ..] => return Err(format!("{word:?} is not a command")),
     };
-    Ok(Arguments { data, order })
+    Ok(order)
 }
 
 fn text(error: lexopt::Error) -> String {

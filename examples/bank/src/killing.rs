@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -74,17 +74,12 @@ fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .spawn()?;
+
+    // A thread reads the output, so that a full pipe never blocks the transfers.
     let output = moving.stdout.take().ok_or(Failure::msg("no output"))?;
     let (answer, answers) = mpsc::channel();
-    let reader = thread::spawn(move || {
-        let mut output = BufReader::new(output);
-        let mut line = String::new();
-        // The last line may be cut off.
-        while output.read_line(&mut line).is_ok() && line.ends_with('\n') {
-            let _ = answer.send(line.trim_end().to_owned());
-            line.clear();
-        }
-    });
+    let reader = thread::spawn(move || forward_lines(output, &answer));
+
     // If the process exits on its own, it prints no acknowledgment, and its status gives the
     // reason.
     let first = if while_it_starts {
@@ -94,12 +89,26 @@ fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<
     };
     thread::sleep(Duration::from_millis(random() % 300));
     moving.kill()?; // SIGKILL, so the process cannot clean up
+
+    // A process that a signal has killed has no exit code.
     let status = moving.wait()?;
     if status.code().is_some() {
         return Err(Failure::msg(format!("it ended by itself: {status}")));
     }
+
     let _ = reader.join();
     Ok(first.into_iter().chain(answers).collect())
+}
+
+/// Sends each complete line of the output, until the process exits.
+fn forward_lines(output: ChildStdout, lines: &mpsc::Sender<String>) {
+    let mut output = BufReader::new(output);
+    let mut line = String::new();
+    // The last line may be cut off.
+    while output.read_line(&mut line).is_ok() && line.ends_with('\n') {
+        let _ = lines.send(line.trim_end().to_owned());
+        line.clear();
+    }
 }
 
 /// Returns all recorded transfers, read directly from the events.

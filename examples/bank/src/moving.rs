@@ -28,6 +28,7 @@ pub(crate) enum Audience {
 pub(crate) async fn run(directory: &Path, audience: Audience) -> Result<(), Failure> {
     let bank = Arc::new(Bank::open(directory).await?);
     let accounts: Arc<[String]> = bank.with_accounts().await?.balances.into_keys().collect();
+
     let answered = Arc::new(AtomicU64::new(0));
     let mut payers = tokio::task::JoinSet::new();
     for _ in 0..PAYERS {
@@ -42,21 +43,27 @@ pub(crate) async fn run(directory: &Path, audience: Audience) -> Result<(), Fail
             }
         }));
     }
+
     if audience == Audience::Person {
-        let bank = crate::command();
-        let data = directory.display();
-        println!(
-            "Money moves between {} accounts. Kill this process whenever you like, from another terminal:\n\n    \
-             kill -9 {}\n\nThen see what is there:\n\n    {bank} --data '{data}' list\n",
-            accounts.len(),
-            std::process::id(),
-        );
+        print_instructions(directory, accounts.len());
         payers.spawn(count(answered));
     }
+
+    // The tasks run until they fail, so the first result is the reason to exit.
     match payers.join_next().await {
         Some(ended) => ended?,
         None => Ok(()),
     }
+}
+
+fn print_instructions(directory: &Path, accounts: usize) {
+    let bank = crate::command();
+    let data = directory.display();
+    println!(
+        "Money moves between {accounts} accounts. Kill this process whenever you like, from another terminal:\n\n    \
+         kill -9 {}\n\nThen see what is there:\n\n    {bank} --data '{data}' list\n",
+        std::process::id(),
+    );
 }
 
 /// Pays random amounts, one at a time.

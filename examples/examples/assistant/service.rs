@@ -28,23 +28,24 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     let users = app.entities::<User>()?;
     let office = app.entities::<Office>()?.of("main");
     app.entities::<Name>()?;
+
+    // Only active users have a row, so the index of logins finds no others.
     let active = app.view(&users, "active-users", |row, _, user: &User| {
         *row = (user.status == Status::Active).then(|| user.clone());
     })?;
+
     app.activity("model", complete)?;
     app.activity_with("tool", ActivityOptions::new().retry_forever(), use_tool)?;
     app.outbox::<Webhook>("webhooks", async |delivery| {
         tracing::info!(text = delivery.message.0, "calling a webhook");
         Ok(())
     })?;
+
     for name in ["billing", "backfill", "erasure"] {
         app.bulk_shared(name, 200)?;
     }
-    app.schedule("month", &Schedule::cron("0 0 1 * *", "UTC")?, office.bill())?;
-    app.provide(app.admin());
-    app.activity("purge", purge)?;
-    let nightly = Schedule::cron("0 3 * * *", "UTC")?;
-    app.schedule("purge", &nightly, office.purge())?;
+    schedule_office_work(app, &office)?;
+
     Ok(Service {
         chats: app.entities()?,
         tenants: app.entities()?,
@@ -54,6 +55,17 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
         users,
         office,
     })
+}
+
+/// Schedules the monthly billing and the nightly purge.
+fn schedule_office_work(app: &mut App, office: &OfficeClient) -> Result<(), Failure> {
+    app.schedule("month", &Schedule::cron("0 0 1 * *", "UTC")?, office.bill())?;
+
+    app.provide(app.admin());
+    app.activity("purge", purge)?;
+    let nightly = Schedule::cron("0 3 * * *", "UTC")?;
+    app.schedule("purge", &nightly, office.purge())?;
+    Ok(())
 }
 
 /// The work that concerns all tenants.

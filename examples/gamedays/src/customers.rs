@@ -71,20 +71,17 @@ pub(crate) fn child(
         room: Arc::new(Semaphore::new(CUSTOMERS_MAX)),
         number: Arc::default(),
     };
-    let seen = shop.clone();
-    tree.system().metrics().add(move || {
-        let missing = seen.missing() as f64;
-        let help = "Orders that were confirmed and are not stored.";
-        Some(vec![
-            MetricFamily::gauge("orders_missing", help).sample([], missing),
-        ])
-    });
+    report_missing_orders(tree, shop.clone());
+
+    // The fault lasts until its `Peak` is dropped.
     let at_once = Arc::new(AtomicU64::new(1));
     let peak = at_once.clone();
     chaos.add("peak", "sends ten times as many customers", move || {
         peak.store(10, Ordering::Relaxed);
         Peak(peak.clone())
     });
+
+    // Each customer is a task, so that a slow shop does not reduce the load.
     Ok(Child::future("customers", move || {
         let shop = shop.clone();
         let at_once = at_once.clone();
@@ -97,6 +94,17 @@ pub(crate) fn child(
             }
         }
     }))
+}
+
+/// Registers the metric that shows whether a fault has lost a confirmed order.
+fn report_missing_orders(tree: &Tree, shop: Shop) {
+    tree.system().metrics().add(move || {
+        let missing = shop.missing() as f64;
+        let help = "Orders that were confirmed and are not stored.";
+        Some(vec![
+            MetricFamily::gauge("orders_missing", help).sample([], missing),
+        ])
+    });
 }
 
 impl Shop {

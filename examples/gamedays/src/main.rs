@@ -58,18 +58,8 @@ async fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let Arguments {
-        node,
-        neighbour,
-        pages,
-        dir,
-    } = arguments;
-    let ran = match (node, neighbour) {
-        (Some(name), _) => node::run(&name, pages[0], &dir).await,
-        (None, Some(name)) => neighbours::run(&name, &dir).await,
-        (None, None) => all(&pages, dir).await,
-    };
-    match ran {
+
+    match run(arguments).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
             eprintln!("gamedays: {failure:#}");
@@ -78,14 +68,30 @@ async fn main() -> ExitCode {
     }
 }
 
+/// Runs this process in its role. The nodes and their neighbors are copies of this program.
+async fn run(arguments: Arguments) -> Result<(), Failure> {
+    let Arguments {
+        node,
+        neighbour,
+        pages,
+        dir,
+    } = arguments;
+    match (node, neighbour) {
+        (Some(name), _) => node::run(&name, pages[0], &dir).await,
+        (None, Some(name)) => neighbours::run(&name, &dir).await,
+        (None, None) => supervise_nodes(&pages, dir).await,
+    }
+}
+
 fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
-    let own = format!("treewarden-gamedays-{}", std::process::id());
+    let dir_name = format!("treewarden-gamedays-{}", std::process::id());
     let mut arguments = Arguments {
         node: None,
         neighbour: None,
         pages: vec![9465, 9475, 9485],
-        dir: std::env::temp_dir().join(own),
+        dir: std::env::temp_dir().join(dir_name),
     };
+
     let mut parser = lexopt::Parser::from_env();
     while let Some(argument) = parser.next()? {
         match argument {
@@ -104,6 +110,8 @@ fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
             other => return Err(other.unexpected()),
         }
     }
+
+    // A single port is valid only for a node, which gets it from the supervising process.
     if arguments.node.is_none() && arguments.pages.len() != 3 {
         return Err("--pages needs three ports, one for each node".into());
     }
@@ -111,45 +119,56 @@ fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
 }
 
 /// Runs three nodes, and restarts each one that exits.
-async fn all(pages: &[u16], dir: PathBuf) -> Result<(), Failure> {
+async fn supervise_nodes(pages: &[u16], dir: PathBuf) -> Result<(), Failure> {
     std::fs::create_dir_all(&dir)?;
     std::fs::write(node::seeds(&dir), "")?;
     certificates::make(&dir)?;
+
     let log = dir.join("log");
     let logs = Logs::builder("gamedays").to(File::create(&log)?).start()?;
     tracing_subscriber::registry().with(logs.layer()).init();
+
+    // The experiments kill nodes on purpose, so the supervisor tolerates many restarts.
     let program = std::env::current_exe()?;
-    let nodes = ["a", "b", "c"].into_iter().zip(pages).map(|(name, page)| {
-        let program = program.clone();
-        let dir = dir.clone();
-        let page = page.to_string();
-        let process = Process::new(move || {
-            let mut command = Command::new(&program);
-            command
-                .args(["--node", name, "--pages", &page, "--dir"])
-                .arg(&dir);
-            command
-        });
-        Child::process(name, process.ready_when(|line| line.contains("is open")))
-            .backoff(Backoff::exponential(
-                Duration::from_millis(100),
-                Duration::from_secs(1),
-            ))
-            .shutdown(Shutdown::Timeout(Duration::from_secs(10)))
-    });
+    let nodes = ["a", "b", "c"]
+        .into_iter()
+        .zip(pages)
+        .map(|(name, page)| node_process(name, *page, program.clone(), dir.clone()));
     let tree = Supervisor::one_for_one("gamedays")
         .intensity(100, Duration::from_secs(60))
         .children(nodes)
         .start(&System::new("gamedays"))
         .await?;
+
     for (name, page) in ["a", "b", "c"].iter().zip(pages) {
         println!("{name}: http://127.0.0.1:{page}/");
     }
     println!("log: {}", log.display());
     println!("certificates: {}", certificates::folder(&dir).display());
     println!("the shop is open");
+
+    // The directory is removed even if the tree has failed.
     let ended = tree.run_until(treewarden::supervisor::terminated()).await;
     std::fs::remove_dir_all(&dir)?;
     ended?;
     Ok(())
+}
+
+/// Returns the child that runs one node, with its dashboard on the port `page`.
+fn node_process(name: &'static str, page: u16, program: PathBuf, dir: PathBuf) -> Child {
+    let page = page.to_string();
+    let process = Process::new(move || {
+        let mut command = Command::new(&program);
+        command
+            .args(["--node", name, "--pages", &page, "--dir"])
+            .arg(&dir);
+        command
+    });
+
+    Child::process(name, process.ready_when(|line| line.contains("is open")))
+        .backoff(Backoff::exponential(
+            Duration::from_millis(100),
+            Duration::from_secs(1),
+        ))
+        .shutdown(Shutdown::Timeout(Duration::from_secs(10)))
 }

@@ -78,6 +78,33 @@ pub(super) fn child() -> Child {
         .drain(true)
 }
 
+impl Stock {
+    /// Takes the goods out of the stock, and returns their price in cents.
+    fn reserve(&mut self, lines: &[Line]) -> Result<u64, Refused> {
+        // The loop changes a copy, so that a missing product leaves the stock unchanged.
+        let mut products = self.products.clone();
+        let mut cents = 0;
+        for &(id, amount) in lines {
+            let product = products.iter_mut().find(|product| product.id == id);
+            let product = product.filter(|product| product.stock >= amount);
+            let product = product.ok_or(Refused::OutOfStock(id))?;
+            product.stock -= amount;
+            cents += product.price_cents * u64::from(amount);
+        }
+
+        self.products = products;
+        Ok(cents)
+    }
+
+    /// Makes room for an order. Open orders stay, because they still have to be settled.
+    fn remove_oldest_paid_order(&mut self) {
+        let oldest = self.orders.values().find(|order| order.is_paid());
+        if let Some(number) = oldest.map(|order| order.number) {
+            self.orders.remove(&number);
+        }
+    }
+}
+
 impl Order {
     pub(super) fn is_paid(&self) -> bool {
         self.state == State::Paid
@@ -98,16 +125,8 @@ impl Catalogue {
         if stock.open >= OPEN_MAX {
             return Err(Refused::BUSY);
         }
-        let mut products = stock.products.clone();
-        let mut cents = 0;
-        for &(id, amount) in &lines {
-            let product = products.iter_mut().find(|product| product.id == id);
-            let product = product.filter(|product| product.stock >= amount);
-            let product = product.ok_or(Refused::OutOfStock(id))?;
-            product.stock -= amount;
-            cents += product.price_cents * u64::from(amount);
-        }
-        stock.products = products;
+
+        let cents = stock.reserve(&lines)?;
         stock.open += 1;
         let order = Order {
             number,
@@ -116,10 +135,9 @@ impl Catalogue {
             lines,
         };
         stock.orders.insert(number, order.clone());
+
         if stock.orders.len() > ORDERS_MAX {
-            let paid = stock.orders.values().find(|order| order.is_paid());
-            paid.map(|order| order.number)
-                .map(|oldest| stock.orders.remove(&oldest));
+            stock.remove_oldest_paid_order();
         }
         Ok(order)
     }

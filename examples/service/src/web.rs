@@ -18,6 +18,7 @@ use axum::Router;
 use axum::extract::Request;
 use axum::http::{HeaderValue, StatusCode, header::CONNECTION};
 use axum::middleware::{Next, from_fn};
+use axum::response::Response;
 use axum::routing::get;
 use tokio::{net::TcpListener, sync::watch, time::timeout};
 use treewarden::supervisor::TaskContext;
@@ -46,28 +47,33 @@ pub async fn serve(
 ) -> io::Result<()> {
     let listener = TcpListener::bind(address).await?;
     println!("serving on http://{}", listener.local_addr()?);
+
     let (request_came, requests) = watch::channel(());
-    let asked = cx.clone();
-    let answered = cx.clone();
+    let for_probes = cx.clone();
+    let for_requests = cx.clone();
     let router = router
         .layer(from_fn(move |request: Request, next: Next| {
             request_came.send_replace(());
-            let cx = answered.clone();
-            async move {
-                let mut response = next.run(request).await;
-                if cx.is_cancelled() {
-                    let close = HeaderValue::from_static("close");
-                    response.headers_mut().insert(CONNECTION, close);
-                }
-                response
-            }
+            respond(for_requests.clone(), request, next)
         }))
-        // A readiness probe does not delay the shutdown.
-        .route("/ready", get(async move || ready(&asked)));
+        // This route is added after the layer, so a readiness probe does not delay the shutdown.
+        .route("/ready", get(async move || ready(&for_probes)));
+
+    // The listener already queues connections, so the next child can start.
     cx.ready();
     axum::serve(listener, router)
         .with_graceful_shutdown(gone(cx, requests, farewell))
         .await
+}
+
+/// Handles a request. During the drain, the response tells the client to close its connection.
+async fn respond(cx: TaskContext, request: Request, next: Next) -> Response {
+    let mut response = next.run(request).await;
+    if cx.is_cancelled() {
+        let close = HeaderValue::from_static("close");
+        response.headers_mut().insert(CONNECTION, close);
+    }
+    response
 }
 
 fn ready(cx: &TaskContext) -> StatusCode {

@@ -195,28 +195,39 @@ async fn serve_customers(
     let mut waiting = JoinSet::new();
     while !ends.load(Ordering::Relaxed) {
         arrivals.tick().await;
+
+        // Finished tasks count toward the length of the set until they are joined.
         while waiting.try_join_next().is_some() {}
         if waiting.len() == WAITING_MAX {
             continue; // This customer is turned away.
         }
+
+        // The offset is between 1 and `accounts - 1`, so an account never pays itself.
         let from = random.up_to(accounts - 1);
         let to = (from + 1 + random.up_to(accounts - 2)) % accounts;
         let amount = 1 + random.up_to(99);
+
         let handle = handle.clone();
         let slowest = slowest.clone();
         let began = Instant::now();
         waiting.spawn(async move {
-            // After an error, the outcome of the payment is unknown. The customer only waits until
-            // the account replies again.
-            match handle.of(from).pay(to, amount).await {
-                Ok(Some(number)) => println!("receipt {from} {number}"),
-                Ok(None) => {}
-                Err(_) => _ = read(&handle, from).await,
-            }
+            pay(&handle, from, to, amount).await;
             slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
         });
     }
+
     waiting.join_all().await;
+}
+
+/// Makes one payment, and prints its receipt if the account confirms it.
+async fn pay(handle: &Entities<Account>, from: u64, to: u64, amount: u64) {
+    // After an error, the outcome of the payment is unknown. The customer only waits until
+    // the account replies again.
+    match handle.of(from).pay(to, amount).await {
+        Ok(Some(number)) => println!("receipt {from} {number}"),
+        Ok(None) => {}
+        Err(_) => _ = read(handle, from).await,
+    }
 }
 
 async fn read(handle: &Entities<Account>, account: u64) -> Account {

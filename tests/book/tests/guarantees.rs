@@ -147,12 +147,21 @@ fn only_end_to_end_tests_can_be_skipped() {
         let mut source = String::new();
         read_all(&root.join(member).join("src"), &mut source);
         read_all(&root.join(member).join("tests"), &mut source);
+        if member == "tests/app" {
+            source += &fs::read_to_string(root.join("tests/app/quick.rs")).unwrap();
+            read_all(&root.join("tests/app/fixtures"), &mut source);
+            read_all(&root.join("tests/app/full"), &mut source);
+        }
+
         for statement in source.split("treewarden_test_support::").skip(1) {
             let path = statement.split([';', '(']).next().unwrap();
             let mut names = path.split(|c: char| !c.is_alphanumeric() && c != '_');
             let needs =
                 names.find(|name| ["skip", "program", "postgres", "browser"].contains(name));
-            assert_eq!(needs, None, "move this test of {member} to tests/tests");
+            assert_eq!(
+                needs, None,
+                "move this test of {member} to the end-to-end tests"
+            );
         }
     }
 }

@@ -95,6 +95,7 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
         root().join("CONTRIBUTING.md"),
         root().join("CHANGELOG.md"),
         root().join("benches/README.md"),
+        root().join("tests/app/README.md"),
         root().join("tests/released/README.md"),
         root().join("tests/released/FORMATS.md"),
     ];

@@ -9,11 +9,11 @@ use treewarden_test_support::{built, free_port, temp_dir, until_blocking};
 
 #[test]
 fn examples_of_app_stay_short() {
-    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/examples");
+    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
     let read = |file: &str| std::fs::read_to_string(examples.join(file)).unwrap();
-    assert!(read("10_counter.rs").lines().count() <= 40);
-    assert!(read("../src/transfers/account.rs").lines().count() <= 60);
-    let orders = read("orders/main.rs");
+    assert!(read("counter/src/main.rs").lines().count() <= 40);
+    assert!(read("src/transfers/account.rs").lines().count() <= 60);
+    let orders = read("examples/orders/main.rs");
     let setup = orders.lines().skip_while(|line| !line.starts_with("use "));
     assert!(setup.filter(|line| !line.is_empty()).count() <= 30);
 }
@@ -23,9 +23,9 @@ fn programs_of_the_readme_match_their_examples() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let readme = fs::read_to_string(root.join("README.md")).unwrap();
     for file in [
-        "examples/01_hello.rs",
+        "hello/src/main.rs",
         "chat/src/main.rs",
-        "examples/10_counter.rs",
+        "counter/src/main.rs",
     ] {
         let example = fs::read_to_string(root.join("examples").join(file)).unwrap();
         let code = &example[example.find("\nuse ").unwrap()..];

@@ -6,7 +6,7 @@ mod database;
 mod disks;
 #[cfg(target_os = "linux")]
 mod fatal;
-#[path = "../../../treewarden/tests/app/fixtures/mod.rs"]
+#[path = "../fixtures/mod.rs"]
 mod fixtures;
 mod read_models;
 mod replicas;

@@ -7,12 +7,12 @@ use tokio_postgres::Client;
 use treewarden::app::{App, AppConfig, Entities, PostgresTarget, SqlInbox, SqlSender, Stored};
 use treewarden::runtime::Failure;
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden_test_support::pooler::Pooler;
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{until, until_async};
 
 use super::{health, metric, until_reported, until_sql};
 use crate::app::fixtures::accounts::retry;
-use crate::pooler::Pooler;
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "list", version = 1)]

@@ -1,6 +1,6 @@
 //! The main promises of `App`, with its defaults, in one process and on three nodes.
 //!
-//! The full suite is in `treewarden/tests/app`. This one has few entity types and short
+//! The full suite is in `tests/app/full`. This one has few entity types and short
 //! simulations, because it is part of a contributor's first `cargo test`.
 
 use std::time::Duration;

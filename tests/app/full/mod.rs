@@ -8,6 +8,7 @@ mod costs;
 mod deletion;
 mod deployments;
 mod disks;
+#[path = "../fixtures/mod.rs"]
 mod fixtures;
 mod formats;
 mod growth;

@@ -8,11 +8,11 @@ use std::fs;
 
 use treewarden::cluster::node::Key;
 use treewarden::persistence::storage::Postgres;
+use treewarden_test_support::pooler::Pooler;
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{free_port, soak, temp_dir, until_blocking};
 
 use self::fleet::{KEYS, Load, Process, serve_if_replica};
-use crate::pooler::Pooler;
 
 fn server() -> Option<(Server, String)> {
     serve_if_replica();
