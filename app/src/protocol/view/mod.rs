@@ -9,9 +9,25 @@ use serde::{Deserialize, Serialize};
 pub use self::key::*;
 pub(crate) use self::{entry::*, row::*};
 
-pub(crate) const ROW: (&str, u32) = ("view-row", 1);
-pub(crate) const ENTRY: (&str, u32) = ("view-entry", 1);
-pub(crate) const CHECKPOINT: (&str, u32) = ("view-checkpoint", 1);
+/// The name and the version with which a view stores a state.
+#[derive(Clone, Copy)]
+pub(crate) struct ViewFormat {
+    pub(crate) name: &'static str,
+    pub(crate) version: u32,
+}
+
+pub(crate) const ROW: ViewFormat = ViewFormat {
+    name: "view-row",
+    version: 1,
+};
+pub(crate) const ENTRY: ViewFormat = ViewFormat {
+    name: "view-entry",
+    version: 1,
+};
+pub(crate) const CHECKPOINT: ViewFormat = ViewFormat {
+    name: "view-checkpoint",
+    version: 1,
+};
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Checkpoint {

@@ -50,6 +50,7 @@ fn add_index(
     let name = &definition.name;
     let mut indexes = indexes.locked();
     check_name("index", name)?;
+
     let refused = |cause: &str| {
         let text = format!("failed to add the index {name} to {}: {cause}", view.name());
         Err(AppError::Invalid(text))
@@ -61,6 +62,7 @@ fn add_index(
     } else if indexes.len() >= INDEXES_MAX {
         return refused(&format!("a view can have {INDEXES_MAX} indexes"));
     }
+
     indexes.push(definition.clone());
     let untyped = Arc::new(Untyped {
         view: view.clone(),

@@ -18,7 +18,7 @@ use treewarden_runtime::Failure;
 
 use crate::base::{Range, Ranges};
 use crate::protocol::{
-    ASIDE, Definition, ENTITY_BYTES_MAX, ENTRY, ROW, RowData, RowId, Span, entries,
+    ASIDE, Definition, ENTITY_BYTES_MAX, ENTRY, ROW, RowData, RowId, Span, ViewFormat, entries,
 };
 
 const CONCURRENT_READS: usize = 16;
@@ -128,7 +128,7 @@ impl Journals {
             return Ok(transaction.delete(&journal, Expected::Any));
         };
         cbor::encode(&(generation, row), &mut payload).map_err(Failure::boxed)?;
-        let state = NewEvent::new(ROW.0, ROW.1, &payload);
+        let state = NewEvent::new(ROW.name, ROW.version, &payload);
         transaction = transaction.put(&journal, Expected::Any, state);
         self.add_entries(transaction, row, &change.added)
     }
@@ -143,7 +143,7 @@ impl Journals {
         if row.key().len() > ENTITY_BYTES_MAX {
             cbor::encode(&row.key(), &mut payload).map_err(Failure::boxed)?;
         }
-        let state = NewEvent::new(ENTRY.0, ENTRY.1, &payload);
+        let state = NewEvent::new(ENTRY.name, ENTRY.version, &payload);
         let journals = entries.iter().map(|entry| self.entry(entry));
         Ok(journals.fold(transaction, |all, journal| {
             all.put(&journal, Expected::Any, state)
@@ -199,12 +199,15 @@ impl Journals {
                             Some(row) => self.add_entries(transaction, &row, &added)?,
                             None => transaction.delete(&self.row(id), Expected::Any),
                         };
+
+                        // A view can be larger than one transaction.
                         if writes >= shortcuts::sized(PAGE) {
                             transaction.commit().await?;
                             (transaction, writes) = (self.store.transaction(), 0);
                         }
                     }
                 }
+
                 ids = self
                     .ids_in(range, Some(last), shortcuts::sized(PAGE))
                     .await?;
@@ -298,7 +301,7 @@ fn unbuildable(cause: Failure) -> Failure {
 /// Reads the state of a journal. Returns `None` if it has none, or an empty one.
 pub(super) async fn read<T: DeserializeOwned>(
     journal: &Journal,
-    format: (&str, u32),
+    format: ViewFormat,
 ) -> Result<Option<T>, Failure> {
     decode(journal.name(), journal.snapshot(u64::MAX).await?, format)
 }
@@ -306,12 +309,12 @@ pub(super) async fn read<T: DeserializeOwned>(
 fn decode<T: DeserializeOwned>(
     journal: &str,
     state: Option<Snapshot>,
-    format: (&str, u32),
+    format: ViewFormat,
 ) -> Result<Option<T>, Failure> {
     let Some(state) = state.filter(|state| !state.payload.is_empty()) else {
         return Ok(None);
     };
-    let decoded = if (&*state.name, state.version) == format {
+    let decoded = if &*state.name == format.name && state.version == format.version {
         cbor::decode(&state.payload)
     } else {
         Err(format!("{:?} version {} is unknown", state.name, state.version).into())

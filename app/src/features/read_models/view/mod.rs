@@ -64,6 +64,7 @@ impl ReadModels {
             update: update.clone(),
         };
         let (read_model, parts) = self.add(wiring, Followee::of::<E>(), &options, target)?;
+
         // The owner responds with the reason before the caller's own timeout.
         let services = &mut wiring.services;
         let wait = wiring.shared.call_timeout / 2;
@@ -89,6 +90,8 @@ impl ReadModels {
                 parse_key::<E>(row.key()).is_ok() && row.decode::<Row>().is_ok()
             ))
         });
+
+        // Bulk operations find the view by its name, and check their selection against it.
         let running = parts.clone();
         let check: IndexCheck = Box::new(move |store, key, range| {
             let mut all = running.all().into_iter();
@@ -101,6 +104,7 @@ impl ReadModels {
         let name = options.name;
         self.index_checks.0.push((name.clone(), check));
         self.indexes.0.insert(name.clone(), indexes.clone());
+
         add_check(&wiring.shared.system, &parts, move |parts| {
             let aside = parts
                 .all()
@@ -111,6 +115,7 @@ impl ReadModels {
                 .into_iter()
                 .collect::<Vec<_>>()
         });
+
         Ok(View {
             read_model,
             version,

@@ -196,6 +196,8 @@ impl Plan {
         let view = &self.index.view;
         let failed = |error| view.unavailable("query", &error);
         view.wait_for(&self.request.token).await?;
+
+        // Any store can have the next entries. Rows are fetched only for the merged page.
         let mut merge = Merge::new(view.layout.homes(), None, span.limit);
         while let Some(requests) = merge.requests() {
             let asks = requests
@@ -207,6 +209,7 @@ impl Plan {
         let ids = hits.iter().map(|hit| hit.id.clone()).collect();
         let found = fetch_all(view, ids).await.map_err(failed)?;
         index.rows.fetch_add(hits.len() as u64, Relaxed);
+
         // A row may have changed since its entry was read.
         let wanted: BTreeSet<_> = hits.iter().map(|hit| &hit.place).collect();
         let mut current = BTreeMap::new();
@@ -224,6 +227,8 @@ impl Plan {
                     .filter_map(|place| Some((*wanted.get(place)?, row))),
             );
         }
+
+        // A page of large rows ends early, and the next one continues after its last row.
         let mut rows = Vec::new();
         let mut bytes = 0;
         for hit in &hits {

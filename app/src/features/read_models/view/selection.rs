@@ -48,10 +48,13 @@ pub(crate) async fn keys_in_range(
             .cloned()
     });
     let definition = definition.ok_or_else(|| no_index(view, index))?;
+
+    // The selection must include the writes that preceded the operation.
     let view = ReadModel::new(shared.clone(), view.as_str().into(), shared.profile.layout);
     if after.is_none() {
         view.caught_up().await?;
     }
+
     let mut slot = after.map(|key| RowId::of(&key).slot);
     let mut keys = Vec::new();
     loop {
@@ -61,6 +64,7 @@ pub(crate) async fn keys_in_range(
                 keys.push(row.key().to_owned());
             }
         }
+
         // All rows of a page can have been deleted since it was listed.
         if next.is_none() || !rows.is_empty() {
             return Ok((keys, next.and(rows.last()).map(|row| row.key().into())));

@@ -89,6 +89,7 @@ impl Table {
             self.transaction().commit().await?;
         }
         let mut checkpoint = read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await?;
+
         // A reset may have been interrupted.
         let start = Cursor::start().to_string();
         if checkpoint
@@ -97,6 +98,8 @@ impl Table {
         {
             self.journals.clear().await?;
         }
+
+        // Indexes are repaired only if the rows stay. A rebuild writes them anyway.
         if let Some(checkpoint) = checkpoint
             .as_mut()
             .filter(|checkpoint| checkpoint.version == self.version)
@@ -110,6 +113,7 @@ impl Table {
         {
             Box::pin(self.reindex(checkpoint)).await?;
         }
+
         Box::pin(self.find_aside()).await;
         Ok(cursor)
     }
@@ -251,7 +255,7 @@ impl Table {
     async fn save(&self, transaction: Transaction, checkpoint: &Checkpoint) -> Result<(), Failure> {
         let mut payload = Vec::new();
         cbor::encode(checkpoint, &mut payload).map_err(Failure::boxed)?;
-        let saved = NewEvent::new(CHECKPOINT.0, CHECKPOINT.1, &payload);
+        let saved = NewEvent::new(CHECKPOINT.name, CHECKPOINT.version, &payload);
         let transaction = transaction.put(&self.checkpoint, Expected::Any, saved);
         transaction.commit().await?;
         let mut state = self.state.locked();
@@ -273,6 +277,7 @@ impl Table {
             let error = format!("the owner's version does not have the index {name}");
             return Err(Failure::msg(error));
         }
+
         let started = Instant::now();
         let mut caught_up_in = None;
         loop {
@@ -286,12 +291,16 @@ impl Table {
                     generation => generation,
                 }
             };
+
+            // A query does not wait for a build that is failing.
             let is_failing = projection.failure().is_some() && !self.follows_outage().await?;
             if is_failing || started.elapsed() >= wait {
                 self.state.locked().has_met_outage = false;
                 let why = why_behind(projection);
                 return Err(Failure::msg(format!("the view is being built, and {why}")));
             }
+
+            // Catching up completes the build only if no reset has happened in the meantime.
             let caught_up = timeout(CHECK_EVERY, projection.caught_up()).await;
             caught_up_in = caught_up.ok().transpose()?.and(generation);
         }
