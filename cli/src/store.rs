@@ -9,6 +9,7 @@ mod place;
 mod progress;
 mod report;
 mod schemas;
+mod targets;
 pub(crate) mod text;
 
 use std::ffi::OsStr;
@@ -146,16 +147,28 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             return Err(StoreError::Usage(what.into()));
         }
         Verb::List { url } => schemas::list(&locate(url)?)?,
+        Verb::Schema { role, objects, .. } if objects.inbox || objects.has_cursors() => {
+            targets::sql(schema.as_deref(), role.as_deref(), &objects)?
+        }
         Verb::Schema {
             role,
             upgrade,
             replicas,
+            ..
         } => schemas::sql(schema.as_deref(), role.as_deref(), upgrade, replicas)?,
         Verb::Migrate { all: true, .. } if schema.is_some() => {
             return Err(StoreError::Usage("give either --all or --schema".into()));
         }
         Verb::Migrate { url, all } => return schemas::migrate(&locate(url)?, all, json, out),
-        Verb::TakeOver { url, app, cluster } => {
+        Verb::TakeOver {
+            url,
+            app,
+            target: true,
+            ..
+        } => targets::take_over(&url.to_string_lossy(), schema.as_deref(), &app)?,
+        Verb::TakeOver {
+            url, app, cluster, ..
+        } => {
             let schema = schema.clone().unwrap_or_else(|| app.replace('-', "_"));
             let place = StoreLocation::new(url, Some(&schema), None)?;
             schemas::take_over(&place, &app, cluster.as_deref())?

@@ -105,9 +105,9 @@ impl App {
     /// Adds an export: a read model that keeps the current state of each entity in a PostgreSQL
     /// table, as `jsonb`.
     ///
-    /// The table has the name of the export, with `_` for `-`, and is created on the connection's
-    /// search path. Its columns are `key`, `state`, `sequence`, `committed_at`, `error` and
-    /// `key_range`. A rebuild updates it in place. See `docs/guides/sql.md`.
+    /// The table has the name of the export, with `_` for `-`, and is created in the target's
+    /// [schema](PostgresTarget::schema). Its columns are `key`, `state`, `sequence`, `committed_at`,
+    /// `error` and `key_range`. A rebuild updates it in place. See `docs/guides/sql.md`.
     ///
     /// # Errors
     ///

@@ -27,6 +27,7 @@ mod compact;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
 mod encoding;
+pub(crate) mod feed;
 mod holds;
 mod idempotency_key;
 pub(crate) mod inspection;
@@ -50,6 +51,8 @@ mod senders;
 mod service;
 #[cfg(feature = "postgres")]
 pub(crate) mod sql_inbox;
+#[cfg(feature = "postgres")]
+pub(crate) mod sql_owner;
 pub(crate) mod subscriptions;
 mod suspect;
 #[cfg(test)]

@@ -93,6 +93,8 @@ pub(super) enum Verb {
         /// Print only the table for identical replicas, which a schema from release 0.1.3 lacks
         #[arg(long, conflicts_with = "upgrade")]
         replicas: bool,
+        #[command(flatten)]
+        objects: TargetObjects,
     },
     /// Convert PostgreSQL tables to format 2, which older releases cannot open
     Migrate {
@@ -116,7 +118,36 @@ pub(super) enum Verb {
         /// The name of the app's cluster, or postgres for identical replicas; omit it for a single process
         #[arg(long)]
         cluster: Option<String>,
+        /// Free the app's SQL inbox, exports and read models in this database instead of its stores
+        #[arg(long, conflicts_with = "cluster")]
+        target: bool,
     },
+}
+
+#[derive(clap::Args)]
+#[group(conflicts_with_all = ["upgrade", "replicas"])]
+pub(super) struct TargetObjects {
+    /// Print the objects of an SQL inbox instead
+    #[arg(long)]
+    pub(super) inbox: bool,
+    /// Print the table with the cursors of read models instead [default schema: public]
+    #[arg(long)]
+    pub(super) read_models: bool,
+    /// Like --read-models, with the table of this export of states or of a view; repeat it for more
+    #[arg(long, value_name = "NAME", requires = "app")]
+    pub(super) export: Vec<String>,
+    /// Like --export, for an export of events
+    #[arg(long, value_name = "NAME", requires = "app")]
+    pub(super) export_events: Vec<String>,
+    /// The name of the app that has the exports
+    #[arg(long)]
+    pub(super) app: Option<String>,
+}
+
+impl TargetObjects {
+    pub(super) fn has_cursors(&self) -> bool {
+        self.read_models || !self.export.is_empty() || !self.export_events.is_empty()
+    }
 }
 
 #[derive(clap::Args)]

@@ -19,6 +19,8 @@ mod passfile;
 #[doc(hidden)]
 pub mod pool;
 mod route;
+#[doc(hidden)]
+pub mod scripts;
 mod socket;
 #[cfg(all(test, unix))]
 mod tests;

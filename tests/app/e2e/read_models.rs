@@ -271,11 +271,12 @@ async fn read_model_continues_from_a_restored_database() {
     let bank = app.node(0);
     deposit(&bank.0, &keys, 1).await;
     assert_eq!(database.latest(bank).await, "2|1|1|1");
-    let cursor = database.sql("SELECT cursor FROM treewarden_read_models");
+    let cursor = database.sql("SELECT cursor FROM treewarden_read_models WHERE name = 'balances'");
     deposit(&bank.0, &keys, 2).await;
     assert_eq!(database.latest(bank).await, "2|3|3|1");
     let restore = format!(
-        "UPDATE treewarden_read_models SET cursor = '{cursor}'; UPDATE balances SET cents = 1"
+        "UPDATE treewarden_read_models SET cursor = '{cursor}' WHERE name = 'balances';
+        UPDATE balances SET cents = 1"
     );
 
     database.sql(&restore);
@@ -403,6 +404,7 @@ async fn another_deployment_resets_the_shared_table_once() {
     deposit(&single.node(0).0, &keys, 100).await;
     assert_eq!(database.latest(single.node(0)).await, "40|100|100|1");
     drop(single);
+    super::sql::take_over(&server.url(), "cluster");
 
     let nodes = soak(1, 3);
     let url = server.url();

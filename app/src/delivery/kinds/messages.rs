@@ -12,6 +12,8 @@ use crate::client::ask_or_fail;
 use crate::delivery::attempt::{Attempt, EntityRequest};
 use crate::node::Shared;
 use crate::protocol::inspection::Listed;
+#[cfg(feature = "postgres")]
+use crate::protocol::sql_inbox::DeferredDecoder;
 use crate::protocol::{
     Answer, Answered, Cause, CauseId, Envelope, Lineage, Message, Origin, Progress, Record, Report,
     ReturnAddress, Sent, Tag, command_name, envelope, failure, internal,
@@ -33,10 +35,22 @@ impl Work for MessageWork {
 
     fn attempt(&self, mut attempt: Attempt, _: &RangeState) -> Attempting {
         Box::pin(async move {
-            match request(&mut attempt) {
-                Ok(request) => attempt.send(request).await,
-                Err(error) => failure(Cause::Certain, error),
-            }
+            let request = match request(&mut attempt) {
+                Ok(request) => request,
+                Err(error) => return failure(Cause::Certain, error),
+            };
+
+            // A message from SQL keeps its JSON until a release can decode it.
+            #[cfg(feature = "postgres")]
+            let request = match attempt.shared.try_get::<DeferredDecoder>() {
+                Some(decoder) => match decoder.resolve(&request.entity, request.command) {
+                    Ok(command) => EntityRequest { command, ..request },
+                    Err(error) => return failure(Cause::Unsupported, error),
+                },
+                None => request,
+            };
+
+            attempt.send(request).await
         })
     }
 

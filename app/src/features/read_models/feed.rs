@@ -2,15 +2,22 @@
 //!
 //! The cursor is saved in the followed store after each batch, so a batch can be repeated. Its
 //! journal is among those of views, which backups omit.
+//!
+//! Versions are reserved in the store before they are used, so those of a former owner are lower.
+//! Each reservation starts at the time in microseconds or later, because a restore loses it.
 
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
+use treewarden_persistence::follow::{
+    Change, Cursor, DELETED, Follow, FollowError, Followed, Projection, Undecoded,
+};
+use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
 
 use super::change::EntityChange;
+use super::guard::{Handling, Steps};
 use super::handle::ReadModel;
 use super::options::ReadModelOptions;
 use super::parts::Target;
@@ -18,9 +25,13 @@ use super::{Followee, ReadModels, key_text, parse_key};
 use crate::base::{AppError, Ranges};
 use crate::deployment::Wiring;
 use crate::entity::DurableEntity;
+use crate::protocol::Record;
+use crate::protocol::feed::FeedBuild;
 
 /// The name of the state with the text of a cursor. Its version is that of the feed.
 const CURSOR: &str = "feed-cursor";
+/// The number of versions that one write reserves for later batches.
+const RESERVED: u64 = 10_000;
 
 /// An async function or closure that handles one batch of a [feed](crate::App::feed). It is cloned
 /// for each batch, like an axum handler.
@@ -55,22 +66,29 @@ type Changes<E> = Vec<EntityChange<<E as DurableEntity>::Key, <E as DurableEntit
 type Handler<E> = Arc<dyn Fn(Changes<E>) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync>;
 
 struct FeedTarget<E: DurableEntity> {
-    cursor: SavedCursor,
+    journals: Journals,
     handler: Handler<E>,
 }
 
-struct FeedProjection<E: DurableEntity>(Arc<FeedTarget<E>>);
+struct FeedProjection<E: DurableEntity> {
+    target: Arc<FeedTarget<E>>,
+    build: FeedBuild,
+    next_version: u64,
+    is_at_start: bool,
+}
 
-struct SavedCursor {
-    journal: Journal,
+struct Journals {
+    cursor: Journal,
+    build: Journal,
+    /// The version of the feed's code.
     version: u32,
 }
 
-impl SavedCursor {
-    async fn load(&self) -> Result<Cursor, Failure> {
+impl Journals {
+    async fn load_cursor(&self) -> Result<Cursor, Failure> {
         // A write of the previous instance may still be pending.
-        self.journal.store().transaction().commit().await?;
-        let Some(saved) = self.journal.snapshot(u64::MAX).await? else {
+        self.cursor.store().transaction().commit().await?;
+        let Some(saved) = self.cursor.snapshot(u64::MAX).await? else {
             return Ok(Cursor::start());
         };
         let old = saved.version;
@@ -82,11 +100,37 @@ impl SavedCursor {
         Ok(str::from_utf8(&saved.payload)?.parse()?)
     }
 
-    async fn save(&self, cursor: &Cursor) -> Result<(), Failure> {
+    async fn save_cursor(&self, cursor: &Cursor) -> Result<(), Failure> {
         let text = cursor.to_string();
         let state = NewEvent::new(CURSOR, self.version, text.as_bytes());
-        self.journal.put(Expected::Any, state).await?;
+        self.cursor.put(Expected::Any, state).await?;
         Ok(())
+    }
+
+    async fn load_build(&self) -> Result<FeedBuild, Failure> {
+        let Some(saved) = self.build.snapshot(u64::MAX).await? else {
+            return Ok(FeedBuild::default());
+        };
+        FeedBuild::decode(&saved.name, saved.version, &saved.payload).map_err(Failure::boxed)
+    }
+
+    async fn save_build(&self, build: &FeedBuild) -> Result<(), Failure> {
+        let payload = build.encode();
+        let state = NewEvent::new(FeedBuild::NAME, 1, &payload);
+        self.build.put(Expected::Any, state).await?;
+        Ok(())
+    }
+
+    /// Returns to the start, and remembers the cursor for the deletions after it.
+    async fn reset(&self) -> Result<(), Failure> {
+        let mut build = self.load_build().await?;
+        if let Some(saved) = self.cursor.snapshot(u64::MAX).await? {
+            build
+                .abandoned
+                .get_or_insert(String::from_utf8(saved.payload)?);
+            self.save_build(&build).await?;
+        }
+        self.save_cursor(&Cursor::start()).await
     }
 }
 
@@ -94,7 +138,70 @@ impl<E: DurableEntity> Target for FeedTarget<E> {
     type Projection = FeedProjection<E>;
 
     fn projection(self: Arc<Self>) -> Self::Projection {
-        FeedProjection(self)
+        FeedProjection {
+            target: self,
+            build: FeedBuild::default(),
+            next_version: 0,
+            is_at_start: false,
+        }
+    }
+}
+
+impl<E: DurableEntity> FeedProjection<E> {
+    async fn deliver(&mut self, events: Vec<Followed<Change<E::Event>>>) -> Result<(), Failure> {
+        let count = events.len() as u64;
+        if self.is_at_start || self.next_version + count > self.build.reserved_to {
+            self.next_version = self.build.reserved_to.max(now_ms() * 1000);
+            self.build.reserved_to = self.next_version + count + RESERVED;
+            if std::mem::take(&mut self.is_at_start) {
+                self.build.first_version = self.next_version;
+            }
+            self.target.journals.save_build(&self.build).await?;
+        }
+
+        let mut changes = Vec::with_capacity(events.len());
+        for (followed, version) in events.into_iter().zip(self.next_version..) {
+            let key = key_text::<E>(&followed.journal);
+            match parse_key::<E>(key) {
+                Err(_) if matches!(followed.event, Change::Deleted) => tracing::warn!(
+                    target: "treewarden::app",
+                    entity_type = E::NAME, key,
+                    "a feed omits the deletion of an entity whose key no longer parses"
+                ),
+                key => changes.push(EntityChange {
+                    version,
+                    ..EntityChange::new(key?, followed)
+                }),
+            }
+        }
+        self.next_version += count;
+
+        if !changes.is_empty() {
+            (self.target.handler)(changes).await?;
+        }
+        Ok(())
+    }
+
+    /// Delivers the deletions that the previous build has left. The new build has begun, so it
+    /// gets each later one, and each entity that was created again.
+    async fn deliver_deletions(&mut self, after: Cursor) -> Result<(), Failure> {
+        let follow = Follow::journals(format!("{}/", E::NAME)).events([DELETED]);
+        let follow = follow.with_states().with_deletions().without_deleted();
+        let mut follower = follow.open(self.target.journals.cursor.store(), after)?;
+        loop {
+            let batch = follower.page().await?;
+            let deletions = batch.read()?;
+            self.deliver(deletions).await?;
+            if batch.is_last() {
+                return Ok(());
+            }
+        }
+    }
+}
+
+impl<E: DurableEntity> Steps for FeedProjection<E> {
+    fn apply<'a>(&'a mut self, events: Undecoded, cursor: &'a Cursor) -> Handling<'a> {
+        Box::pin(self.handle_undecoded(events, cursor))
     }
 }
 
@@ -103,11 +210,16 @@ impl<E: DurableEntity> Projection for FeedProjection<E> {
     type Error = Failure;
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
-        self.0.cursor.load().await
+        let cursor = self.target.journals.load_cursor().await?;
+        self.build = self.target.journals.load_build().await?;
+        self.next_version = self.build.reserved_to;
+        self.is_at_start = cursor == Cursor::start();
+        Ok(cursor)
     }
 
     async fn reset(&mut self, _: FollowError) -> Result<(), Failure> {
-        self.0.cursor.save(&Cursor::start()).await
+        self.target.journals.reset().await?;
+        self.resume().await.map(drop)
     }
 
     async fn handle(
@@ -115,22 +227,27 @@ impl<E: DurableEntity> Projection for FeedProjection<E> {
         events: Vec<Followed<Self::Event>>,
         cursor: &Cursor,
     ) -> Result<(), Failure> {
-        let mut changes = Vec::with_capacity(events.len());
-        for followed in events {
-            let key = key_text::<E>(&followed.journal);
-            match parse_key::<E>(key) {
-                Err(_) if matches!(followed.event, Change::Deleted) => tracing::warn!(
-                    target: "treewarden::app",
-                    entity_type = E::NAME, key,
-                    "a feed omits the deletion of an entity whose key no longer parses"
-                ),
-                key => changes.push(EntityChange::new(key?, followed)),
+        // Later in a build, a deletion could follow the new entity with its key.
+        if let Some(abandoned) = self.build.abandoned.clone().filter(|_| self.is_at_start)
+            && let Err(error) = self.deliver_deletions(abandoned.parse()?).await
+        {
+            if !error.downcast_ref().is_some_and(FollowError::is_permanent) {
+                return Err(error);
             }
+            tracing::warn!(target: "treewarden::app", %error, "a feed may have missed deletions; see ReadModel::stale_below");
         }
-        if !changes.is_empty() {
-            (self.0.handler)(changes).await?;
+
+        self.deliver(events).await?;
+        self.target.journals.save_cursor(cursor).await?;
+        if self.build.abandoned.take().is_some() {
+            self.target.journals.save_build(&self.build).await?;
         }
-        self.0.cursor.save(cursor).await
+        Ok(())
+    }
+
+    /// A store without events starts a build too.
+    fn needs_batch(&self) -> bool {
+        self.is_at_start
     }
 }
 
@@ -144,14 +261,20 @@ impl ReadModels {
         let name = format!("view/{}.feed", options.name);
         let version = options.version;
         let target = move |ranges: Ranges, store: Store| FeedTarget::<E> {
-            cursor: SavedCursor {
-                journal: store.journal(ranges.home().journal(&name)),
+            journals: Journals {
+                cursor: store.journal(ranges.home().journal(&name)),
+                build: store.journal(ranges.home().journal(&format!("{name}-build"))),
                 version,
             },
             handler: handler.clone(),
         };
         let followee = Followee::of::<E>().with_times();
         let (read_model, parts) = self.add(wiring, followee, &options, target)?;
+
+        let services = &mut wiring.services;
+        read_model.add_service(services, &parts, "first-version", |part, ()| async move {
+            Ok(part.target.journals.load_build().await?.first_version)
+        });
         parts.report_lag(&wiring.shared.system, &options);
         Ok(read_model)
     }

@@ -2,7 +2,7 @@
 //!
 //! The first batch after a store was opened is suspect. After a crash in a batch, its events are
 //! tried one transaction at a time. A quarantined event fails the read model like any other error,
-//! so an operator can skip it.
+//! so an operator can skip it. A batch that only waits for its target is not suspect.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -24,7 +24,23 @@ use crate::protocol::Subject;
 use crate::scheduler::Suspicion;
 use crate::tables::{Messaging, RangeState, watched};
 
-type Handling<'a> = BoxFuture<'a, Result<(), Failure>>;
+pub(super) type Handling<'a> = BoxFuture<'a, Result<(), Failure>>;
+
+/// The steps of a batch. Only [`apply`](Self::apply) is blamed for a crash.
+pub(super) trait Steps: Send {
+    /// Waits until the batch can run.
+    fn before(&mut self) -> Handling<'_> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Decodes the events, and runs the program's code for them.
+    fn apply<'a>(&'a mut self, events: Undecoded, cursor: &'a Cursor) -> Handling<'a>;
+
+    /// Stores the results, unless `apply` has.
+    fn after(&mut self) -> Handling<'_> {
+        Box::pin(async { Ok(()) })
+    }
+}
 
 /// The state of one read model for one opening of a store.
 pub(super) struct Guard {
@@ -65,19 +81,30 @@ impl Guard {
         })
     }
 
-    fn run<'a>(&'a self, first: Option<EventId>, count: usize, work: Handling<'a>) -> Handling<'a> {
-        let work: Handling<'a> = match self.handler_timeout {
-            None => work,
-            Some(limit) => Box::pin(async move {
-                let late =
-                    || format!("the batch was cancelled after its handler_timeout of {limit:?}");
-                timeout(limit, work)
-                    .await
-                    .map_err(|_| Failure::msg(late()))?
-            }),
+    /// Cancels the handling of a batch after the `handler_timeout`.
+    async fn limit(&self, handling: Handling<'_>) -> Result<(), Failure> {
+        let Some(limit) = self.handler_timeout else {
+            return handling.await;
         };
+        let late = || format!("the batch was cancelled after its handler_timeout of {limit:?}");
+        timeout(limit, handling)
+            .await
+            .map_err(|_| Failure::msg(late()))?
+    }
+
+    fn run<'a>(
+        &'a self,
+        steps: &'a mut dyn Steps,
+        events: Undecoded,
+        cursor: &'a Cursor,
+    ) -> Handling<'a> {
         Box::pin(async move {
+            steps.before().await?;
+
             let suspects = self.suspect_events();
+            let first = events.first();
+            let count = events.count();
+            let work = Box::pin(self.limit(steps.apply(events, cursor)));
             match first {
                 Some(first) => {
                     self.try_events(&first, count, suspects.is_some(), work)
@@ -85,6 +112,8 @@ impl Guard {
                 }
                 None => work.await?,
             }
+            self.limit(steps.after()).await?;
+
             if let Some(suspects) = suspects {
                 // The cursor is now past the event that had a record. It may have been skipped.
                 let is_last = self.passed.fetch_add(count, Relaxed) + count >= suspects;
@@ -109,6 +138,8 @@ impl Guard {
         } else {
             Suspicion::None
         };
+
+        // After a crash, the record names one event, so that only it can be quarantined.
         let work = if has_crashed || count == 1 {
             format!("event {first}")
         } else {
@@ -119,6 +150,7 @@ impl Guard {
             target: self.target.clone(),
             work,
         };
+
         let trial = holds.admit(|| subject.clone(), suspicion).await;
         let trial = trial.map_err(|held| Failure::msg(held.to_string()))?;
         let handled = watched(holds, move || subject.clone(), handling).await;
@@ -150,7 +182,7 @@ impl Guard {
 
 pub(super) struct Guarded<P>(pub(super) P, pub(super) Arc<Guard>);
 
-impl<P: Projection> Projection for Guarded<P> {
+impl<P: Projection + Steps> Projection for Guarded<P> {
     type Event = P::Event;
     type Error = Failure;
 
@@ -177,10 +209,7 @@ impl<P: Projection> Projection for Guarded<P> {
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         let Self(projection, guard) = self;
-        let first = events.first();
-        let count = events.count();
-        let work = projection.handle_undecoded(events, cursor);
-        guard.run(first, count, Box::pin(work)).await
+        guard.run(projection, events, cursor).await
     }
 
     fn batch_events_max(&self) -> usize {

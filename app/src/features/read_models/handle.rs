@@ -85,6 +85,25 @@ impl ReadModel {
         self.catch_up(homes).await
     }
 
+    /// Returns the [version](super::EntityChange::version) below which the documents of a feed's
+    /// target belong to no existing entity. It waits until the feed has caught up.
+    ///
+    /// The result rises with each rebuild and restore. Delete those documents whenever it has.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this is not a feed, and like [`caught_up`](Self::caught_up).
+    pub async fn stale_below(&self) -> Result<u64, ReadModelError> {
+        self.caught_up().await?;
+        let ask = |home| self.call::<u64>(home, "first-version", &());
+        let firsts = try_join_all(self.layout.homes().map(ask)).await;
+        let firsts = firsts.map_err(|error| self.unavailable("read the versions of", &error))?;
+
+        // A build may have started in the meantime.
+        self.caught_up().await?;
+        Ok(firsts.into_iter().min().unwrap_or_default())
+    }
+
     async fn catch_up(&self, homes: BTreeSet<Range>) -> Result<(), ReadModelError> {
         let started = Instant::now();
         let wait = |home| async move {

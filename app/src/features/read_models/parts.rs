@@ -9,6 +9,7 @@ use tokio::time::timeout;
 use treewarden_persistence::follow::{Projection, ProjectionHandle};
 use treewarden_runtime::{Failure, HealthProblem, System};
 
+use super::guard::Steps;
 use super::options::ReadModelOptions;
 use crate::base::{Layout, Range, Ranges, add_check};
 
@@ -17,7 +18,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Keeps the data and the cursor that a read model derives from one store.
 pub(super) trait Target: Send + Sync + 'static {
-    type Projection: Projection;
+    type Projection: Projection + Steps;
 
     fn projection(self: Arc<Self>) -> Self::Projection;
 

@@ -29,7 +29,7 @@ impl SqlInbox {
     }
 
     /// Sets the schema of the function `send` and its tables. The default is `treewarden`. Each app
-    /// in a database needs its own.
+    /// in a database needs its own. In a schema that already exists, a sender also needs `USAGE`.
     pub fn schema(mut self, name: impl Into<String>) -> Self {
         self.schema = name.into();
         self

@@ -1,11 +1,12 @@
 //! The SQL inbox: messages that the user's own PostgreSQL transactions send to entities.
 //!
-//! The function `send` of `inbox.sql` inserts a row into one of 16 *lanes*, by its key. Each lane
+//! The function `send` of `scripts::inbox` inserts a row into one of 16 *lanes*, by its key. Each lane
 //! belongs to a range, whose owner [moves](transfer) the rows to that range's queue of messages. From
 //! there on they are ordinary messages. The owner of range 0 [watches](watcher) the table for all.
 
 mod api;
 mod commands;
+mod exact;
 mod monitor;
 mod receipts;
 mod schema;
@@ -15,7 +16,7 @@ mod watcher;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::random::fresh_seed;
 use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
@@ -26,7 +27,8 @@ use self::monitor::Task;
 use self::schema::Inbox;
 use crate::base::{AppError, Range};
 use crate::deployment::{StartOrder, Wiring};
-use crate::protocol::sql_inbox::SERVICE;
+use crate::features::read_models::postgres::{Ownership, keep_claim};
+use crate::protocol::sql_inbox::{DeferredDecoder, SERVICE};
 
 /// The connections of a process, apart from the watcher's. Read models cannot take them.
 const CONNECTIONS: usize = 4;
@@ -36,20 +38,31 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause after a registration that has succeeded, and after one that has failed.
 const RENEW_EVERY: Duration = Duration::from_secs(300);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The pause between registrations while another task of the inbox is failing.
+const REPAIR_EVERY: Duration = Duration::from_secs(5);
 
 /// Adds an inbox to an app. It is inlined so that only a program with an inbox compiles its tasks.
 #[inline]
 pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSender, AppError> {
     let sender = settings.sender()?;
-    let address = settings.target.0.address().clone();
+    let address = settings.target.pool.address().clone();
+    let pool = Pool::new(address, CONNECTIONS, Purpose::Statements);
     let inbox = Arc::new(Inbox {
         app: wiring.shared.name.clone(),
         schema: format!("\"{}\"", settings.schema),
         process: fresh_seed().cast_signed(),
-        pool: Pool::new(address, CONNECTIONS, Purpose::Statements).share(),
-        commands: settings.commands,
+        ownership: Ownership::new(wiring, "inbox", &pool),
+        pool: pool.share(),
+        commands: settings.commands.clone(),
         monitor: monitor::register(&wiring.shared),
     });
+    keep_claim(wiring, inbox.clone());
+
+    let exposed = settings.commands;
+    let decoder = DeferredDecoder(Box::new(move |receiver, command, arguments| {
+        commands::decode_deferred(&exposed, receiver, command, arguments)
+    }));
+    wiring.provide(Arc::new(decoder));
 
     let shared = wiring.shared.clone();
     let served = inbox.clone();
@@ -88,7 +101,16 @@ async fn stay_registered(inbox: Arc<Inbox>, cx: TaskContext) -> Result<(), Failu
                 .monitor
                 .note(Task::Register, registered.as_ref().err());
             cx.ready();
-            sleep(registered.map_or(RETRY_PAUSE, |()| RENEW_EVERY)).await;
+
+            // Whatever fails may need an object that the script restores.
+            let next = Instant::now() + RENEW_EVERY;
+            sleep(RETRY_PAUSE).await;
+            while registered.is_ok() && Instant::now() < next {
+                sleep(REPAIR_EVERY).await;
+                if inbox.monitor.is_failing() {
+                    break;
+                }
+            }
         }
     };
     let start = async {

@@ -17,6 +17,7 @@ const LATE_AFTER_SECONDS: f64 = 30.0;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Task {
+    Script,
     Register,
     Poll,
     Lane(u16),
@@ -27,8 +28,6 @@ pub(super) enum Task {
 pub(super) struct Polled {
     pub(super) dead_letters: i64,
     pub(super) oldest_seconds: f64,
-    /// Why the first row of some lane waits for another release.
-    pub(super) waiting: Option<String>,
 }
 
 struct Failing {
@@ -51,7 +50,7 @@ impl Drop for Watching<'_> {
     fn drop(&mut self) {
         self.0.set(Polled::default());
         let mut failing = self.0.failing.locked();
-        failing.retain(|failing| failing.task == Task::Register);
+        failing.retain(|failing| matches!(failing.task, Task::Script | Task::Register));
     }
 }
 
@@ -77,6 +76,10 @@ impl Monitor {
         *self.polled.locked() = polled;
     }
 
+    pub(super) fn is_failing(&self) -> bool {
+        !self.failing.locked().is_empty()
+    }
+
     /// Records the outcome of a task's latest attempt, and logs the first of several failures.
     pub(super) fn note(&self, task: Task, error: Option<&Failure>) {
         let mut failing = self.failing.locked();
@@ -99,18 +102,17 @@ impl Monitor {
             HealthProblem::degraded(path.to_owned(), reason).with_detail(detail)
         };
         let mut problems = Vec::new();
+
         let failing = self.failing.locked();
         let first = failing.first();
         if let Some(first) = first.filter(|first| first.since.elapsed() >= FAILING_AFTER) {
             problems.push(problem("the SQL inbox is failing", &first.error));
         }
+
         let polled = self.polled.locked();
         if polled.oldest_seconds >= LATE_AFTER_SECONDS {
-            let detail = match &polled.waiting {
-                Some(error) => format!("one waits for a node of another release: {error}"),
-                None => "their receivers are slow or stuck; list the queue `messages`".into(),
-            };
-            problems.push(problem("messages from SQL are late", &detail));
+            let detail = "their receivers are slow or stuck; list the queue `messages`";
+            problems.push(problem("messages from SQL are late", detail));
         }
         if polled.dead_letters > 0 {
             let detail = "the table inbox_dead has the causes; send them again, or delete them";
@@ -144,6 +146,7 @@ impl Monitor {
                 polled.dead_letters as f64,
             ),
         ];
+
         let sample = |(family, value): (MetricFamily, f64)| {
             family.sample([("app", app.to_owned().into())], value)
         };

@@ -5,10 +5,11 @@
 
 use std::time::Duration;
 
-use treewarden_persistence::Journal;
 use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_persistence::{Journal, Store};
 use treewarden_runtime::Failure;
 
+use super::transfer::range_of;
 use crate::base::read_failure;
 use crate::protocol::Record;
 use crate::protocol::sql_inbox::Receipt;
@@ -17,6 +18,10 @@ use crate::tables::maintenance::delete_to;
 /// The number of receipts that are read together, and the number between two expiries.
 const PAGE: u64 = 128;
 pub(super) const EXPIRE_EVERY: u64 = 32;
+
+pub(super) fn journal(store: &Store, lane: u16) -> Journal {
+    store.journal(range_of(lane).journal(&format!("sql-received-{lane}")))
+}
 
 /// Returns the first receipts that remain after a sequence number, each with its own.
 pub(super) async fn after(

@@ -9,12 +9,18 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::time::timeout;
 use tokio_postgres::Transaction;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
+use treewarden_persistence::Store;
+use treewarden_postgres::describe;
 use treewarden_postgres::pool::{Share, Work};
+use treewarden_postgres::scripts::{self, OWNER_LANE};
 use treewarden_runtime::Failure;
 
 use super::commands::Exposed;
-use super::monitor::Monitor;
+use super::monitor::{Monitor, Task};
+use super::receipts;
+use crate::features::read_models::postgres::{Owned, OwnerRow, Ownership};
 
 /// The number of lanes, which `inbox.sql` has too.
 pub(super) const LANES: u16 = 16;
@@ -30,6 +36,7 @@ pub(super) struct Inbox {
     /// A random number that identifies this process in `inbox_command`.
     pub(super) process: i64,
     pub(super) pool: Share,
+    pub(super) ownership: Ownership,
     pub(super) commands: Vec<Exposed>,
     pub(super) monitor: Arc<Monitor>,
 }
@@ -50,42 +57,74 @@ impl Inbox {
     /// The commands of a process that has stopped remain until another one registers, so `send`
     /// works while the app is down.
     pub(super) async fn register(&self) -> Result<(), Failure> {
-        self.transact(|transaction, _| Box::pin(self.register_in(transaction)))
+        self.prepare().await?;
+        self.ownership.confirm().await?;
+        self.transact(|transaction, _| Box::pin(self.renew(transaction)))
             .await
     }
 
-    async fn register_in(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+    pub(super) fn owner_row(&self) -> OwnerRow {
+        OwnerRow {
+            table: format!("{}.inbox_lane", self.schema),
+            columns: "app, receipt",
+            condition: format!("lane = {OWNER_LANE}"),
+        }
+    }
+
+    /// Creates, repairs and upgrades the objects.
+    async fn set_up(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        let schema = &self.schema;
+        let script = scripts::inbox(schema);
+        let script =
+            format!("SELECT pg_advisory_xact_lock({REGISTER_LOCK}); SAVEPOINT script; {script}");
+
+        // The objects of an earlier release keep working for a role that cannot change them.
+        let denied = match transaction.batch_execute(&script).await {
+            Err(error) if error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE) => {
+                transaction.batch_execute("ROLLBACK TO script").await?;
+                Some(Failure::msg(format!(
+                    "its objects are missing or outdated: {}; apply the output of `treewarden store \
+                     schema --inbox --schema {schema} --role ROLE` as an administrator",
+                    describe(&error)
+                )))
+            }
+            applied => applied.map(|()| None)?,
+        };
+        self.monitor.note(Task::Script, denied.as_ref());
+
+        // A copy of only the schema has no lanes.
+        let lanes = format!(
+            "WITH added AS (
+                INSERT INTO {schema}.inbox_lane
+                SELECT lane, CASE lane WHEN {OWNER_LANE} THEN '' ELSE $1 END, 0
+                FROM generate_series({OWNER_LANE}, {LANES} - 1) AS lane
+                WHERE lane NOT IN (SELECT lane FROM {schema}.inbox_lane)
+            )
+            SELECT (SELECT app FROM {schema}.inbox_lane WHERE lane = 0), {}",
+            scripts::hidden_table(schema, true)
+        );
+        let app = [(&self.app as _, Type::TEXT)];
+        let found = transaction.query_typed_one(&lanes, &app).await?;
+        if let Some(table) = found.try_get(1)? {
+            scripts::warn_of_hidden_table(schema, table);
+        }
+
+        match found.try_get::<_, Option<&str>>(0)? {
+            // A new inbox accepts messages before range 0 has claimed it.
+            None => self.renew(transaction).await,
+            Some(app) if app == self.app => Ok(()),
+            Some(other) => Err(Failure::msg(format!(
+                "the schema {schema} has the inbox of the app {other}; select another one with \
+                 SqlInbox::schema"
+            ))),
+        }
+    }
+
+    async fn renew(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
         let schema = &self.schema;
         let lock = format!("SELECT pg_advisory_xact_lock({REGISTER_LOCK})");
         transaction.batch_execute(&lock).await?;
-        // `IF NOT EXISTS` would need the right to create a schema even if this one exists.
-        let find = "SELECT to_regnamespace($1) IS NULL, to_regclass($1 || '.inbox_lane') IS NULL";
-        let missing = transaction
-            .query_typed_one(find, &[(schema, Type::TEXT)])
-            .await?;
-        if missing.try_get(0)? {
-            transaction
-                .batch_execute(&format!("CREATE SCHEMA {schema}"))
-                .await?;
-        }
-        if missing.try_get(1)? {
-            let create = include_str!("inbox.sql").replace("$schema", schema);
-            transaction.batch_execute(&create).await?;
-            let lanes = format!(
-                "INSERT INTO {schema}.inbox_lane SELECT generate_series(0, {LANES} - 1), $1, 0"
-            );
-            transaction
-                .execute_typed(&lanes, &[(&self.app, Type::TEXT)])
-                .await?;
-        }
-        let owner = format!("SELECT app FROM {schema}.inbox_lane WHERE lane = 0");
-        let owner: String = transaction.query_typed_one(&owner, &[]).await?.try_get(0)?;
-        if owner != self.app {
-            return Err(Failure::msg(format!(
-                "the schema {schema} has the inbox of the app {owner}; select another one with \
-                 SqlInbox::schema"
-            )));
-        }
+
         let renew = format!(
             "WITH expired AS (
                 DELETE FROM {schema}.inbox_command WHERE expires_at < now() AND process <> $1
@@ -101,7 +140,7 @@ impl Inbox {
         Ok(())
     }
 
-    /// Records that no message should wait for this process.
+    /// Lets the next registration remove the commands of this process.
     pub(super) async fn retire(&self) -> Result<(), Failure> {
         let schema = &self.schema;
         let expire = format!(
@@ -115,5 +154,32 @@ impl Inbox {
             })
         })
         .await
+    }
+}
+
+impl Owned for Inbox {
+    fn ownership(&self) -> &Ownership {
+        &self.ownership
+    }
+
+    fn prepare(&self) -> Work<'_, OwnerRow, Failure> {
+        Box::pin(async {
+            self.transact(|transaction, _| Box::pin(self.set_up(transaction)))
+                .await?;
+            Ok(self.owner_row())
+        })
+    }
+
+    fn has_other_history<'a>(&'a self, store: &'a Store) -> Work<'a, bool, Failure> {
+        Box::pin(async {
+            let select = format!(
+                "SELECT receipt FROM {}.inbox_lane WHERE lane = 0",
+                self.schema
+            );
+            let client = self.pool.get().await?;
+            let lane = client.watch(client.query_typed_one(&select, &[])).await??;
+            let stored = receipts::journal(store, 0).load().await?;
+            Ok(lane.try_get::<_, i64>(0)? > stored.cast_signed())
+        })
     }
 }

@@ -11,21 +11,21 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tokio_postgres::types::Type;
 use tokio_postgres::{Row, Transaction};
 use treewarden_persistence::outbox::plumbing::{QUEUED, VERSION, now_ms};
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
 
-use super::commands::encoded_digits;
+use super::commands::{Converted, Exposed, encoded_digits, undecoded};
 use super::receipts::{self, EXPIRE_EVERY};
-use super::schema::{Inbox, LANES};
+use super::schema::{Inbox, LANES, TIMEOUT};
 use crate::base::{Range, range_count};
 use crate::node::Shared;
 use crate::protocol::inspection::Stage;
 use crate::protocol::sql_inbox::{Receipt, Request, Transferred};
-use crate::protocol::{CauseId, Lineage, Message, Record, flow};
+use crate::protocol::{CauseId, Lineage, Message, Record, Variant, flow};
 use crate::scheduler::{Scheduler, Sending};
 use crate::tables::{Messaging, RangeState};
 
@@ -51,6 +51,8 @@ pub(super) async fn run(
     store: Store,
     Request { lane, may_skip }: Request,
 ) -> Result<Transferred, Failure> {
+    timeout(TIMEOUT, inbox.ownership.confirm()).await??;
+
     let range = range_of(lane);
     let state = shared.get::<Messaging>().range(range, &store);
     state.messages.catch_up().await?;
@@ -60,12 +62,13 @@ pub(super) async fn run(
     let Some(skipped) = skipped else {
         return Ok(Transferred::Full);
     };
+
     let transfer = Transfer {
         shared: &shared,
         inbox: &inbox,
         state: &state,
         lane: lane.cast_signed(),
-        receipts: store.journal(range.journal(&format!("sql-received-{lane}"))),
+        receipts: receipts::journal(&store, lane),
         skipped,
     };
     let transfer = &transfer;
@@ -119,17 +122,27 @@ impl Transfer<'_> {
             (&self.inbox.app as _, Type::TEXT),
         ];
         let row = transaction.query_typed_one(&lock, &lane).await?;
+        let owner = self.inbox.owner_row();
+        self.inbox
+            .ownership
+            .verify(transaction.client(), &owner)
+            .await?;
+
+        // Until the numbers agree, the table can have rows that are already in the queue.
         let confirmed = row.try_get::<_, i64>(0)?.cast_unsigned();
         if confirmed != self.receipts.last_sequence() {
             self.reconcile(transaction, confirmed).await?;
-            return Ok(Transferred::Some);
+            return Ok(Transferred::Batch);
         }
+
         let rows = self.select(transaction).await?;
         if rows.is_empty() && self.skipped.is_empty() {
             return Ok(Transferred::Nothing);
         } else if rows.is_empty() {
             return Ok(Transferred::Full);
         }
+
+        // The messages commit first, so a crash leaves a receipt instead of losing them.
         let (receipt, messages) = self.convert(transaction, &rows).await?;
         if !messages.is_empty() {
             self.commit(confirmed, &receipt, &messages).await?;
@@ -141,7 +154,7 @@ impl Transfer<'_> {
                 tracing::warn!(target: "treewarden::app", %error, "failed to expire receipts");
             }
         }
-        Ok(Transferred::Some)
+        Ok(Transferred::Batch)
     }
 
     /// Deletes the rows of the next receipts that the database has not confirmed.
@@ -163,12 +176,14 @@ impl Transfer<'_> {
                 "the SQL inbox is older than idempotency_retention; its messages may be repeated"
             );
         }
+
         let mut all = Receipt::default();
         for (sequence, receipt) in receipts::after(&self.receipts, confirmed).await? {
             all.ids.extend(receipt.ids);
             all.sent_us.extend(receipt.sent_us);
             last = sequence;
         }
+
         if !all.ids.is_empty() {
             // The store may remember commits that its database has lost. A write would then fail.
             let empty = Receipt::default().encode();
@@ -180,22 +195,26 @@ impl Transfer<'_> {
 
     async fn select(&self, transaction: &Transaction<'_>) -> Result<Vec<Row>, Failure> {
         let schema = &self.inbox.schema;
+        let of_lane = format!(
+            "FROM {schema}.inbox WHERE lane = $1 AND entity_type || '/' || key <> ALL ($2)"
+        );
+
+        // A delayed row takes its place as if it was sent when it became due. The other rows keep
+        // the order of their IDs, even if the clock has gone back.
         let select = format!(
             "SELECT id, {SENT_US}, entity_type, key, command, arguments FROM (
                 SELECT *, sum(octet_length(arguments))
-                    OVER (ORDER BY due_at, id) - octet_length(arguments) AS bytes_before
+                    OVER (ORDER BY place, id) - octet_length(arguments) AS bytes_before
                 FROM (
-                    SELECT * FROM {schema}.inbox AS own
-                    WHERE lane = $1 AND due_at <= now() AND entity_type || '/' || key <> ALL ($2)
-                    AND NOT EXISTS (
-                        SELECT FROM {schema}.inbox
-                        WHERE key = own.key AND entity_type = own.entity_type AND retry_at > now()
-                        OFFSET 0
-                    )
-                    ORDER BY due_at, id LIMIT {BATCH_ROWS}
+                    (SELECT *, max(sent_at) OVER (ORDER BY due_at, id) AS place
+                    {of_lane} AND due_at <= '-infinity' ORDER BY due_at, id LIMIT {BATCH_ROWS})
+                    UNION ALL
+                    (SELECT *, due_at {of_lane} AND due_at > '-infinity'
+                    AND due_at <= (SELECT clock_timestamp()) ORDER BY due_at, id LIMIT {BATCH_ROWS})
                 ) AS oldest
-            ) AS sized WHERE bytes_before < {BATCH_BYTES} ORDER BY due_at, id"
+            ) AS sized WHERE bytes_before < {BATCH_BYTES} ORDER BY place, id LIMIT {BATCH_ROWS}"
         );
+
         // The statistics of this table are often wrong, and a sort would read the whole lane.
         let plan =
             "SET LOCAL enable_sort = off; SET LOCAL enable_seqscan = off; SET LOCAL jit = off";
@@ -207,7 +226,7 @@ impl Transfer<'_> {
         Ok(transaction.query_typed(&select, &values).await?)
     }
 
-    /// Returns the records for the queue, and sets aside the rows that this process cannot use.
+    /// Returns the records for the queue, and moves invalid rows to the dead letters.
     async fn convert(
         &self,
         transaction: &Transaction<'_>,
@@ -219,35 +238,22 @@ impl Transfer<'_> {
             ..Receipt::default()
         };
         let mut messages = Vec::new();
-        let mut waiting = Vec::new();
+        let mut is_logged = false;
+
         for row in rows {
             let id: i64 = row.try_get(0)?;
             let sent_us: i64 = row.try_get(1)?;
-            let entity_type: &str = row.try_get(2)?;
-            let key: &str = row.try_get(3)?;
-            let name: &str = row.try_get(4)?;
-            let arguments: &str = row.try_get(5)?;
-            if waiting.contains(&(entity_type, key)) {
-                continue;
-            }
-            let mut commands = self.inbox.commands.iter();
-            let converted = match commands.find(|known| known.matches(entity_type, name)) {
-                Some(exposed) => exposed.message(key, arguments),
-                None => Err("the command is not exposed".into()),
-            };
-            let (receiver, command) = match converted {
+            let (receiver, command) = match self.decode(transaction, row).await? {
                 Ok(converted) => converted,
                 Err(error) => {
-                    let is_typed = encoded_digits(arguments).is_some();
-                    if self
-                        .set_aside(transaction, id, is_typed, error.to_string())
-                        .await?
-                    {
-                        waiting.push((entity_type, key));
-                    }
+                    self.bury(transaction, id, error.to_string(), !is_logged)
+                        .await?;
+                    is_logged = true;
                     continue;
                 }
             };
+
+            // The rest of the batch stays in the table, which keeps its order.
             let flow = flow(&receiver, &command);
             let sending = Sending {
                 sender: SENDER,
@@ -260,6 +266,8 @@ impl Transfer<'_> {
                 Err(_) if !messages.is_empty() => break,
                 Err(_) => return Err(Failure::msg("too many messages wait; see backlog_max")),
             }
+
+            // A row that is transferred again after a restore asks for the same effects.
             let cause = u128::from(sent_us.cast_unsigned()) << 64 | u128::from(id.cast_unsigned());
             let message = Message {
                 from: SENDER.into(),
@@ -275,48 +283,90 @@ impl Transfer<'_> {
         Ok((receipt, messages))
     }
 
-    /// Makes a row wait if a process of another release may understand it, and returns `true`.
-    /// Otherwise it becomes a dead letter. A typed call was valid in the release that has sent it.
-    async fn set_aside(
+    /// Returns the receiver and the command of a row, or why it is invalid in every release.
+    async fn decode(&self, transaction: &Transaction<'_>, row: &Row) -> Result<Converted, Failure> {
+        let entity_type: &str = row.try_get(2)?;
+        let mut key: String = row.try_get(3)?;
+        let name: &str = row.try_get(4)?;
+        let arguments: &str = row.try_get(5)?;
+
+        // An invalid key is a dead letter, whatever its command is.
+        if let Some(known) = Exposed::find(&self.inbox.commands, entity_type, name) {
+            let converted = known.message(&key, arguments);
+            match known.key(&key).filter(|_| converted.is_err()) {
+                Some(normal)
+                    if self
+                        .is_of_other_release(transaction, &known, arguments)
+                        .await? =>
+                {
+                    key = normal
+                }
+                _ => return Ok(converted),
+            }
+        }
+
+        // The queue retries it, and holds back the later messages to its entity.
+        Ok(undecoded(name, arguments).map(|command| (format!("{entity_type}/{key}"), command)))
+    }
+
+    /// Returns whether arguments that do not decode can be valid in another release.
+    async fn is_of_other_release(
+        &self,
+        transaction: &Transaction<'_>,
+        known: &Exposed,
+        arguments: &str,
+    ) -> Result<bool, Failure> {
+        if known.variant == Variant::Unknown || encoded_digits(arguments).is_some() {
+            return Ok(true);
+        }
+        let Some(names) = known.arguments().filter(|_| arguments.starts_with('{')) else {
+            return Ok(false);
+        };
+
+        // Either this release lacks an argument, or a running one has removed an argument.
+        let select = format!(
+            "SELECT $1::jsonb - $2 <> '{{}}' OR EXISTS (
+                SELECT FROM {}.inbox_command WHERE entity_type = $3 AND command = $4
+                AND expires_at > now() AND $1::jsonb - arguments = '{{}}' AND NOT arguments @> $2
+            )",
+            self.inbox.schema
+        );
+        let values = [
+            (&arguments as _, Type::TEXT),
+            (&names as _, Type::TEXT_ARRAY),
+            (&known.entity_type as _, Type::TEXT),
+            (&known.command as _, Type::TEXT),
+        ];
+        Ok(transaction
+            .query_typed_one(&select, &values)
+            .await?
+            .try_get(0)?)
+    }
+
+    /// Makes a row a dead letter. Only the first one of a batch is logged.
+    async fn bury(
         &self,
         transaction: &Transaction<'_>,
         id: i64,
-        is_typed: bool,
         mut error: String,
-    ) -> Result<bool, Failure> {
+        is_first: bool,
+    ) -> Result<(), Failure> {
         error.truncate(error.floor_char_boundary(ERROR_BYTES_MAX));
         let error = error.replace('\0', "\\0");
-        let schema = &self.inbox.schema;
-        let wait = format!(
-            "UPDATE {schema}.inbox SET error = $2, retry_at = now() + interval '3 seconds'
-            WHERE id = $1 AND EXISTS (
-                SELECT FROM {schema}.inbox_command AS other
-                WHERE (entity_type, command) = (inbox.entity_type, inbox.command)
-                AND process <> $3 AND expires_at > now()
-                AND ($4 AND inbox.sent_at > now() - interval '1 hour' OR NOT EXISTS (
-                    SELECT FROM {schema}.inbox_command
-                    WHERE (entity_type, command, process) = (other.entity_type, other.command, $3)
-                    AND arguments IS NOT DISTINCT FROM other.arguments
-                ))
-            )"
-        );
-        let values = [
-            (&id as _, Type::INT8),
-            (&error as _, Type::TEXT),
-            (&self.inbox.process as _, Type::INT8),
-            (&is_typed as _, Type::BOOL),
-        ];
-        if transaction.execute_typed(&wait, &values).await? > 0 {
-            return Ok(true);
+        if is_first {
+            tracing::warn!(target: "treewarden::app", id, error, "a message from SQL is invalid; see the table inbox_dead");
         }
+
+        let schema = &self.inbox.schema;
         let bury = format!(
             "WITH dead AS (DELETE FROM {schema}.inbox WHERE id = $1 RETURNING *)
             INSERT INTO {schema}.inbox_dead
             SELECT id, sent_at, entity_type, key, command, arguments::jsonb, sent_by, $2 FROM dead
             ON CONFLICT DO NOTHING"
         );
-        transaction.execute_typed(&bury, &values[..2]).await?;
-        Ok(false)
+        let values = [(&id as _, Type::INT8), (&error as _, Type::TEXT)];
+        transaction.execute_typed(&bury, &values).await?;
+        Ok(())
     }
 
     /// Adds the messages to the queue, unless another transfer has followed the receipt `confirmed`.

@@ -77,6 +77,8 @@ pub(super) async fn run(shared: &Shared, inbox: &Inbox) {
 async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
     loop {
         wake.notified().await;
+
+        // The search behind stuck receivers is expensive, so a full lane does it once per wake.
         let mut full_until = None;
         let mut failures = 0;
         loop {
@@ -86,11 +88,12 @@ async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
             inbox
                 .monitor
                 .note(Task::Lane(lane), transferred.as_ref().err());
+
             match transferred {
                 Ok(Transferred::Nothing) => break,
-                Ok(Transferred::Some) if may_skip => failures = 0,
+                Ok(Transferred::Batch) if may_skip => failures = 0,
                 // A lane that is full but makes progress does not wait for the next poll.
-                Ok(Transferred::Some) => wake.notify_one(),
+                Ok(Transferred::Batch) => wake.notify_one(),
                 Ok(Transferred::Full) => {
                     if *full_until.get_or_insert(Instant::now() + SKIP_EVERY) <= Instant::now() {
                         break;
@@ -158,20 +161,23 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
     let select = format!(
         "SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead LIMIT {DEAD_MAX}) AS dead),
             lanes.lane::text, due_at <= now(),
-            extract(epoch FROM greatest(due_at, sent_at) - now())::float8, error,
+            extract(epoch FROM greatest(due_at, sent_at) - now())::float8,
             current_setting('transaction_read_only') = 'on'
         FROM generate_series(0, {LANES} - 1) AS lanes (lane) LEFT JOIN LATERAL (
-            SELECT due_at, sent_at, error FROM {schema}.inbox
+            SELECT due_at, sent_at FROM {schema}.inbox
             WHERE lane = lanes.lane ORDER BY due_at, id LIMIT 1
         ) AS oldest ON true"
     );
+
     let mut polled = Polled::default();
     let mut next = Duration::MAX;
     for row in client.query_typed(&select, &[]).await? {
-        if row.try_get(5)? {
+        if row.try_get(4)? {
             return Err(Failure::msg("the server has become read-only"));
         }
         polled.dead_letters = row.try_get(0)?;
+
+        // A lane without rows has nulls.
         let Some(is_due) = row.try_get::<_, Option<bool>>(2)? else {
             continue;
         };
@@ -179,11 +185,11 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
         if is_due {
             signals.notify(row.try_get(1)?);
             polled.oldest_seconds = polled.oldest_seconds.max(-seconds);
-            polled.waiting = polled.waiting.or(row.try_get(4)?);
         } else {
             next = next.min(Duration::try_from_secs_f64(seconds).unwrap_or_default());
         }
     }
+
     inbox.monitor.set(polled);
     Ok(next)
 }

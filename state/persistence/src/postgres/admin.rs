@@ -48,6 +48,8 @@ impl Postgres {
     fn script(schema: &str, role: Option<&str>, tables: &[&str]) -> Result<String, StorageError> {
         let invalid = |text| Failure::Refused(text).into_storage("write the schema's SQL".into());
         let schema = Schema::new(schema).map_err(invalid)?;
+        let create = schema.script(role == Some(schema.name()));
+
         let grants = match role {
             None => String::new(),
             Some(role) if role.is_empty() || role.contains(char::is_control) => {
@@ -68,8 +70,9 @@ impl Postgres {
                 )
             }
         };
+
         Ok(format!(
-            "BEGIN;\nCREATE SCHEMA IF NOT EXISTS {schema};\nSET LOCAL search_path = {schema};\n\n\
+            "BEGIN;\n{create}SET LOCAL search_path = {schema};\n\n\
              {}\n{grants}COMMIT;\n",
             tables.join("\n")
         ))

@@ -7,6 +7,7 @@ use std::time::Instant;
 use tokio::sync::Mutex;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
+use treewarden_postgres::scripts;
 
 use super::failure::Failure;
 use super::format1;
@@ -143,13 +144,20 @@ impl Schema {
 
     /// Returns the format of the tables, if there are any.
     pub(super) async fn format(&self, client: &Client) -> Result<Option<Format>, Failure> {
-        let exists = "SELECT FROM pg_catalog.pg_class c \
-                      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
-                      WHERE n.nspname = $1 AND c.relname = 'store'";
+        let hidden = scripts::hidden_table(&self.to_string(), false);
+        let exists = format!(
+            "SELECT {hidden} FROM pg_catalog.pg_class c \
+             JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
+             WHERE n.nspname = $1 AND c.relname = 'store'"
+        );
         let name = [(&self.name() as _, Type::TEXT)];
-        if client.execute_typed(exists, &name).await? == 0 {
+        let Some(found) = client.query_typed_opt(&exists, &name).await? else {
             return Ok(None);
+        };
+        if let Some(table) = found.try_get(0)? {
+            scripts::warn_of_hidden_table(&self.to_string(), table);
         }
+
         let format = format!("SELECT format FROM {self}.store LIMIT 1");
         let row = client.query_typed_opt(&format, &[]).await?;
         let text = match row.map(|row| row.try_get::<_, i32>(0)).transpose()? {
@@ -168,30 +176,29 @@ impl Schema {
         Err(Failure::found(Failed, text))
     }
 
+    /// Returns the SQL that creates the schema if it is missing. `is_granted` is whether a role with
+    /// the same name gets access to it.
+    pub(super) fn script(&self, is_granted: bool) -> String {
+        let setting = "the setting database_schema, or with Postgres::schema";
+        scripts::schema(&self.to_string(), is_granted, setting)
+    }
+
     /// Creates the tables, and returns their format.
     ///
     /// While the database has stores of format 1, an older release may still be running, or may be
     /// deployed again. It must be able to open a new range's store, so that store gets format 1
     /// too. No such release can address a named store.
     async fn create(&self, client: &Client, is_named: bool) -> Result<Format, Failure> {
-        let facts = format!(
-            "SELECT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1), EXISTS ({})",
-            format1::SCHEMAS
-        );
-        let name = [(&self.name() as _, Type::TEXT)];
-        let facts = client.query_typed_one(&facts, &name).await?;
-        let schema = if facts.try_get(0)? {
-            // A role that may not create schemas can still use an existing one.
-            String::new()
-        } else {
-            format!("CREATE SCHEMA {self};")
-        };
-        let (format, tables) = if facts.try_get(1)? && !is_named {
+        let has_older = format!("SELECT EXISTS ({})", format1::SCHEMAS);
+        let has_older = client.query_typed_one(&has_older, &[]).await?;
+        let (format, tables) = if has_older.try_get(0)? && !is_named {
             (Format::One, format1::TABLES)
         } else {
             (Format::Two, TABLES)
         };
+
         // The statements are one transaction.
+        let schema = self.script(false);
         let create = format!("{schema} SET LOCAL search_path = {self}; {tables}");
         match client.batch_execute(&create).await.map_err(Failure::from) {
             Ok(()) => Ok(format),

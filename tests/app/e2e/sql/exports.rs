@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -11,8 +12,9 @@ use treewarden::app::{
 use treewarden::runtime::Failure;
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
 use treewarden_test_support::postgres::Server;
+use treewarden_test_support::until;
 
-use super::{metric, until_reported};
+use super::{health, metric, take_over, until_reported, until_sql};
 use crate::app::fixtures::accounts::{AccountEvent, keys, restore_without, retry};
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -171,6 +173,7 @@ async fn rebuild_keeps_rows_times_grants_and_views() {
     // No event starts this rebuild.
     let empty = TestCluster::start(1, bank(Some(server.url())));
     app.stop(0).await;
+    take_over(&server.url(), "public");
     let empty = empty.await.unwrap();
     assert_eq!(totals(&server, empty.node(0)).await, "0| 0| 0|");
 }
@@ -202,6 +205,13 @@ async fn exports_of_replicas_are_exact_after_a_kill() {
     retry(|| export.rebuild()).await;
     retry(|| export.caught_up()).await;
     assert_eq!(server.sql(totals), before);
+
+    // These changes are in over 200 ranges. A busy machine spreads them over more intervals.
+    deposit(accounts, &keys(500), 100).await;
+    let changed = "FROM accounts WHERE (state->'cents')::int >= 100";
+    until_sql(&server, &format!("SELECT count(*) {changed}"), "500").await;
+    let commits = server.sql(&format!("SELECT count(DISTINCT xmin::text) {changed}"));
+    assert!(commits.parse::<u32>().unwrap() <= 60, "{commits} commits");
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -357,4 +367,166 @@ async fn export_refuses_another_table_and_starts_from_snapshots() {
         server.sql("SELECT key, state, sequence FROM counts"),
         "1|42|42"
     );
+}
+
+#[tokio::test]
+async fn refused_rows_are_reported_and_retried_and_hold_back_no_others() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = TestCluster::start(1, bank(Some(server.url())))
+        .await
+        .unwrap();
+    deposit(&app.node(0).0, &keys(4), 1).await;
+    catch_up(&app.node(0).1).await;
+    server.sql(
+        r#"ALTER TABLE "order" ADD CONSTRAINT small CHECK (state->'cents' < '50');
+        ALTER TABLE account_events ADD CONSTRAINT small CHECK (event->'Deposited' < '50');
+        ALTER TABLE last_deposits ADD CONSTRAINT small CHECK (state->'cents' < '50'), ALTER state SET NOT NULL;
+        CREATE TABLE remarks (key text REFERENCES "order" INITIALLY DEFERRED);
+        INSERT INTO remarks VALUES ('a003')"#,
+    );
+
+    let accounts = &app.node(0).0;
+    deposit(accounts, &keys(2), 100).await;
+    accounts.delete("a003").await.unwrap();
+    catch_up(&app.node(0).1).await;
+    accounts.of("a000").deposit(-99, 1).await.unwrap();
+    accounts.of("a002").deposit(2, 1).await.unwrap();
+    catch_up(&app.node(0).1).await;
+    let rows = r#"SELECT state->'cents', error ~ 'small' FROM "order" ORDER BY key"#;
+    assert_eq!(server.sql(rows), "2|\n|t\n3|\n1|");
+
+    app.kill(0);
+    app.restart(0).await.unwrap();
+    until_reported(app.system(0), "the database refuses rows").await;
+    for table in ["\"order\"", "account_events", "last_deposits"] {
+        server.sql(&format!("ALTER TABLE {table} DROP CONSTRAINT small"));
+    }
+    server.sql("DROP TABLE remarks");
+    until_sql(
+        &server,
+        "SELECT count(*) FROM treewarden_read_models WHERE name ~ 'refused'",
+        "0",
+    )
+    .await;
+    assert_eq!(totals(&server, app.node(0)).await, "3|106 7|106 3|3");
+    until("the health recovers", || {
+        !health(app.system(0)).contains("refuses")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn export_follows_migrations_and_rollbacks_in_place() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let release = |version| {
+        let url = server.url();
+        move |app: &mut App| {
+            let accounts = app.entities::<Balance>()?;
+            let options = ReadModelOptions::new("accounts").version(version);
+            let target = PostgresTarget::new(&url)?.schema("reports")?;
+            Ok((app.export(&accounts, options, &target)?, accounts))
+        }
+    };
+    let mut app = TestCluster::start(1, release(1)).await.unwrap();
+    deposit(&app.node(0).1, &keys(3), 1).await;
+    retry(|| app.node(0).0.caught_up()).await;
+
+    let index =
+        server.sql("SELECT indexname FROM pg_indexes WHERE indexname ~ '^treewarden_state'");
+    // The rows are ahead of their entities, as after a restore.
+    let ahead = "UPDATE accounts SET sequence = 9, state = '{}';
+        CREATE TABLE remarks (key text REFERENCES accounts ON DELETE CASCADE);
+        INSERT INTO remarks SELECT key FROM accounts";
+    for (version, migration) in [
+        (2, &*format!("DROP INDEX {index}")),
+        (2, "DELETE FROM accounts"),
+        (
+            2,
+            "TRUNCATE accounts; INSERT INTO accounts VALUES ('x', NULL, 1, NULL, NULL, 0)",
+        ),
+        (2, "DROP TABLE accounts"),
+        (1, ahead),
+    ] {
+        app.stop(0).await;
+        server.sql(&format!("SET search_path = reports; {migration}"));
+        app.restart_with(0, release(version)).await.unwrap();
+        retry(|| app.node(0).0.caught_up()).await;
+        let totals = "SELECT sum(sequence), sum((state->'cents')::int) FROM reports.accounts";
+        assert_eq!(server.sql(totals), "3|3", "{migration}");
+    }
+    assert_eq!(server.sql("SELECT count(*) FROM reports.remarks"), "3");
+}
+
+#[tokio::test]
+async fn batch_that_waits_for_its_table_is_not_blamed_for_kills() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = TestCluster::start(1, bank(Some(server.url())))
+        .await
+        .unwrap();
+    deposit(&app.node(0).0, &keys(1), 1).await;
+    catch_up(&app.node(0).1).await;
+    let lock = super::inbox::connect(&server.url()).await;
+    lock.batch_execute("BEGIN; LOCK \"order\" IN SHARE MODE")
+        .await
+        .unwrap();
+    deposit(&app.node(0).0, &keys(1), 2).await;
+
+    // Three kills during recorded work would quarantine it.
+    for kills in 0..4 {
+        let waiting = format!("SELECT count(*) > {kills} FROM pg_locks WHERE NOT granted");
+        until_sql(&server, &waiting, "t").await;
+        app.kill(0);
+        app.restart(0).await.unwrap();
+    }
+    lock.batch_execute("COMMIT").await.unwrap();
+    assert_eq!(totals(&server, app.node(0)).await, "1|3 2|3 1|2");
+}
+
+static APPLIED: AtomicU64 = AtomicU64::new(0);
+
+#[derive(Default, Serialize)]
+struct Counted;
+
+#[treewarden::entity(name = "counted", key = u64, event = AccountEvent)]
+impl Counted {
+    fn apply(&mut self, _: &AccountEvent) {
+        APPLIED.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub fn count(&self, cx: &mut Context<Self>, times: u32) {
+        for _ in 0..times {
+            cx.persist(AccountEvent::Closed);
+        }
+    }
+}
+
+#[tokio::test]
+async fn change_of_an_active_entity_does_not_replay_its_history() {
+    const ENTITIES: u64 = 2500;
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let target = PostgresTarget::new(&server.url()).unwrap();
+    let build = move |app: &mut App| {
+        let counted = app.entities::<Counted>()?;
+        Ok((app.export(&counted, "counted", &target)?, counted))
+    };
+    let app = TestCluster::start(1, build).await.unwrap();
+    let (export, counted) = app.node(0);
+
+    for times in [10, 1] {
+        APPLIED.store(0, Ordering::Relaxed);
+        for first in (0..ENTITIES).step_by(250) {
+            let calls = (first..first + 250).map(|key| counted.of(key).count(times).into_future());
+            futures_util::future::try_join_all(calls).await.unwrap();
+        }
+        retry(|| export.caught_up()).await;
+    }
+    assert_eq!(APPLIED.load(Ordering::Relaxed), 2 * ENTITIES);
 }

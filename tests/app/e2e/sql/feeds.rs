@@ -1,5 +1,6 @@
 //! Feeds, and the sequence numbers and times of changes.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
@@ -11,7 +12,7 @@ use treewarden::testkit::TestCluster;
 use treewarden_test_support::postgres::Server;
 
 use super::until_reported;
-use crate::app::fixtures::accounts::{Account, Profile, retry};
+use crate::app::fixtures::accounts::{Account, Profile, restore_without, retry};
 
 #[tokio::test]
 async fn feed_resumes_at_its_cursor_and_a_rebuild_keeps_the_times() {
@@ -144,4 +145,75 @@ async fn read_model_in_postgres_gets_sequence_numbers_and_times() {
     renames.rebuild().await.unwrap();
     retry(|| renames.caught_up()).await;
     assert_eq!(server.sql("TABLE renames"), latest);
+}
+
+/// A target that follows the guide. It keeps the version of a deletion too.
+#[derive(Default)]
+struct SearchIndex {
+    documents: BTreeMap<u64, EntityChange<u64, Profile>>,
+    is_down: bool,
+}
+
+impl SearchIndex {
+    fn write(&mut self, changes: Vec<EntityChange<u64, Profile>>) -> Result<(), Failure> {
+        if self.is_down {
+            return Err(Failure::msg("the index is down"));
+        }
+        for change in changes {
+            let known = self.documents.get(&change.key);
+            if known.is_none_or(|known| known.version < change.version) {
+                self.documents.insert(change.key, change);
+            }
+        }
+        Ok(())
+    }
+
+    fn names(&self, from_version: u64) -> Vec<String> {
+        let current = self
+            .documents
+            .values()
+            .filter(|change| change.version >= from_version);
+        current
+            .filter_map(|change| Some(change.event.clone()?.0))
+            .collect()
+    }
+}
+
+#[tokio::test]
+async fn target_of_a_feed_converges_after_a_new_version_and_a_restore() {
+    let index = Arc::<Mutex<SearchIndex>>::default();
+    let release = |version| {
+        let index = index.clone();
+        move |app: &mut App| {
+            let index = index.clone();
+            let profiles = app.entities::<Profile>()?;
+            let options = ReadModelOptions::new("search").version(version);
+            let feed = app.feed(&profiles, options, async move |changes| {
+                index.lock().unwrap().write(changes)
+            })?;
+            Ok((profiles, feed))
+        }
+    };
+    let mut app = TestCluster::start(1, release(1)).await.unwrap();
+    let (profiles, feed) = app.node(0);
+    for (key, name) in [(1, "erased"), (2, "old"), (3, "lost")] {
+        profiles.of(key).rename(name.into()).await.unwrap();
+    }
+    retry(|| feed.caught_up()).await;
+
+    index.lock().unwrap().is_down = true;
+    profiles.delete(1).await.unwrap();
+    profiles.delete(2).await.unwrap();
+    profiles.of(2).rename("new".into()).await.unwrap();
+    app.stop(0).await;
+    index.lock().unwrap().is_down = false;
+    app.restart_with(0, release(2)).await.unwrap();
+    retry(|| app.node(0).1.caught_up()).await;
+    assert_eq!(index.lock().unwrap().names(0), ["new", "lost"]);
+
+    restore_without(&mut app, "profiles/3").await;
+    let (profiles, feed) = app.node(0);
+    profiles.of(1).rename("again".into()).await.unwrap();
+    let stale_below = retry(|| feed.stale_below()).await;
+    assert_eq!(index.lock().unwrap().names(stale_below), ["again", "new"]);
 }

@@ -11,12 +11,12 @@ use treewarden_test_support::pooler::Pooler;
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{until, until_async};
 
-use super::{health, metric, until_reported, until_sql};
+use super::{health, metric, take_over, until_reported, until_sql};
 use crate::app::fixtures::accounts::retry;
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "list", version = 1)]
-struct List(Vec<u128>);
+pub(super) struct List(Vec<u128>);
 
 #[treewarden::entity(name = "lists", key = u64)]
 impl List {
@@ -41,10 +41,10 @@ impl List {
     }
 }
 
-type Lists = (Entities<List>, SqlSender);
-const EXPOSED: &[&str] = &["push", "push_length", "fail"];
+pub(super) type Lists = (Entities<List>, SqlSender);
+pub(super) const EXPOSED: &[&str] = &["push", "push_length", "fail"];
 
-fn lists(
+pub(super) fn lists(
     url: &str,
     exposed: &'static [&str],
 ) -> impl Fn(&mut App) -> Result<Lists, Failure> + use<> {
@@ -59,19 +59,19 @@ fn lists(
     }
 }
 
-async fn start(server: &Server) -> TestCluster<Lists> {
+pub(super) async fn start(server: &Server) -> TestCluster<Lists> {
     let app = TestCluster::start(1, lists(&server.url(), EXPOSED)).await;
     until_sql(server, "SELECT to_regproc('treewarden.send') IS NULL", "f").await;
     app.unwrap()
 }
 
-async fn connect(url: &str) -> Client {
+pub(super) async fn connect(url: &str) -> Client {
     let address = treewarden_postgres::Address::parse(url).unwrap();
     address.connect().await.unwrap()
 }
 
 /// Returns a statement that sends each number of a range to the list `key`, an SQL expression.
-fn push(key: &str, numbers: std::ops::Range<u32>) -> String {
+pub(super) fn push(key: &str, numbers: std::ops::Range<u32>) -> String {
     format!(
         "SELECT treewarden.send('lists', ({key})::text, 'push', jsonb_build_object('number', n))
         FROM generate_series({}, {} - 1) AS n;",
@@ -80,7 +80,7 @@ fn push(key: &str, numbers: std::ops::Range<u32>) -> String {
 }
 
 /// Waits until a list has as many numbers as expected, and compares them.
-async fn expect((lists, _): &Lists, key: u64, numbers: impl IntoIterator<Item = u128>) {
+pub(super) async fn expect((lists, _): &Lists, key: u64, numbers: impl IntoIterator<Item = u128>) {
     let expected: Vec<_> = numbers.into_iter().collect();
     let get = || retry(|| lists.of(key).get());
     until_async("all numbers arrive", async || {
@@ -91,7 +91,7 @@ async fn expect((lists, _): &Lists, key: u64, numbers: impl IntoIterator<Item = 
     assert_eq!(get().await, expected);
 }
 
-const PENDING: &str = "SELECT count(*) FROM treewarden.inbox";
+pub(super) const PENDING: &str = "SELECT count(*) FROM treewarden.inbox";
 
 #[tokio::test]
 async fn only_committed_messages_arrive_whatever_the_order_of_commits() {
@@ -161,6 +161,11 @@ async fn invalid_messages_are_refused_or_dead_and_block_nothing() {
     for (arguments, cause) in [
         ("'lists', '1', 'clear'", "does not expose"),
         ("'other', '1', 'push'", "does not expose"),
+        (
+            "'lists', '1', 'push', to_jsonb('{}'::text)",
+            "encode them twice",
+        ),
+        ("'lists', '1', 'push', 'null'", "instead of an object"),
         ("'lists', NULL, 'push'", "can be null"),
         ("'lists', '1', 'push', '{}', 'infinity'", "must be finite"),
         (
@@ -321,6 +326,7 @@ async fn database_that_loses_deletions_and_reuses_ids_repeats_nothing() {
 
     // The stores of this app know none of the receipts that the database has confirmed.
     app.stop(0).await;
+    take_over(&server.url(), "treewarden");
     let new = start(&server).await;
     server.sql(&push("0", 0..2));
     expect(new.node(0), 0, 0..2).await;
@@ -371,7 +377,7 @@ async fn app_in_the_same_database_outlasts_a_lossy_failover() {
 }
 
 #[tokio::test]
-async fn new_command_waits_in_order_for_the_release_that_exposes_it() {
+async fn command_that_one_replica_exposes_arrives_in_order() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -387,8 +393,6 @@ async fn new_command_waits_in_order_for_the_release_that_exposes_it() {
         FROM generate_series(0, 63) AS n"#,
         push("n % 64", 100..164)
     ));
-    let waits = "SELECT count(*) > 0 FROM treewarden.inbox WHERE error ~ 'not exposed'";
-    until_sql(&server, waits, "t").await;
     app.stop(0).await;
     for number in 100..164 {
         expect(app.node(1), number % 64, [number.into(), 1]).await;
@@ -406,12 +410,12 @@ async fn removed_command_is_refused_and_a_second_app_needs_its_own_schema() {
     };
     let mut app = start(&server).await;
     app.stop(0).await;
-    server.sql("SELECT treewarden.send('lists', '1', 'fail')");
+    server.sql(r#"SELECT treewarden.send('lists', '2', 'push_length', '{"text": "a"}')"#);
     app.restart_with(0, lists(&server.url(), &["push"]))
         .await
         .unwrap();
-    let dead = "SELECT error FROM treewarden.inbox_dead";
-    until_sql(&server, dead, "the command is not exposed").await;
+    // A message that was accepted before still arrives.
+    expect(app.node(0), 2, [1]).await;
     assert_eq!(
         server.sql("SELECT command FROM treewarden.inbox_command"),
         "push"
@@ -445,4 +449,102 @@ async fn removed_command_is_refused_and_a_second_app_needs_its_own_schema() {
     server.sql(&push("1", 5..6).replace("treewarden", "\"other-app\""));
     expect(app.node(0), 1, 0..2).await;
     expect(&other, 1, 5..6).await;
+}
+
+/// A later release, which has renamed `push`, and has added an argument and a command.
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "list", version = 1)]
+struct NextList(Vec<u128>);
+
+#[treewarden::entity(name = "lists", key = u64)]
+impl NextList {
+    #[command(alias = "push")]
+    pub fn append(&mut self, number: u128, factor: Option<u128>) {
+        self.0.push(number * factor.unwrap_or(1));
+    }
+
+    /// An address has different forms in JSON and CBOR.
+    pub fn measure(&mut self, value: f64, address: std::net::Ipv4Addr) {
+        self.0.push(value.to_bits().into());
+        self.0.push(address.to_bits().into());
+    }
+}
+
+#[tokio::test]
+async fn accepted_messages_wait_in_order_through_a_rollback_and_a_rename() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.url();
+    let first = || {
+        let build = lists(&url, EXPOSED);
+        move |app: &mut App| build(app).map(Some)
+    };
+    let next = || {
+        let url = url.clone();
+        move |app: &mut App| {
+            let lists = app.entities::<NextList>()?;
+            let target = PostgresTarget::new(&url)?;
+            app.export(&lists, "lists", &target)?;
+            app.sql_inbox(
+                SqlInbox::new(&target)
+                    .expose(&lists, "push")
+                    .expose(&lists, "measure"),
+            )?;
+            Ok(None::<Lists>)
+        }
+    };
+    let mut app = TestCluster::start(1, next()).await.unwrap();
+    until_sql(
+        &server,
+        "SELECT to_regproc('treewarden.send') IS NULL OR to_regclass('lists') IS NULL",
+        "f",
+    )
+    .await;
+    app.stop(0).await;
+    server.sql(
+        r#"SELECT treewarden.send('lists', '1', 'measure',
+            jsonb_build_object('value', 73 / 7::float8, 'address', '0.0.0.9'));
+        SELECT treewarden.send('lists', '2', 'push', '{"number": 2, "factor": 4}')"#,
+    );
+    server.sql(&push("n", 1..4));
+
+    app.restart_with(0, first()).await.unwrap();
+    let rolled_back = app.node(0).clone().unwrap();
+    until_sql(&server, PENDING, "0").await;
+    expect(&rolled_back, 3, [3]).await;
+    expect(&rolled_back, 1, []).await;
+    let typed = rolled_back.1.message(rolled_back.0.of(3).push(4)).unwrap();
+    app.stop(0).await;
+    let client = connect(&url).await;
+    client
+        .execute_raw(typed.statement(), typed.parameters())
+        .await
+        .unwrap();
+
+    app.restart_with(0, next()).await.unwrap();
+    let expected = format!("[{}, 9, 1]\n[8, 2]\n[3, 4]", (73.0_f64 / 7.0).to_bits());
+    until_sql(&server, "SELECT state FROM lists ORDER BY key", &expected).await;
+}
+
+#[tokio::test]
+async fn due_message_precedes_later_ones_and_keys_need_no_cast() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = start(&server).await;
+    app.stop(0).await;
+    server.sql(
+        "SET treewarden.notify = false;
+        SELECT treewarden.send('lists', 1, 'push', '[0]');
+        SELECT treewarden.send('lists', 1::int8, 'push', '[1]', clock_timestamp() + '0.2 s');
+        SELECT pg_sleep(0.3);
+        SELECT treewarden.send('lists', '1'::char(4), 'push', '[2]');
+        SELECT treewarden.send('lists', repeat('0', 32)::uuid, 'push', '[0]')",
+    );
+
+    app.restart(0).await.unwrap();
+    expect(app.node(0), 1, 0..3).await;
+    let dead = "SELECT key FROM treewarden.inbox_dead";
+    until_sql(&server, dead, "00000000-0000-0000-0000-000000000000").await;
 }

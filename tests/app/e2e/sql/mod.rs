@@ -3,12 +3,15 @@
 mod exports;
 mod feeds;
 mod inbox;
+mod objects;
+mod owners;
 
+use std::process::Command;
 use std::time::Duration;
 
 use treewarden::runtime::System;
 use treewarden_test_support::postgres::Server;
-use treewarden_test_support::{until, until_async};
+use treewarden_test_support::{built, until, until_async};
 
 /// Waits until a query has this result.
 async fn until_sql(server: &Server, query: &str, expected: &str) {
@@ -32,4 +35,22 @@ fn metric(system: &System, name: &str) -> f64 {
     let named = families.iter().filter(|family| family.name == name);
     let samples = named.flat_map(|family| &family.samples);
     samples.map(|sample| sample.value).sum()
+}
+
+/// Runs `treewarden store` with arguments that have no spaces, and returns its output.
+fn store_command(arguments: &str) -> String {
+    let mut command = Command::new(built("treewarden"));
+    let output = command
+        .arg("store")
+        .args(arguments.split(' '))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+pub(super) fn take_over(url: &str, schema: &str) {
+    store_command(&format!(
+        "take-over {url} --app test --target --schema {schema}"
+    ));
 }

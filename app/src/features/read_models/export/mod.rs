@@ -4,30 +4,35 @@
 //! that has an export.
 
 mod json;
+mod repair;
 mod table;
 mod values;
 
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use serde::Serialize;
 use tokio_postgres::Transaction;
 use treewarden_base::join::try_join_all;
+use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::{Model, Stored};
 use treewarden_persistence::follow::{BatchTooLarge, Change, Followed};
-use treewarden_runtime::{Failure, MetricFamily};
+use treewarden_postgres::scripts::ExportTable;
+use treewarden_runtime::{Failure, HealthProblem, MetricFamily};
+use treewarden_supervisor::Child;
 
-use self::table::{Rows, Table};
+use self::repair::{Refused, maintain};
+use self::table::{Origin, Row, Table};
 use self::values::{Encoded, Recent, State, Value, event_json, row_json, state_json};
 use super::handle::ReadModel;
 use super::options::ReadModelOptions;
-use super::postgres::{PostgresTarget, Sweep, Writer};
+use super::postgres::{Cursors, Database, PostgresPart, PostgresTarget, Writer};
 use super::view::{View, latest_rows};
 use super::{Followee, ReadModels};
-use crate::base::{AppError, add_metrics};
-use crate::deployment::Wiring;
+use crate::base::{AppError, add_check, add_metrics};
+use crate::deployment::{StartOrder, Wiring};
 use crate::entity::DurableEntity;
 use crate::protocol::{RowData, WriteToken};
 
@@ -35,8 +40,6 @@ use crate::protocol::{RowData, WriteToken};
 const BATCH_BYTES: usize = 4 << 20;
 /// The number of entities whose values are read together.
 const READ_TOGETHER: usize = 64;
-/// The number of states that an export keeps in memory, in all its stores.
-const KEPT_STATES: usize = 2048;
 
 /// The origin of an export's values.
 pub(crate) enum Source {
@@ -77,9 +80,14 @@ impl ReadModelOptions {
 struct Export {
     table: Table,
     source: Source,
-    /// The share of one store in [`KEPT_STATES`].
-    kept_max: usize,
-    unreadable: Arc<AtomicU64>,
+    entity_type: &'static str,
+    stores: usize,
+    unreadable: AtomicU64,
+    /// The number of batches with a refused row.
+    refusals: AtomicU64,
+    refused: Mutex<Refused>,
+    /// Why the last check of the table has failed.
+    unchecked: Mutex<Option<String>>,
 }
 
 /// The changes of one entity in a batch.
@@ -101,7 +109,7 @@ impl Export {
             let place = *places.entry(journal.clone()).or_insert(entities.len());
             if place == entities.len() {
                 entities.push(Changed {
-                    key: journal[self.table.entity_type.len() + 1..].into(),
+                    key: journal[self.entity_type.len() + 1..].into(),
                     first: index,
                     was_deleted: false,
                     events: Vec::new(),
@@ -111,7 +119,7 @@ impl Export {
             if let Some(event) = change.into_event() {
                 entity.events.push(event);
             } else {
-                recent.forget(&journal);
+                recent.take(&journal);
                 entity.was_deleted = true;
                 entity.events.clear();
             }
@@ -125,16 +133,22 @@ impl Export {
         recent: &Recent,
         store: &Store,
         entities: &[Changed],
-        rows: &mut Rows,
+        rows: &mut Vec<Row>,
     ) -> Result<(), Failure> {
+        let row = |key: &str, cause: &Followed<Encoded>, value| Row {
+            key: key.into(),
+            sequence: cause.sequence,
+            time: cause.committed_at,
+            value: Some(value),
+        };
+
         let values = match &self.source {
             Source::Events(json) | Source::StoredStates(json) => {
                 let has_all = matches!(self.source, Source::Events(_));
                 for Changed { key, events, .. } in entities {
                     let first = if has_all { 0 } else { events.len() - 1 };
                     for followed in &events[first..] {
-                        let event = &followed.event;
-                        rows.put(key, followed, Value::new(Some(event), &|| json(event)));
+                        rows.push(row(key, followed, followed.event.value(*json)));
                     }
                 }
                 return Ok(());
@@ -142,7 +156,7 @@ impl Export {
             Source::FoldedStates(new) => {
                 let states = entities.iter();
                 let states = states
-                    .map(|entity| recent.state_after(store, &entity.events, *new, self.kept_max));
+                    .map(|entity| recent.state_after(store, &entity.events, *new, self.stores));
                 try_join_all(states).await?
             }
             Source::View(view, json) => {
@@ -153,38 +167,60 @@ impl Export {
                     let row = found.iter().find(|row| row.key() == key);
                     values.push(row.map(|row| Value::new(None, &|| json(row))));
                     if row.is_none() {
-                        rows.delete(key);
+                        rows.push(Row::delete_after(key, 0));
                     }
                 }
                 values
             }
         };
+
+        // An entity without a value has no row, or a later change that brings one.
         for (entity, value) in entities.iter().zip(values) {
             if let (Some(last), Some(value)) = (entity.events.last(), value) {
-                rows.put(&entity.key, last, value);
+                rows.push(row(&entity.key, last, value));
             }
         }
         Ok(())
+    }
+
+    fn problems(&self, path: &str) -> Vec<HealthProblem> {
+        let problem = |reason: &'static str| HealthProblem::degraded(path.to_owned(), reason);
+        let mut problems = Vec::new();
+        if let Some(error) = &*self.unchecked.locked() {
+            problems.push(problem("the export cannot check its table").with_detail(error));
+        }
+        if let Refused {
+            count: count @ 1..,
+            example,
+        } = &*self.refused.locked()
+        {
+            let detail =
+                format!("{count} in all, such as {example}; correct the entities or the table");
+            problems.push(problem("the database refuses rows of the export").with_detail(detail));
+        }
+        problems
     }
 }
 
 impl Writer for Export {
     type Event = Encoded;
-    type Batch = Rows;
+    type Item = Row;
     type Cache = Recent;
-    const SWEEPS: bool = true;
+    const IS_EXPORT: bool = true;
 
-    async fn reset(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
-        self.table.create(transaction).await
+    async fn start(&self) -> Result<(), Failure> {
+        self.table.check(true).await
     }
 
-    async fn sweep(
-        &self,
-        transaction: &Transaction<'_>,
-        store: &Store,
-        sweep: Sweep,
-    ) -> Result<Option<Sweep>, Failure> {
-        self.table.sweep(transaction, store, sweep).await
+    async fn before(&self, part: &PostgresPart<Self>) -> Result<(), Failure> {
+        if let Source::View(view, _) = &self.source {
+            view.wait_for(&WriteToken::of(&part.ranges.home().key()))
+                .await?;
+        }
+        if part.is_at_start() {
+            self.sweep(part).await?;
+        }
+        Ok(())
     }
 
     async fn prepare(
@@ -192,18 +228,16 @@ impl Writer for Export {
         recent: &Recent,
         store: &Store,
         changes: Vec<Followed<Change<Encoded>>>,
-    ) -> Result<Rows, Failure> {
+    ) -> Result<Vec<Row>, Failure> {
         let mut entities = self.by_entity(recent, changes);
-        let mut rows = Rows::default();
+        let mut rows = Vec::new();
         for entity in entities.iter().filter(|entity| entity.was_deleted) {
-            rows.delete(&entity.key);
+            rows.push(Row::delete_after(&entity.key, 0));
         }
         entities.retain(|entity| !entity.events.is_empty());
-        if let (Source::View(view, _), Some(entity)) = (&self.source, entities.first()) {
-            view.wait_for(&WriteToken::of(&entity.key)).await?;
-        }
+
         for entities in entities.chunks(READ_TOGETHER) {
-            if rows.bytes > BATCH_BYTES {
+            if rows.iter().map(Row::size).sum::<usize>() > BATCH_BYTES {
                 return Err(BatchTooLarge(entities[0].first).into());
             }
             self.add_rows(recent, store, entities, &mut rows).await?;
@@ -211,14 +245,27 @@ impl Writer for Export {
         Ok(rows)
     }
 
-    async fn write(&self, transaction: &Transaction<'_>, rows: Rows) -> Result<(), Failure> {
-        self.table.write(transaction, &rows).await?;
-        for (key, error) in rows.unreadable() {
+    async fn write(&self, transaction: &Transaction<'_>, rows: Vec<Row>) -> Result<(), Failure> {
+        let refused = self
+            .table
+            .write(transaction, &rows, Origin::Changes)
+            .await?;
+        if let Some(error) = refused.first()
+            && (self.refusals.fetch_add(1, Ordering::Relaxed) + 1).is_power_of_two()
+        {
+            let table = self.table.name();
+            tracing::warn!(target: "treewarden::app", table, error, "the database has refused a row of an export; retrying");
+        }
+
+        for Row { key, value, .. } in &rows {
+            let Some(error) = value.as_ref().and_then(|value| value.error.as_ref()) else {
+                continue;
+            };
             let count = self.unreadable.fetch_add(1, Ordering::Relaxed) + 1;
             if count.is_power_of_two() {
                 tracing::warn!(
                     target: "treewarden::app",
-                    entity_type = self.table.entity_type, key, error, count,
+                    entity_type = self.entity_type, key, error, count,
                     "failed to convert a value for an export; the column `error` marks such rows"
                 );
             }
@@ -243,18 +290,37 @@ impl ReadModels {
         options.without_deleted |= !has_events;
         let app = wiring.shared.name.clone();
         let name = options.name.clone();
-        let unreadable = Arc::<AtomicU64>::default();
-        let export = Export {
-            table: Table::new(&app, &name, followee.name, has_events),
-            source,
-            kept_max: KEPT_STATES / wiring.shared.profile.layout.homes().count(),
-            unreadable: unreadable.clone(),
-        };
+
         // It must not continue from the cursors of another kind of read model with this name.
         let kind = if has_events { "events" } else { "states" };
         let cursors = format!("{name}/{kind}/{}", followee.name);
-        let read_model = self.add_writer(wiring, followee, &options, cursors, target, export)?;
-        add_metrics(&wiring.shared.system, &unreadable, move |count| {
+        let cursors = Arc::new(Cursors::new(wiring, &options, cursors, target));
+        let export = Export {
+            table: Table {
+                cursors: cursors.clone(),
+                definition: ExportTable::new(&app, &name, has_events),
+                has_events,
+                schema: Default::default(),
+            },
+            source,
+            entity_type: followee.name,
+            stores: wiring.shared.profile.layout.homes().count(),
+            unreadable: 0.into(),
+            refusals: 0.into(),
+            refused: Mutex::default(),
+            unchecked: Mutex::default(),
+        };
+        let database = Arc::new(Database::new(cursors, export, options.interval));
+        let (read_model, parts) = self.add_writer(wiring, followee, &options, database.clone())?;
+
+        let system = &wiring.shared.system;
+        let path = format!("read-model/{name}");
+        parts.report_lag(system, &options);
+        add_check(system, &database, move |database| {
+            database.writer.problems(&path)
+        });
+        add_metrics(system, &database, move |database| {
+            let count = &database.writer.unreadable;
             let family = MetricFamily::counter(
                 "app_export_unreadable_total",
                 "Rows that an export has written with an error.",
@@ -262,6 +328,10 @@ impl ReadModels {
             let labels = [("app", app.clone().into()), ("name", name.clone().into())];
             vec![family.sample(labels, count.load(Ordering::Relaxed) as f64)]
         });
+
+        let id = format!("read-model-{}-table", options.name);
+        let child = Child::future(id, move || maintain(database.clone(), parts.clone()));
+        wiring.add_child(StartOrder::Program, child);
         Ok(read_model)
     }
 }

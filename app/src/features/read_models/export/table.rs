@@ -1,70 +1,67 @@
 //! [`Table`]: the statements of an export.
 //!
-//! A rebuild never drops or empties the table. Each store first [sweeps](Table::sweep) the rows that
-//! are ahead of their entities, and its events then overwrite the others.
+//! Two kinds of notes beside the cursors belong to it. One has the table's file, which `TRUNCATE`
+//! and `DROP` change. The others name the rows that the database has refused.
 
+use std::sync::Arc;
 use std::time::SystemTime;
 
-use tokio_postgres::Transaction;
+use ring::digest::{SHA256, digest};
+use tokio::sync::OnceCell;
 use tokio_postgres::types::Type;
-use treewarden_base::join::try_join_all;
-use treewarden_persistence::Store;
-use treewarden_persistence::follow::Followed;
+use tokio_postgres::{Error, Transaction};
+use treewarden_postgres::describe;
+use treewarden_postgres::scripts::ExportTable;
 use treewarden_runtime::Failure;
 
+use super::BATCH_BYTES;
 use super::json::NUL;
-use super::values::{Encoded, Value};
+use super::values::Value;
 use crate::base::Range;
-use crate::features::read_models::postgres::Sweep;
-use crate::protocol::hash;
+use crate::features::read_models::postgres::{Cursors, script_failure};
+use crate::protocol::hex;
 
-/// The number of keys that one transaction of a sweep checks.
-const SWEEP_KEYS: usize = 512;
+/// The classes of errors that one row can cause: in an expression, a constraint, a view's check,
+/// the size of an index entry, or a trigger.
+const ROW_ERRORS: [&str; 5] = ["22", "23", "44", "54", "P0"];
 
 pub(super) struct Table {
-    /// The quoted name. The name of a read model has no character that needs an escape.
-    name: String,
-    /// The name of an index, which also shows that this export has created the table.
-    mark: String,
-    /// The name of the `jsonb` column.
-    column: &'static str,
-    primary_key: &'static str,
-    pub(super) entity_type: &'static str,
+    pub(super) cursors: Arc<Cursors>,
+    pub(super) definition: ExportTable,
+    pub(super) has_events: bool,
+    pub(super) schema: OnceCell<String>,
 }
 
-/// The changes of one batch. The rows are stored by column, and are written after the deletions.
-#[derive(Default)]
-pub(crate) struct Rows {
-    deleted: Vec<String>,
-    keys: Vec<String>,
-    ranges: Vec<i16>,
-    sequences: Vec<i64>,
-    values: Vec<Option<String>>,
-    times: Vec<Option<SystemTime>>,
-    errors: Vec<Option<String>>,
-    pub(super) bytes: usize,
+/// A row to write. Without a value, it deletes the rows of its key that have a higher sequence.
+pub(crate) struct Row {
+    pub(super) key: String,
+    pub(super) sequence: u64,
+    pub(super) time: Option<SystemTime>,
+    pub(super) value: Option<Value>,
 }
 
-impl Rows {
-    pub(super) fn delete(&mut self, key: &str) {
-        self.deleted.push(escape(key));
+impl Row {
+    pub(super) fn delete_after(key: &str, sequence: u64) -> Self {
+        Self {
+            key: key.into(),
+            sequence,
+            time: None,
+            value: None,
+        }
     }
 
-    pub(super) fn put(&mut self, key: &str, cause: &Followed<Encoded>, value: Value) {
-        self.bytes += value.json.as_ref().map_or(0, String::len);
-        self.keys.push(escape(key));
-        self.ranges.push(Range::of(&key.into()).0.cast_signed());
-        self.sequences.push(cause.sequence.cast_signed());
-        self.values.push(value.json);
-        self.times.push(cause.committed_at);
-        self.errors.push(value.error.as_deref().map(escape));
+    pub(super) fn size(&self) -> usize {
+        let json = self.value.as_ref().and_then(|value| value.json.as_ref());
+        self.key.len() + json.map_or(0, String::len)
     }
+}
 
-    /// Returns the key and the cause of each row that lacks its value.
-    pub(super) fn unreadable(&self) -> impl Iterator<Item = (&String, &String)> {
-        let rows = self.keys.iter().zip(&self.errors);
-        rows.filter_map(|(key, error)| Some((key, error.as_ref()?)))
-    }
+/// The origin of the rows of a write.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// A build repeats earlier changes, so they do not replace a row with a higher sequence.
+    Changes,
+    Present,
 }
 
 /// Removes the NULs of a text, which PostgreSQL refuses. Different texts stay different.
@@ -72,151 +69,279 @@ fn escape(text: &str) -> String {
     text.replace(NUL, "␀1").replace('\0', "␀0")
 }
 
-fn unescape(text: &str) -> String {
+pub(super) fn unescape(text: &str) -> String {
     text.replace("␀0", "\0").replace("␀1", "␀")
 }
 
 impl Table {
-    pub(super) fn new(app: &str, name: &str, entity_type: &'static str, has_events: bool) -> Self {
-        let (column, primary_key) = if has_events {
-            ("event", "key, sequence")
-        } else {
-            ("state", "key")
-        };
-        Self {
-            name: format!("\"{}\"", name.replace('-', "_")),
-            mark: format!("treewarden_{column}_{:08x}", hash(app, name)),
-            column,
-            primary_key,
-            entity_type,
-        }
+    /// Returns the qualified name, once the table has been [checked](Self::check).
+    pub(super) fn name(&self) -> String {
+        format!(
+            "{}.{}",
+            self.schema.get().expect("it is located"),
+            self.definition.name
+        )
     }
 
-    /// Creates the table if it is missing, and refuses one that has another origin.
-    pub(super) async fn create(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
-        let Self {
-            name,
-            mark,
-            column,
-            primary_key,
-            ..
-        } = self;
-        let find = "SELECT to_regclass($1) IS NOT NULL, EXISTS (
-            SELECT FROM pg_index JOIN pg_class ON oid = indexrelid
-            WHERE indrelid = to_regclass($1) AND relname = $2)";
-        let values = [(name as _, Type::TEXT), (mark as _, Type::TEXT)];
-        let found = transaction.query_typed_one(find, &values).await?;
-        if found.try_get(1)? {
+    /// Creates what is missing, and starts a rebuild if the table has lost its rows. After the
+    /// start of a process, only a new file makes it look closer.
+    pub(super) async fn check(&self, is_start: bool) -> Result<(), Failure> {
+        let cursors = &*self.cursors;
+        let locate = || cursors.locate(&self.definition.name);
+        let schema = self.schema.get_or_try_init(locate).await?;
+        let name = self.name();
+        let note = format!("$file/{}", cursors.name);
+        let files = format!(
+            "SELECT file, file = noted FROM
+            (SELECT concat(pg_relation_filenode(to_regclass($n${name}$n$))) AS file) AS present,
+            (SELECT min(cursor) AS noted FROM {} WHERE app = '{}' AND name = '{note}') AS note",
+            cursors.table(),
+            cursors.app
+        );
+        if !is_start && cursors.query(&files).await?[0].try_get::<_, Option<bool>>(1)? == Some(true)
+        {
             return Ok(());
         }
-        if found.try_get(0)? {
-            return Err(Failure::msg(format!(
-                "the table {name} exists, but lacks the index {mark} with which this export marks \
-                 its table; give the export another name, or drop that table"
-            )));
-        }
-        let create = format!(
-            "CREATE TABLE {name} (
-                key text NOT NULL,
-                {column} jsonb,
-                sequence bigint NOT NULL,
-                committed_at timestamptz,
-                error text,
-                key_range smallint NOT NULL,
-                PRIMARY KEY ({primary_key})
-            );
-            CREATE INDEX {mark} ON {name} (key_range, key)"
-        );
-        Ok(transaction.batch_execute(&create).await?)
+
+        let checking = cursors.transact(|transaction, _| {
+            Box::pin(async {
+                let lock = format!("SELECT pg_advisory_xact_lock(hashtextextended('{note}', 0))");
+                transaction.batch_execute(&lock).await?;
+                self.refuse_foreign(transaction).await?;
+                let script = self.definition.script(schema);
+                transaction.batch_execute(&script).await.map_err(script_failure)?;
+
+                let file = transaction.query_typed_one(&files, &[]).await?;
+                let is_same: Option<bool> = file.try_get(1)?;
+                if is_same == Some(false) || self.is_empty(transaction).await? {
+                    tracing::info!(target: "treewarden::app", table = name, "building an export whose table is empty or was replaced");
+                    cursors.restart(transaction, None).await?;
+                }
+                cursors.remove_note(transaction, &note).await?;
+                let file: &str = file.try_get(0)?;
+                cursors.add_note(transaction, &note, Range(0), 0, file).await?;
+                Ok(())
+            })
+        });
+        checking.await
     }
 
-    /// Writes a batch. A row never goes back to an earlier change, and one that is unchanged keeps
-    /// its time, which a compaction or a restore may have taken from the store.
+    async fn is_empty(&self, transaction: &Transaction<'_>) -> Result<bool, Error> {
+        let any = format!("SELECT FROM {} LIMIT 1", self.name());
+        Ok(transaction.execute_typed(&any, &[]).await? == 0)
+    }
+
+    /// Fails if the table has another origin. Migration tools drop the mark, so the right columns
+    /// suffice if this export has cursors, or if the table has no rows to lose.
+    async fn refuse_foreign(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        let ExportTable { mark, column, .. } = &self.definition;
+        let name = self.name();
+        let select = format!(
+            "SELECT (SELECT bool_or(relname = '{mark}')
+                    FROM pg_catalog.pg_index JOIN pg_catalog.pg_class ON oid = indexrelid
+                    WHERE indrelid = own AND relname ~ '^treewarden_(state|event)_[0-9a-f]+$'),
+                ARRAY(SELECT attname FROM pg_catalog.pg_attribute WHERE attrelid = own)
+                    @> '{{key, {column}, sequence, committed_at, error, key_range}}',
+                EXISTS (SELECT FROM {} WHERE {})
+            FROM to_regclass($n${name}$n$) AS own WHERE own IS NOT NULL",
+            self.cursors.table(),
+            self.cursors.own()
+        );
+        let Some(found) = transaction.query_typed_opt(&select, &[]).await? else {
+            return Ok(());
+        };
+
+        let has_own_mark: Option<bool> = found.try_get(0)?;
+        let has_columns: bool = found.try_get(1)?;
+        let has_cursors: bool = found.try_get(2)?;
+        if has_own_mark.unwrap_or(has_columns && (has_cursors || self.is_empty(transaction).await?))
+        {
+            return Ok(());
+        }
+        Err(Failure::msg(format!(
+            "the table {name} exists, but this export has not created it; give the export another \
+             name, or mark its own table with CREATE INDEX {mark} ON {name} (key_range, key)"
+        )))
+    }
+
+    /// Returns the start of the names of the notes for refused rows.
+    pub(super) fn refusals(&self) -> String {
+        format!("$refused/{}/", self.cursors.name)
+    }
+
+    /// Returns the name of the note for a key. `event` is 0 for a state or a deletion.
+    pub(super) fn refusal(&self, key: &str, event: u64) -> String {
+        let hashed = hex(digest(&SHA256, key.as_bytes()).as_ref().iter().copied());
+        format!("{}{hashed}/{event}", self.refusals())
+    }
+
+    /// Writes rows, of which the deletions come first for each key. Returns a description of each
+    /// one that the database has refused, and leaves a note for it.
     pub(super) async fn write(
         &self,
         transaction: &Transaction<'_>,
-        rows: &Rows,
-    ) -> Result<(), Failure> {
-        let Self {
-            name,
-            column,
-            primary_key,
-            ..
-        } = self;
-        if !rows.deleted.is_empty() {
-            let delete = format!("DELETE FROM {name} WHERE key = ANY ($1)");
-            let keys = [(&rows.deleted as _, Type::TEXT_ARRAY)];
-            transaction.execute_typed(&delete, &keys).await?;
+        rows: &[Row],
+        origin: Origin,
+    ) -> Result<Vec<String>, Failure> {
+        // Halving finds the refused rows, and keeps the order of the others.
+        let mut parts = vec![rows];
+        let mut refused = Vec::new();
+        while let Some(part) = parts.pop().filter(|part| !part.is_empty()) {
+            let is_large = part.iter().map(Row::size).sum::<usize>() > BATCH_BYTES;
+            if let [row] = part {
+                if let Some(cause) = self.attempt(transaction, part, origin).await? {
+                    self.blank(transaction, row, &cause, origin).await?;
+                    refused.push((row, cause));
+                }
+            } else if is_large || self.attempt(transaction, part, origin).await?.is_some() {
+                let (first, second) = part.split_at(part.len() / 2);
+                parts.extend([second, first]);
+            }
         }
-        if rows.keys.is_empty() {
-            return Ok(());
+
+        // A later row may have released a unique value. A deletion is not repeated here, because
+        // its key may have a new row by now.
+        let mut causes = Vec::new();
+        for (row, mut cause) in refused {
+            if row.value.is_some() {
+                match self
+                    .attempt(transaction, std::slice::from_ref(row), origin)
+                    .await?
+                {
+                    Some(again) => cause = again,
+                    None => continue,
+                }
+            }
+            let is_event = self.has_events && row.value.is_some();
+            let event = if is_event { row.sequence } else { 0 };
+            let note = self.refusal(&row.key, event);
+            let range = Range::of(&row.key);
+            self.cursors
+                .add_note(transaction, &note, range, event, &escape(&row.key))
+                .await?;
+            causes.push(format!("key {:?}: {cause}", row.key));
         }
-        let upsert = format!(
-            "INSERT INTO {name} AS present (key, key_range, sequence, {column}, committed_at, error)
-            SELECT * FROM unnest($1, $2, $3, $4::jsonb[], $5, $6)
-            ON CONFLICT ({primary_key}) DO UPDATE
-            SET sequence = excluded.sequence, {column} = excluded.{column}, error = excluded.error,
-                committed_at = coalesce(excluded.committed_at,
-                    CASE WHEN present.sequence = excluded.sequence THEN present.committed_at END)
-            WHERE present.sequence < excluded.sequence
-                OR present.sequence = excluded.sequence AND (present.{column}, present.error)
-                    IS DISTINCT FROM (excluded.{column}, excluded.error)"
-        );
-        let columns = [
-            (&rows.keys as _, Type::TEXT_ARRAY),
-            (&rows.ranges as _, Type::INT2_ARRAY),
-            (&rows.sequences as _, Type::INT8_ARRAY),
-            (&rows.values as _, Type::TEXT_ARRAY),
-            (&rows.times as _, Type::TIMESTAMPTZ_ARRAY),
-            (&rows.errors as _, Type::TEXT_ARRAY),
-        ];
-        transaction.execute_typed(&upsert, &columns).await?;
+        Ok(causes)
+    }
+
+    /// Replaces a refused value with its cause, if the database accepts that. The previous value is
+    /// outdated, and could keep another entity from taking a unique value.
+    async fn blank(
+        &self,
+        transaction: &Transaction<'_>,
+        row: &Row,
+        cause: &str,
+        origin: Origin,
+    ) -> Result<(), Error> {
+        if row.value.is_some() {
+            let error = Some(format!("the database has refused the value: {cause}"));
+            let blank = Row {
+                key: row.key.clone(),
+                value: Some(Value { json: None, error }),
+                ..*row
+            };
+            self.attempt(transaction, &[blank], origin).await?;
+        }
         Ok(())
     }
 
-    /// Checks the next keys, and deletes the rows whose changes the store does not have. Their
-    /// entities were deleted while the export was behind, or a restore has lost those changes.
-    pub(super) async fn sweep(
+    /// Writes all of the rows, or none and returns why the database refuses one.
+    async fn attempt(
         &self,
         transaction: &Transaction<'_>,
-        store: &Store,
-        sweep: Sweep,
-    ) -> Result<Option<Sweep>, Failure> {
-        let name = &self.name;
-        let select = format!(
-            "SELECT key_range, key FROM {name} WHERE (key_range, key) >= ($1, $2) AND key_range <= $3
-            GROUP BY 1, 2 ORDER BY 1, 2 LIMIT {SWEEP_KEYS}"
-        );
-        let bounds = [
-            (&sweep.range as _, Type::INT2),
-            (&sweep.key as _, Type::TEXT),
-            (&sweep.last_range as _, Type::INT2),
-        ];
-        let page = transaction.query_typed(&select, &bounds).await?;
-        let Some(last) = page.last() else {
-            return Ok(None);
+        rows: &[Row],
+        origin: Origin,
+    ) -> Result<Option<String>, Error> {
+        // A deferred constraint would fail the whole commit.
+        let begin = "SET CONSTRAINTS ALL IMMEDIATE; SAVEPOINT attempt";
+        transaction.batch_execute(begin).await?;
+        let Err(error) = self.execute(transaction, rows, origin).await else {
+            return transaction
+                .batch_execute("RELEASE attempt")
+                .await
+                .map(|()| None);
         };
-        let keys = page.iter().map(|row| row.try_get(1));
-        let keys: Vec<String> = keys.collect::<Result<_, _>>()?;
-        let load = |key: &String| {
-            let journal = store.journal(format!("{}/{}", self.entity_type, unescape(key)));
-            async move { journal.load().await.map(u64::cast_signed) }
-        };
-        let sequences = try_join_all(keys.iter().map(load)).await?;
-        let delete = format!(
-            "DELETE FROM {name} AS present USING unnest($1, $2) AS stored (key, sequence)
-            WHERE present.key = stored.key AND present.sequence > stored.sequence"
-        );
-        let stored = [
-            (&keys as _, Type::TEXT_ARRAY),
-            (&sequences as _, Type::INT8_ARRAY),
-        ];
-        transaction.execute_typed(&delete, &stored).await?;
-        let next = Sweep {
-            range: last.try_get(0)?,
-            key: last.try_get(1)?,
-            ..sweep
-        };
-        Ok((page.len() == SWEEP_KEYS).then_some(next))
+
+        let code = error.code().map_or("", |code| code.code());
+        if !ROW_ERRORS.iter().any(|class| code.starts_with(class)) {
+            return Err(error);
+        }
+        transaction
+            .batch_execute("ROLLBACK TO attempt; RELEASE attempt")
+            .await?;
+        Ok(Some(describe(&error)))
     }
+
+    async fn execute(
+        &self,
+        transaction: &Transaction<'_>,
+        rows: &[Row],
+        origin: Origin,
+    ) -> Result<(), Error> {
+        let ExportTable {
+            column,
+            primary_key,
+            ..
+        } = &self.definition;
+        let name = self.name();
+        let is_present = origin == Origin::Present;
+        let given = "unnest($1, $2, $3, $4::jsonb[], $5, $6)";
+        let delete = format!(
+            "DELETE FROM {name} AS present USING {given} AS given (key, key_range, sequence)
+            WHERE present.key = given.key AND present.sequence > given.sequence"
+        );
+
+        // An unchanged row keeps its time, which a compaction or a restore may have taken from the
+        // store.
+        let upsert = format!(
+            "INSERT INTO {name} AS present (key, key_range, sequence, {column}, committed_at, error)
+            SELECT * FROM {given} ON CONFLICT ({primary_key}) DO UPDATE
+            SET sequence = excluded.sequence, {column} = excluded.{column}, error = excluded.error,
+                committed_at = coalesce(excluded.committed_at,
+                    CASE WHEN present.sequence = excluded.sequence THEN present.committed_at END)
+            WHERE ({is_present} OR present.sequence <= excluded.sequence)
+            AND (present.sequence, present.{column}, present.error)
+                IS DISTINCT FROM (excluded.sequence, excluded.{column}, excluded.error)"
+        );
+
+        let (deleted, written): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.value.is_none());
+        execute_for(transaction, &delete, &deleted).await?;
+        execute_for(transaction, &upsert, &written).await
+    }
+}
+
+/// Executes a statement that takes an array for each column, unless there are no rows.
+async fn execute_for(
+    transaction: &Transaction<'_>,
+    statement: &str,
+    rows: &[&Row],
+) -> Result<(), Error> {
+    if rows.is_empty() {
+        return Ok(());
+    }
+
+    let rows = || rows.iter();
+    let keys: Vec<_> = rows().map(|row| escape(&row.key)).collect();
+    let ranges: Vec<_> = rows().map(|row| Range::of(&row.key).0 as i16).collect();
+    let sequences: Vec<_> = rows().map(|row| row.sequence.cast_signed()).collect();
+    let values: Vec<_> = rows()
+        .map(|row| row.value.as_ref()?.json.as_ref())
+        .collect();
+    let times: Vec<_> = rows().map(|row| row.time).collect();
+    let errors: Vec<_> = rows()
+        .map(|row| row.value.as_ref()?.error.as_deref().map(escape))
+        .collect();
+
+    let columns = [
+        (&keys as _, Type::TEXT_ARRAY),
+        (&ranges as _, Type::INT2_ARRAY),
+        (&sequences as _, Type::INT8_ARRAY),
+        (&values as _, Type::TEXT_ARRAY),
+        (&times as _, Type::TIMESTAMPTZ_ARRAY),
+        (&errors as _, Type::TEXT_ARRAY),
+    ];
+    transaction
+        .execute_typed(statement, &columns)
+        .await
+        .map(drop)
 }

@@ -18,7 +18,12 @@ use crate::entity::DurableEntity;
 use crate::protocol::RowData;
 
 /// A state is kept for the next batch if it has this many events. Others are cheap to recover.
-const KEPT_FROM: u64 = 32;
+const KEPT_FROM: u64 = 8;
+/// The states that an export keeps in all its stores: this many, or more if they fit into the size.
+const KEPT_STATES: usize = 2048;
+const KEPT_BYTES: usize = 64 << 20;
+/// The estimated size of a kept state, apart from the length of its JSON.
+const OVERHEAD_BYTES: usize = 256;
 
 /// An event or a state that is decoded later, so that all exports share one projection.
 pub(crate) struct Encoded {
@@ -37,11 +42,21 @@ impl Stored for Encoded {
     }
 
     fn decode(name: &str, version: u32, payload: &[u8]) -> Result<Self, CodecError> {
-        Ok(Self {
+        Ok(Self::new(name, version, payload))
+    }
+}
+
+impl Encoded {
+    pub(super) fn new(name: &str, version: u32, payload: &[u8]) -> Self {
+        Self {
             name: name.into(),
             version,
             payload: payload.into(),
-        })
+        }
+    }
+
+    pub(super) fn value(&self, json: fn(&Self) -> Result<String, String>) -> Value {
+        Value::new(Some(self), &|| json(self))
     }
 }
 
@@ -118,12 +133,16 @@ impl<E: DurableEntity + Serialize> State for E {
 }
 
 /// A state after the event `sequence`, or the first error on the way there.
-struct Folded {
+pub(super) struct Folded {
     sequence: u64,
     state: Result<Box<dyn State>, String>,
 }
 
 impl Folded {
+    pub(super) fn value(&self) -> Value {
+        Value::new(None, &|| self.state.as_ref().map_err(Clone::clone)?.json())
+    }
+
     fn apply(&mut self, name: &str, version: u32, payload: &[u8]) {
         self.sequence += 1;
         if let Ok(state) = &mut self.state
@@ -134,13 +153,36 @@ impl Folded {
     }
 }
 
-/// The states of some busy entities of one store, which would otherwise be replayed for each batch.
+/// The states of the changing entities of one store, which would otherwise be replayed for each batch.
 #[derive(Default)]
-pub(crate) struct Recent(Mutex<HashMap<Arc<str>, Folded>>);
+pub(crate) struct Recent(Mutex<Kept>);
+
+#[derive(Default)]
+struct Kept {
+    /// Each state with its estimated size.
+    states: HashMap<Arc<str>, (Folded, usize)>,
+    bytes: usize,
+}
 
 impl Recent {
-    pub(super) fn forget(&self, journal: &str) {
-        self.0.locked().remove(journal);
+    pub(super) fn take(&self, journal: &str) -> Option<Folded> {
+        let mut kept = self.0.locked();
+        let (folded, size) = kept.states.remove(journal)?;
+        kept.bytes -= size;
+        Some(folded)
+    }
+
+    fn keep(&self, journal: Arc<str>, folded: Folded, size: usize, stores: usize) {
+        let Kept { states, bytes } = &mut *self.0.locked();
+        if *bytes > KEPT_BYTES / stores && states.len() >= KEPT_STATES / stores {
+            // Any entries will do, because a busy entity soon returns.
+            let surplus = states.len().div_ceil(8);
+            for (_, (_, size)) in states.extract_if(|_, _| true).take(surplus) {
+                *bytes -= size;
+            }
+        }
+        *bytes += size;
+        states.insert(journal, (folded, size));
     }
 
     /// Returns the state of an entity after some of its events, or `None` if a later change of the
@@ -150,15 +192,17 @@ impl Recent {
         store: &Store,
         events: &[Followed<Encoded>],
         new: fn() -> Box<dyn State>,
-        kept_max: usize,
+        stores: usize,
     ) -> Result<Option<Value>, Failure> {
         let name = &events[0].journal;
         let last = events[events.len() - 1].sequence;
-        let kept = self.0.locked().remove(name);
+        let kept = self.take(name);
         let mut folded = kept.unwrap_or_else(|| Folded {
             sequence: 0,
             state: Ok(new()),
         });
+
+        // The events continue the state only without a gap, such as a skipped event.
         if folded.sequence + 1 == events[0].sequence
             && folded.sequence + events.len() as u64 == last
         {
@@ -171,28 +215,26 @@ impl Recent {
                 None => return Ok(None),
             }
         }
-        let json = || folded.state.as_ref().map_err(Clone::clone)?.json();
-        let value = Value::new(None, &json);
+
+        let value = folded.value();
         if last >= KEPT_FROM {
-            let mut kept = self.0.locked();
-            if kept.len() >= kept_max {
-                // Any entry will do, because a busy entity soon returns.
-                kept.extract_if(|_, _| true).next();
-            }
-            kept.insert(name.clone(), folded);
+            let size = OVERHEAD_BYTES + value.json.as_ref().map_or(0, String::len);
+            self.keep(name.clone(), folded, size, stores);
         }
         Ok(Some(value))
     }
 }
 
 /// Reads the state after the event `last` from a snapshot and the events that follow it.
-async fn recover(
+pub(super) async fn recover(
     journal: &Journal,
     mut state: Box<dyn State>,
     last: u64,
 ) -> Result<Option<Folded>, Failure> {
     let newest = journal.load().await?;
     let is_trimmed = journal.first_sequence() > 1;
+
+    // As in a recovery, an unusable snapshot leaves the older one.
     let mut sequence = 0;
     let mut up_to = last;
     while let Some(snapshot) = journal.snapshot(up_to).await? {
@@ -206,6 +248,7 @@ async fn recover(
         let state = Err("its first events are deleted, and no snapshot can be read".into());
         return Ok((newest == last).then_some(Folded { sequence, state }));
     }
+
     let state = Ok(state);
     let mut folded = Folded { sequence, state };
     let mut replay = journal.replay(sequence + 1..last + 1);

@@ -3,38 +3,48 @@
 //! A batch locks its own row before it touches the user's tables, and a reset locks all rows of the
 //! read model. So a reset waits for running batches, and later batches see its new *generation*.
 //!
+//! Rows whose names start with `$` are *notes*, such as the owner. Release 0.1.5 ignores them.
+//!
 //! No statement is prepared outside a transaction, because a pooler could execute it on another
 //! connection.
 
 use std::collections::BTreeMap;
 
+use tokio::sync::OnceCell;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, Row, Transaction};
+use treewarden_base::random::fresh_seed;
+use treewarden_persistence::Store;
+use treewarden_persistence::follow::Cursor;
+use treewarden_postgres::pool::{Share, Work};
+use treewarden_postgres::scripts::{self, CURSORS, OWNER_PREFIX};
+use treewarden_runtime::Failure;
 
+use super::PostgresTarget;
+use super::owner::{Owned, OwnerRow, Ownership};
 use crate::base::Range;
+use crate::deployment::Wiring;
+use crate::features::read_models::ReadModelOptions;
 
-const CREATE: &str = "CREATE TABLE treewarden_read_models (
-    app text NOT NULL,
-    name text NOT NULL,
-    store integer NOT NULL,
-    stores integer NOT NULL,
-    version bigint NOT NULL,
-    generation bigint NOT NULL,
-    cursor text NOT NULL,
-    PRIMARY KEY (app, name, store)
-)";
-const SELECT: &str = "SELECT store, stores, version, generation, cursor
-    FROM treewarden_read_models WHERE app = $1 AND name = $2";
 /// The key of the advisory lock that serializes resets: "twrdmodl" in ASCII.
 const RESET_LOCK: i64 = 0x7477_7264_6d6f_646c;
 
 /// The rows of one read model, and what this process would write to them.
-pub(super) struct Cursors {
-    pub(super) app: String,
-    pub(super) name: String,
+///
+/// The names of apps, read models and entity types need no escape in SQL.
+pub(crate) struct Cursors {
+    pub(crate) app: String,
+    pub(crate) name: String,
     pub(super) version: i64,
     pub(super) stores: i32,
+    pub(crate) pool: Share,
+    pub(super) ownership: Ownership,
+    /// The name of the owner's note. It outlasts a change of the kind of read model.
+    owner: String,
+    /// The quoted schema that the target names.
+    named_schema: Option<String>,
+    schema: OnceCell<String>,
 }
 
 /// A row of the table.
@@ -61,103 +71,258 @@ impl Saved {
 }
 
 impl Cursors {
-    /// Returns the row of a store. If there is none, returns that of store 0, which every
-    /// deployment has.
-    pub(super) async fn load(&self, client: &Client, home: Range) -> Result<Option<Saved>, Error> {
-        let query = format!("{SELECT} AND store IN (0, $3) ORDER BY store DESC LIMIT 1");
-        let store = i32::from(home.0);
-        let values = [
-            (&self.app as _, Type::TEXT),
-            (&self.name as _, Type::TEXT),
-            (&store as _, Type::INT4),
-        ];
-        let rows = client.query_typed(&query, &values).await;
-        Ok(read_rows(rows)?.pop())
+    /// `name` is the name under which the database has the cursors.
+    pub(crate) fn new(
+        wiring: &Wiring,
+        options: &ReadModelOptions,
+        name: String,
+        target: &PostgresTarget,
+    ) -> Self {
+        let object = format!("read-model/{}", options.name);
+        Self {
+            app: wiring.shared.name.clone(),
+            name,
+            version: options.version.into(),
+            stores: wiring.shared.profile.layout.homes().count() as i32,
+            pool: target.pool.share(),
+            ownership: Ownership::new(wiring, &object, &target.pool),
+            owner: format!("{OWNER_PREFIX}{}", options.name),
+            named_schema: target.schema.clone(),
+            schema: OnceCell::new(),
+        }
     }
 
-    pub(super) async fn load_all(&self, client: &Client) -> Result<BTreeMap<i32, Saved>, Error> {
-        let values = [(&self.app as _, Type::TEXT), (&self.name as _, Type::TEXT)];
-        let rows = read_rows(client.query_typed(SELECT, &values).await)?;
+    /// Runs `work` in a transaction, and commits it.
+    pub(crate) async fn transact<'a, T: Send>(
+        &'a self,
+        work: impl for<'t> FnOnce(&'t Transaction<'t>, &'t &'a ()) -> Work<'t, T, Failure> + Send,
+    ) -> Result<T, Failure> {
+        self.pool.get().await?.transact(work).await
+    }
+
+    pub(crate) async fn query(&self, select: &str) -> Result<Vec<Row>, Failure> {
+        let client = self.pool.get().await?;
+        Ok(client.watch(client.query_typed(select, &[])).await??)
+    }
+
+    /// Returns the schema that has a table, or will get it. A process asks once, so a later change
+    /// of the search path has no effect.
+    pub(crate) async fn locate(&self, table: &str) -> Result<String, Failure> {
+        if let Some(schema) = &self.named_schema {
+            return Ok(schema.clone());
+        }
+        let select = format!(
+            "SELECT coalesce(min(relnamespace::regnamespace::text), quote_ident(current_schema))
+            FROM pg_catalog.pg_class WHERE oid = to_regclass('{table}')"
+        );
+        let schema: Option<String> = self.query(&select).await?[0].try_get(0)?;
+        schema.ok_or_else(|| Failure::msg("the search path is empty; use PostgresTarget::schema"))
+    }
+
+    /// Returns the qualified name of the table, once it has been [prepared](Self::prepare).
+    pub(crate) fn table(&self) -> String {
+        format!("{}.{CURSORS}", self.schema.get().expect("it is located"))
+    }
+
+    /// Returns the condition for the rows of all stores.
+    pub(crate) fn own(&self) -> String {
+        format!("app = '{}' AND name = '{}'", self.app, self.name)
+    }
+
+    pub(super) fn owner_row(&self) -> OwnerRow {
+        OwnerRow {
+            table: self.table(),
+            columns: "cursor, generation",
+            condition: format!("app = '{}' AND name = '{}'", self.app, self.owner),
+        }
+    }
+
+    async fn select(&self, client: &Client, rest: &str) -> Result<Vec<Saved>, Error> {
+        let columns = "store, stores, version, generation, cursor";
+        let select = format!(
+            "SELECT {columns} FROM {} WHERE {} {rest}",
+            self.table(),
+            self.own()
+        );
+        read_rows(client.query_typed(&select, &[]).await)
+    }
+
+    /// Returns the row of a store. If there is none, returns that of store 0, which every
+    /// deployment has.
+    pub(super) async fn load(&self, home: Range) -> Result<Option<Saved>, Failure> {
+        let client = self.pool.get().await?;
+        let rest = format!("AND store IN (0, {home}) ORDER BY store");
+        Ok(client.watch(self.select(&client, &rest)).await??.pop())
+    }
+
+    pub(super) async fn load_all(&self) -> Result<BTreeMap<i32, Saved>, Failure> {
+        let client = self.pool.get().await?;
+        let rows = client.watch(self.select(&client, "")).await??;
         Ok(rows.into_iter().map(|row| (row.store, row)).collect())
     }
 
-    /// Locks the row of a store, and returns whether it still equals `saved`.
+    /// Locks and returns the rows of some stores. Fails if another service owns the read model.
     pub(super) async fn lock(
         &self,
         transaction: &Transaction<'_>,
-        saved: &Saved,
-    ) -> Result<bool, Error> {
-        let query = format!("{SELECT} AND store = $3 FOR UPDATE");
-        let rows = transaction
-            .query(&query, &[&self.app, &self.name, &saved.store])
-            .await;
-        Ok(read_rows(rows)?.first() == Some(saved))
+        stores: &[i32],
+    ) -> Result<Vec<Saved>, Failure> {
+        let client = transaction.client();
+        let rest = format!("AND store = ANY (ARRAY{stores:?}::int[]) ORDER BY store FOR UPDATE");
+        let rows = self.select(client, &rest).await?;
+        if !rows.is_empty() {
+            self.ownership.verify(client, &self.owner_row()).await?;
+        }
+        Ok(rows)
     }
 
+    /// Writes the cursors of locked rows, with the version of this process.
     pub(super) async fn save(
         &self,
         transaction: &Transaction<'_>,
-        saved: &Saved,
+        rows: &[Saved],
     ) -> Result<(), Error> {
-        let update = "UPDATE treewarden_read_models SET cursor = $4
-            WHERE app = $1 AND name = $2 AND store = $3";
-        let Saved { store, cursor, .. } = saved;
-        transaction
-            .execute(update, &[&self.app, &self.name, store, cursor])
-            .await?;
-        Ok(())
+        let update =
+            format!(
+            "UPDATE {} SET cursor = next, version = {} FROM unnest($1, $2) AS saved (number, next)
+            WHERE {} AND store = number",
+            self.table(), self.version, self.own()
+        );
+        let stores: Vec<_> = rows.iter().map(|row| row.store).collect();
+        let cursors: Vec<_> = rows.iter().map(|row| &*row.cursor).collect();
+        let values = [
+            (&stores as _, Type::INT4_ARRAY),
+            (&cursors as _, Type::TEXT_ARRAY),
+        ];
+        transaction.execute_typed(&update, &values).await.map(drop)
     }
 
     /// Waits for other resets, creates the table if necessary, and returns the current generation.
     pub(super) async fn lock_for_reset(
         &self,
         transaction: &Transaction<'_>,
-    ) -> Result<Option<i64>, Error> {
-        let lock = format!("SELECT pg_advisory_xact_lock({RESET_LOCK})");
-        transaction.batch_execute(&lock).await?;
-        // `IF NOT EXISTS` would need the right to create tables even if this one exists.
-        let exists = "SELECT to_regclass('treewarden_read_models') IS NOT NULL";
-        if !transaction.query_one(exists, &[]).await?.try_get(0)? {
-            transaction.batch_execute(CREATE).await?;
-        }
-        let query = format!("{SELECT} LIMIT 1");
-        let rows = read_rows(transaction.query(&query, &[&self.app, &self.name]).await)?;
+    ) -> Result<Option<i64>, Failure> {
+        let create = scripts::cursors(self.schema.get().expect("it is located"));
+        let lock = format!("SELECT pg_advisory_xact_lock({RESET_LOCK}); {create}");
+        transaction
+            .batch_execute(&lock)
+            .await
+            .map_err(script_failure)?;
+        let rows = self.select(transaction.client(), "LIMIT 1").await?;
         Ok(rows.first().map(|row| row.generation))
     }
 
-    /// Deletes the rows of all stores, once their running batches have ended.
-    pub(super) async fn delete_all(&self, transaction: &Transaction<'_>) -> Result<(), Error> {
-        let delete = "DELETE FROM treewarden_read_models WHERE app = $1 AND name = $2";
-        transaction
-            .execute(delete, &[&self.app, &self.name])
-            .await?;
-        Ok(())
-    }
-
-    /// Inserts rows like `first` for all stores.
-    pub(super) async fn insert_all(
+    /// Puts all stores at the start, once their running batches have ended.
+    pub(crate) async fn restart(
         &self,
         transaction: &Transaction<'_>,
-        first: &Saved,
-    ) -> Result<(), Error> {
-        let insert = "INSERT INTO treewarden_read_models
-            (app, name, store, stores, version, generation, cursor)
-            SELECT $1, $2, generate_series(0, $3::integer - 1), $3, $4, $5, $6";
-        let Saved {
+        generation: Option<i64>,
+    ) -> Result<(), Failure> {
+        // A commit for several stores locks them in the same order.
+        let client = transaction.client();
+        self.select(client, "ORDER BY store FOR UPDATE").await?;
+        self.ownership.verify(client, &self.owner_row()).await?;
+
+        let Self {
+            app,
+            name,
             stores,
             version,
-            generation,
-            cursor,
             ..
-        } = first;
-        transaction
-            .execute(
-                insert,
-                &[&self.app, &self.name, stores, version, generation, cursor],
-            )
-            .await?;
-        Ok(())
+        } = self;
+        let table = self.table();
+        let replace = format!(
+            "DELETE FROM {table} WHERE {};
+            INSERT INTO {table} (app, name, store, stores, version, generation, cursor)
+            SELECT '{app}', '{name}', generate_series(0, {stores} - 1), {stores}, {version}, {}, '{}'",
+            self.own(),
+            generation.unwrap_or(fresh_seed().cast_signed()),
+            Cursor::start()
+        );
+        Ok(transaction.batch_execute(&replace).await?)
     }
+
+    /// Adds a note unless it exists. Its number and text are in the columns `generation` and `cursor`.
+    pub(crate) async fn add_note(
+        &self,
+        transaction: &Transaction<'_>,
+        name: &str,
+        range: Range,
+        number: u64,
+        text: &str,
+    ) -> Result<bool, Error> {
+        let insert = format!(
+            "INSERT INTO {} (app, name, store, stores, version, generation, cursor)
+            VALUES ('{}', '{name}', {range}, 0, 0, {number}, $1) ON CONFLICT DO NOTHING",
+            self.table(),
+            self.app
+        );
+        Ok(transaction
+            .execute_typed(&insert, &[(&text, Type::TEXT)])
+            .await?
+            > 0)
+    }
+
+    pub(crate) async fn remove_note(
+        &self,
+        transaction: &Transaction<'_>,
+        name: &str,
+    ) -> Result<(), Error> {
+        let delete = format!(
+            "DELETE FROM {} WHERE app = '{}' AND name = '{name}'",
+            self.table(),
+            self.app
+        );
+        transaction.batch_execute(&delete).await
+    }
+}
+
+impl Owned for Cursors {
+    fn ownership(&self) -> &Ownership {
+        &self.ownership
+    }
+
+    fn prepare(&self) -> Work<'_, OwnerRow, Failure> {
+        Box::pin(async {
+            self.schema.get_or_try_init(|| self.locate(CURSORS)).await?;
+
+            // A start does not wait for the reset of another read model.
+            let found = self.query(&self.owner_row().select()).await;
+            if found.unwrap_or_default().is_empty() {
+                let creating = self.transact(|transaction, _| {
+                    Box::pin(async {
+                        self.lock_for_reset(transaction).await?;
+                        Ok(self
+                            .add_note(transaction, &self.owner, Range(0), 0, "")
+                            .await?)
+                    })
+                });
+                creating.await?;
+            }
+            Ok(self.owner_row())
+        })
+    }
+
+    fn has_other_history<'a>(&'a self, store: &'a Store) -> Work<'a, bool, Failure> {
+        Box::pin(async {
+            let Some(saved) = self.load(Range(0)).await? else {
+                return Ok(false);
+            };
+            Ok(saved.stores != self.stores || !saved.cursor.parse::<Cursor>()?.belongs_to(store))
+        })
+    }
+}
+
+/// Adds the remedy to the error of a role that cannot create a table.
+pub(crate) fn script_failure(error: Error) -> Failure {
+    if error.code() != Some(&SqlState::INSUFFICIENT_PRIVILEGE) {
+        return error.into();
+    }
+    Failure::msg(format!(
+        "{}; apply the output of `treewarden store schema` with --read-models or --export as an \
+         administrator",
+        treewarden_postgres::describe(&error)
+    ))
 }
 
 /// A missing table has no rows. The read model is then built from the start.

@@ -1,6 +1,8 @@
 //! Read models in the user's PostgreSQL tables.
 
 mod cursors;
+mod database;
+mod owner;
 mod projection;
 mod writer;
 
@@ -15,14 +17,18 @@ use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
 
-use self::cursors::Cursors;
-use self::projection::{Database, PostgresPart, watch_cursors};
-pub(super) use self::writer::{Sweep, Writer};
+pub(super) use self::cursors::{Cursors, script_failure};
+pub(super) use self::database::Database;
+pub(crate) use self::owner::{Owned, OwnerRow, Ownership, keep_claim};
+pub(super) use self::projection::PostgresPart;
+use self::projection::watch_cursors;
+pub(super) use self::writer::Writer;
 use super::change::EntityChange;
 use super::handle::ReadModel;
 use super::options::ReadModelOptions;
+use super::parts::Parts;
 use super::{Followee, ReadModels, key_text, parse_key};
-use crate::base::AppError;
+use crate::base::{AppError, check_name};
 use crate::deployment::{StartOrder, Wiring};
 use crate::entity::DurableEntity;
 
@@ -119,7 +125,7 @@ struct Custom<M>(M);
 
 impl<M: PostgresReadModel> Writer for Custom<M> {
     type Event = <M::Entity as DurableEntity>::Event;
-    type Batch = Vec<Followed<Change<Self::Event>>>;
+    type Item = Followed<Change<Self::Event>>;
     type Cache = ();
 
     async fn reset(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
@@ -130,15 +136,15 @@ impl<M: PostgresReadModel> Writer for Custom<M> {
         &self,
         (): &(),
         _: &Store,
-        batch: Self::Batch,
-    ) -> Result<Self::Batch, Failure> {
+        batch: Vec<Self::Item>,
+    ) -> Result<Vec<Self::Item>, Failure> {
         Ok(batch)
     }
 
     async fn write(
         &self,
         transaction: &Transaction<'_>,
-        batch: Self::Batch,
+        batch: Vec<Self::Item>,
     ) -> Result<(), Failure> {
         for followed in batch {
             let text = key_text::<M::Entity>(&followed.journal);
@@ -161,7 +167,11 @@ impl<M: PostgresReadModel> Writer for Custom<M> {
 /// for over three seconds, one more connection checks whether the server is working on it.
 #[derive(Clone)]
 #[cfg(feature = "postgres")]
-pub struct PostgresTarget(pub(crate) Pool);
+pub struct PostgresTarget {
+    pub(crate) pool: Pool,
+    /// The quoted name.
+    schema: Option<String>,
+}
 
 impl PostgresTarget {
     /// Creates a pool of up to 4 connections. It connects on first use.
@@ -184,7 +194,24 @@ impl PostgresTarget {
             return Err(AppError::invalid(error));
         }
         let address = Address::parse(url).map_err(AppError::invalid)?;
-        Ok(Self(Pool::new(address, connections, Purpose::Statements)))
+        let pool = Pool::new(address, connections, Purpose::Statements);
+        Ok(Self { pool, schema: None })
+    }
+
+    /// Returns a target with the same pool, whose exports and cursors are in this schema. The app
+    /// creates the schema if it is missing. By default, it uses the connection's search path.
+    ///
+    /// An inbox has [its own setting](crate::SqlInbox::schema).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the name breaks the [rules for an app's name](crate::AppConfig::new).
+    pub fn schema(&self, name: &str) -> Result<Self, AppError> {
+        check_name("schema", name)?;
+        Ok(Self {
+            pool: self.pool.clone(),
+            schema: Some(format!("\"{name}\"")),
+        })
     }
 }
 
@@ -193,6 +220,8 @@ impl fmt::Debug for PostgresTarget {
         f.debug_struct("PostgresTarget").finish_non_exhaustive()
     }
 }
+
+pub(super) type PostgresParts<W> = Arc<Parts<PostgresPart<W>>>;
 
 impl ReadModels {
     pub(crate) fn add_postgres<M: PostgresReadModel>(
@@ -203,39 +232,28 @@ impl ReadModels {
         model: M,
     ) -> Result<ReadModel, AppError> {
         let followee = Followee::of::<M::Entity>();
-        let cursors = options.name.clone();
-        self.add_writer(wiring, followee, &options, cursors, target, Custom(model))
+        let cursors = Cursors::new(wiring, &options, options.name.clone(), target);
+        let database = Database::new(cursors.into(), Custom(model), options.interval);
+        let (read_model, _) = self.add_writer(wiring, followee, &options, database.into())?;
+        Ok(read_model)
     }
 
-    /// `cursors` is the name under which the database has the cursors.
     pub(super) fn add_writer<W: Writer>(
         &mut self,
         wiring: &mut Wiring,
         followee: Followee,
         options: &ReadModelOptions,
-        cursors: String,
-        target: &PostgresTarget,
-        writer: W,
-    ) -> Result<ReadModel, AppError> {
-        let database = Arc::new(Database {
-            cursors: Cursors {
-                app: wiring.shared.name.clone(),
-                name: cursors,
-                version: options.version.into(),
-                stores: wiring.shared.profile.layout.homes().count() as i32,
-            },
-            pool: target.0.share(),
-            writer,
-        });
+        database: Arc<Database<W>>,
+    ) -> Result<(ReadModel, PostgresParts<W>), AppError> {
         let shared = database.clone();
         let part = move |ranges, store| PostgresPart::new(shared.clone(), ranges, store);
         let (read_model, parts) = self.add(wiring, followee.with_times(), options, part)?;
-        if W::SWEEPS {
-            parts.report_lag(&wiring.shared.system, options);
-        }
+        keep_claim(wiring, database.cursors.clone());
+
         let id = format!("read-model-{}-cursors", options.name);
-        let child = Child::future(id, move || watch_cursors(database.clone(), parts.clone()));
+        let watched = parts.clone();
+        let child = Child::future(id, move || watch_cursors(database.clone(), watched.clone()));
         wiring.add_child(StartOrder::Program, child);
-        Ok(read_model)
+        Ok((read_model, parts))
     }
 }

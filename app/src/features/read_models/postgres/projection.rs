@@ -4,22 +4,27 @@
 //! any store resets the tables and the cursors of all stores. The others notice that with
 //! their next batch, or through [`watch_cursors`] if they are idle.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Transaction;
 use treewarden_base::join::join_all;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
+use treewarden_persistence::follow::{
+    Change, Cursor, FollowError, Followed, Projection, Undecoded,
+};
 use treewarden_persistence::{Expected, NewEvent, Store};
-use treewarden_postgres::pool::Share;
+use treewarden_postgres::pool::Connection;
 use treewarden_runtime::Failure;
 
 use super::cursors::{Cursors, Saved};
-use super::writer::{Sweep, Writer};
+use super::database::{Batch, Database};
+use super::writer::Writer;
 use crate::base::{Range, Ranges};
+use crate::features::read_models::guard::{Handling, Steps};
 use crate::features::read_models::parts::{Parts, Target};
 
 /// How often a process compares the cursors of its stores with the database, in one query.
@@ -27,41 +32,34 @@ const WATCH_EVERY: Duration = Duration::from_secs(5);
 const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
 const HAS_RESUMED: &str = "a projection resumes or resets before it handles events";
 
-pub(super) struct Database<W> {
-    pub(super) cursors: Cursors,
-    pub(super) pool: Share,
-    pub(super) writer: W,
-}
-
-impl<W: Writer> Database<W> {
-    /// Locks the row of a store, and fails if another process has changed it.
-    async fn lock(&self, transaction: &Transaction<'_>, saved: &Saved) -> Result<(), Failure> {
-        if !self.cursors.lock(transaction, saved).await? {
-            return Err(FollowError::CursorChanged.into());
-        }
-        Ok(())
-    }
-}
-
-pub(super) struct PostgresPart<W> {
+pub(crate) struct PostgresPart<W: Writer> {
     database: Arc<Database<W>>,
-    store: Store,
-    ranges: Ranges,
+    pub(crate) store: Store,
+    pub(crate) ranges: Ranges,
     home: Range,
-    /// The row that the projection continues from. It is `None` during a write and after a failure.
+    /// The row that the projection continues from.
     saved: Mutex<Option<Saved>>,
+    /// Whether the projection itself may be changing that row. It stays set after a failure.
+    is_writing: AtomicBool,
     /// The generation that the requested rebuild is to have.
     requested: Mutex<Option<i64>>,
+    /// A batch before this time has a caller that waits, or is part of a backlog, because the
+    /// projection would otherwise still be pausing.
+    urgent_until: Mutex<Instant>,
 }
 
-pub(super) struct PostgresProjection<W: Writer> {
+pub(crate) struct PostgresProjection<W: Writer> {
     part: Arc<PostgresPart<W>>,
     /// The generation that this instance found when it resumed.
     generation: Option<i64>,
     cache: W::Cache,
+    /// The connection for the next batch of the program's own read model.
+    client: Option<Connection>,
+    /// The batch of an export, until it is queued.
+    prepared: Option<Batch<W::Item>>,
 }
 
-impl<W> PostgresPart<W> {
+impl<W: Writer> PostgresPart<W> {
     pub(super) fn new(database: Arc<Database<W>>, ranges: Ranges, store: Store) -> Self {
         Self {
             database,
@@ -69,7 +67,9 @@ impl<W> PostgresPart<W> {
             ranges,
             home: ranges.home(),
             saved: Mutex::default(),
+            is_writing: false.into(),
             requested: Mutex::default(),
+            urgent_until: Instant::now().into(),
         }
     }
 
@@ -77,9 +77,15 @@ impl<W> PostgresPart<W> {
         self.saved.locked().clone()
     }
 
+    fn set_saved(&self, saved: Option<Saved>) {
+        *self.saved.locked() = saved;
+        self.is_writing.store(false, Ordering::SeqCst);
+    }
+
     /// Returns whether another process wrote `found`, which was read after `before`.
     fn differs(&self, before: Option<Saved>, found: Option<&Saved>) -> bool {
-        before.is_some() && before.as_ref() != found && before == self.saved()
+        let is_idle = !self.is_writing.load(Ordering::SeqCst);
+        is_idle && before.is_some() && before.as_ref() != found && before == self.saved()
     }
 
     /// Fails if another process has taken over the store. A former owner can mistake the current
@@ -90,30 +96,38 @@ impl<W> PostgresPart<W> {
         journal.put(Expected::Any, marker).await?;
         Ok(())
     }
-}
 
-impl<W: Writer> PostgresPart<W> {
-    /// Removes the outdated rows that a reset has left. The build has begun, so it receives the
-    /// deletion of each entity that the sweep still finds.
-    async fn sweep(&self) -> Result<(), Failure> {
-        let database = &self.database;
-        let saved = self.saved().expect(HAS_RESUMED);
-        let mut next = self.ranges.iter().last().map(|last| Sweep {
-            range: self.home.0.cast_signed(),
-            key: String::new(),
-            last_range: last.0.cast_signed(),
-        });
-        while let Some(sweep) = next {
-            let mut client = database.pool.get().await?;
-            let sweeping = client.transact(|transaction, _| {
-                Box::pin(async {
-                    database.lock(transaction, &saved).await?;
-                    database.writer.sweep(transaction, &self.store, sweep).await
-                })
-            });
-            next = sweeping.await?;
+    /// Returns whether the next batch is the first one of a build.
+    pub(crate) fn is_at_start(&self) -> bool {
+        self.saved()
+            .is_some_and(|saved| saved.cursor.parse() == Ok(Cursor::start()))
+    }
+
+    /// Locks the row of the store, and fails unless the projection continues from it.
+    pub(crate) async fn lock(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        let stores = [self.home.0.into()];
+        let locked = self
+            .database
+            .cursors
+            .lock(transaction, &stores)
+            .await?
+            .pop();
+        if locked.is_none() || locked != self.saved() {
+            return Err(FollowError::CursorChanged.into());
         }
         Ok(())
+    }
+
+    /// Rebuilds only the rows of this store, with the version of this process. An export thus
+    /// follows a rolling deploy in both directions.
+    async fn adopt_version(&self, before: Saved) -> Result<(), Failure> {
+        self.check_ownership().await?;
+        let batch = Batch {
+            before,
+            cursor: Cursor::start().to_string(),
+            items: Vec::new(),
+        };
+        self.database.share_commit(batch).await.map(drop)
     }
 }
 
@@ -121,11 +135,13 @@ impl<W: Writer> Target for PostgresPart<W> {
     type Projection = PostgresProjection<W>;
 
     fn projection(self: Arc<Self>) -> Self::Projection {
-        *self.saved.locked() = None;
+        self.set_saved(None);
         PostgresProjection {
             part: self,
             generation: None,
             cache: W::Cache::default(),
+            client: None,
+            prepared: None,
         }
     }
 
@@ -134,12 +150,46 @@ impl<W: Writer> Target for PostgresPart<W> {
     }
 
     async fn has_changed(&self) -> Result<bool, Failure> {
-        let client = self.database.pool.get().await?;
+        self.database.open().await?;
         let before = self.saved();
-        let found = client
-            .watch(self.database.cursors.load(&client, self.home))
-            .await??;
+        let found = self.database.cursors.load(self.home).await?;
+
+        // The caller is about to wait for this store.
+        *self.urgent_until.locked() = Instant::now() + self.database.gather;
+        self.database.hurry.notify_one();
         Ok(self.differs(before, found.as_ref()))
+    }
+}
+
+impl<W: Writer> Steps for PostgresProjection<W> {
+    fn before(&mut self) -> Handling<'_> {
+        Box::pin(async {
+            let database = &self.part.database;
+            if !W::IS_EXPORT {
+                self.client = Some(database.cursors.pool.get().await?);
+            }
+            database.writer.before(&self.part).await
+        })
+    }
+
+    fn apply<'a>(&'a mut self, events: Undecoded, cursor: &'a Cursor) -> Handling<'a> {
+        Box::pin(self.handle_undecoded(events, cursor))
+    }
+
+    fn after(&mut self) -> Handling<'_> {
+        Box::pin(async {
+            let part = &self.part;
+            let Some(batch) = self.prepared.take() else {
+                return Ok(());
+            };
+            if Instant::now() < *part.urgent_until.locked() {
+                part.database.hurry.notify_one();
+            }
+            let saved = part.database.share_commit(batch).await?;
+            part.set_saved(Some(saved));
+            *part.urgent_until.locked() = Instant::now() + part.database.gather;
+            Ok(())
+        })
     }
 }
 
@@ -148,22 +198,33 @@ impl<W: Writer> Projection for PostgresProjection<W> {
     type Error = Failure;
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
-        let Database { cursors, pool, .. } = &*self.part.database;
-        let client = pool.get().await?;
-        let saved = client
-            .watch(cursors.load(&client, self.part.home))
-            .await??;
+        self.part.database.open().await?;
+        let cursors = &self.part.database.cursors;
+        let mut saved = cursors.load(self.part.home).await?;
+
+        let has_other_version = |saved: &mut Saved| {
+            let is_own =
+                saved.stores == cursors.stores && saved.store == i32::from(self.part.home.0);
+            W::IS_EXPORT && is_own && saved.version != cursors.version
+        };
+        if let Some(before) = saved.take_if(has_other_version) {
+            self.part.adopt_version(before).await?;
+            saved = cursors.load(self.part.home).await?;
+        }
+
         self.generation = saved.as_ref().map(|saved| saved.generation);
         let saved = check(cursors, self.part.home, saved)?;
         let cursor = saved.cursor.parse()?;
-        *self.part.saved.locked() = Some(saved);
+        self.part.set_saved(Some(saved));
         Ok(cursor)
     }
 
     async fn reset(&mut self, why: FollowError) -> Result<(), Failure> {
         let part = &self.part;
         let database = &self.part.database;
-        *part.saved.locked() = None;
+        database.open().await?;
+
+        part.set_saved(None);
         let is_requested = matches!(why, FollowError::RebuildRequested);
         let requested = is_requested.then(|| part.requested.locked().take());
         if !is_requested && !matches!(why, FollowError::Outdated(_)) {
@@ -177,8 +238,7 @@ impl<W: Writer> Projection for PostgresProjection<W> {
             cursor: Cursor::start().to_string(),
         };
 
-        let mut client = database.pool.get().await?;
-        let resetting = client.transact(|transaction, _| {
+        let resetting = database.cursors.transact(|transaction, _| {
             Box::pin(async {
                 // Many stores have the same reason to reset, and only the first one does.
                 let current = database.cursors.lock_for_reset(transaction).await?;
@@ -189,14 +249,16 @@ impl<W: Writer> Projection for PostgresProjection<W> {
                     return Err(Failure::from(FollowError::CursorChanged));
                 }
 
-                database.cursors.delete_all(transaction).await?;
+                database
+                    .cursors
+                    .restart(transaction, Some(first.generation))
+                    .await?;
                 database.writer.reset(transaction).await?;
-                database.cursors.insert_all(transaction, &first).await?;
                 Ok(Some(first))
             })
         });
         let saved = resetting.await?;
-        *part.saved.locked() = saved;
+        part.set_saved(saved);
         Ok(())
     }
 
@@ -206,35 +268,28 @@ impl<W: Writer> Projection for PostgresProjection<W> {
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         let database = &self.part.database;
-        if self.needs_batch() {
-            self.part.sweep().await?;
-        }
         let store = &self.part.store;
-        let batch = database.writer.prepare(&self.cache, store, events).await?;
-        let saved = self.part.saved.locked().take();
-        let mut saved = saved.expect(HAS_RESUMED);
+        let items = database.writer.prepare(&self.cache, store, events).await?;
+        self.part.is_writing.store(true, Ordering::SeqCst);
+        let batch = Batch {
+            before: self.part.saved().expect(HAS_RESUMED),
+            cursor: cursor.to_string(),
+            items,
+        };
 
-        let mut client = database.pool.get().await?;
-        let writing = client.transact(|transaction, _| {
-            Box::pin(async move {
-                database.lock(transaction, &saved).await?;
-                database.writer.write(transaction, batch).await?;
-                // This fails if the handler has ignored an SQL error. The commit would roll back
-                // silently.
-                saved.cursor = cursor.to_string();
-                database.cursors.save(transaction, &saved).await?;
-                Ok::<_, Failure>(saved)
-            })
-        });
-        let saved = writing.await?;
-        *self.part.saved.locked() = Some(saved);
+        let Some(client) = self.client.take() else {
+            self.prepared = Some(batch);
+            return Ok(());
+        };
+        let saved = database.commit(client, vec![batch]).await?.pop();
+        self.part
+            .set_saved(Some(saved.ok_or(FollowError::CursorChanged)?));
         Ok(())
     }
 
     /// A store without events may have rows to sweep too.
     fn needs_batch(&self) -> bool {
-        let is_at_start = |saved: Saved| saved.cursor.parse() == Ok(Cursor::start());
-        W::SWEEPS && self.part.saved().is_some_and(is_at_start)
+        W::IS_EXPORT && self.part.is_at_start()
     }
 }
 
@@ -244,6 +299,10 @@ fn check(cursors: &Cursors, home: Range, saved: Option<Saved>) -> Result<Saved, 
     let Some(saved) = saved else {
         return outdated("the database has no cursors for it".into());
     };
+    if saved.stores != cursors.stores || saved.store != i32::from(home.0) {
+        return outdated("its cursors belong to a deployment with other stores".into());
+    }
+
     let found = saved.version;
     let own = cursors.version;
     if found > own {
@@ -256,24 +315,23 @@ fn check(cursors: &Cursors, home: Range, saved: Option<Saved>) -> Result<Saved, 
     if found < own {
         return outdated(format!("its version has changed from {found} to {own}"));
     }
-    if saved.stores != cursors.stores || saved.store != i32::from(home.0) {
-        return outdated("its cursors belong to a deployment with other stores".into());
-    }
     Ok(saved)
 }
 
 /// Makes idle projections resume after another process has changed their cursors. That happens
 /// after a reset, and when the database was restored or has failed over to an older state.
-pub(super) async fn watch_cursors<W>(
+pub(super) async fn watch_cursors<W: Writer>(
     database: Arc<Database<W>>,
     parts: Arc<Parts<PostgresPart<W>>>,
 ) {
     let compare = || async {
-        let client = database.pool.get().await?;
+        database.open().await?;
+
+        // The rows in memory are read first, so that a projection's own write is no difference.
         let parts = parts.all();
         let before: Vec<_> = parts.iter().map(|part| part.target.saved()).collect();
-        let found = client.watch(database.cursors.load_all(&client)).await??;
-        drop(client);
+        let found = database.cursors.load_all().await?;
+
         let mut resuming = Vec::new();
         for (part, before) in parts.iter().zip(before) {
             let own = found.get(&part.target.home.0.into());
@@ -285,6 +343,7 @@ pub(super) async fn watch_cursors<W>(
         join_all(resuming).await;
         Ok::<_, Failure>(())
     };
+
     loop {
         sleep(WATCH_EVERY).await;
         // A projection reports an outage itself as soon as it has events to apply.

@@ -1,39 +1,37 @@
 //! [`Writer`]: the part of a read model in PostgreSQL that knows its tables.
 
+use std::future::ready;
+
 use tokio_postgres::Transaction;
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::Stored;
 use treewarden_persistence::follow::{Change, Followed};
 use treewarden_runtime::Failure;
 
-/// The next key that a sweep checks, and the last range of its store.
-pub(crate) struct Sweep {
-    pub(crate) range: i16,
-    pub(crate) key: String,
-    pub(crate) last_range: i16,
-}
+use super::projection::PostgresPart;
 
-pub(crate) trait Writer: Send + Sync + 'static {
+pub(crate) trait Writer: Sized + Send + Sync + 'static {
     type Event: Stored + Send + 'static;
-    type Batch: Send;
+    /// The unit of what a batch writes.
+    type Item: Send + 'static;
     /// What the projection of one store remembers until it fails or is reset.
     type Cache: Default + Send + Sync;
-    /// Whether `reset` leaves rows, which each store [sweeps](Self::sweep) before its first batch.
-    const SWEEPS: bool = false;
+    /// Whether each row belongs to one store, and `write` runs no code of the program. Stores then
+    /// share their commits, and each one rebuilds its rows in place.
+    const IS_EXPORT: bool = false;
 
-    fn reset(
-        &self,
-        transaction: &Transaction<'_>,
-    ) -> impl Future<Output = Result<(), Failure>> + Send;
+    /// Checks the tables, before this process reads its first cursor.
+    fn start(&self) -> impl Future<Output = Result<(), Failure>> + Send {
+        ready(Ok(()))
+    }
 
-    /// Takes one step of a sweep, and returns the next one.
-    fn sweep(
-        &self,
-        _: &Transaction<'_>,
-        _: &Store,
-        _: Sweep,
-    ) -> impl Future<Output = Result<Option<Sweep>, Failure>> + Send {
-        std::future::ready(Ok(None))
+    fn reset(&self, _: &Transaction<'_>) -> impl Future<Output = Result<(), Failure>> + Send {
+        ready(Ok(()))
+    }
+
+    /// Does the work that must precede the next batch of a store.
+    fn before(&self, _: &PostgresPart<Self>) -> impl Future<Output = Result<(), Failure>> + Send {
+        ready(Ok(()))
     }
 
     /// Does the work that needs no connection.
@@ -42,11 +40,11 @@ pub(crate) trait Writer: Send + Sync + 'static {
         cache: &Self::Cache,
         store: &Store,
         changes: Vec<Followed<Change<Self::Event>>>,
-    ) -> impl Future<Output = Result<Self::Batch, Failure>> + Send;
+    ) -> impl Future<Output = Result<Vec<Self::Item>, Failure>> + Send;
 
     fn write(
         &self,
         transaction: &Transaction<'_>,
-        batch: Self::Batch,
+        items: Vec<Self::Item>,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }

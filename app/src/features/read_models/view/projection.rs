@@ -6,13 +6,14 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use treewarden_persistence::actor::{Model, Stored};
 use treewarden_persistence::follow::{
-    BatchTooLarge, Change, Cursor, FollowError, Followed, Projection,
+    BatchTooLarge, Change, Cursor, FollowError, Followed, Projection, Undecoded,
 };
 use treewarden_runtime::Failure;
 
 use super::journals::RowChange;
 use super::table::Table;
 use crate::entity::DurableEntity;
+use crate::features::read_models::guard::{Handling, Steps};
 use crate::features::read_models::parts::Target;
 use crate::features::read_models::{key_text, parse_key};
 use crate::protocol::{RowData, RowId};
@@ -63,6 +64,12 @@ impl<E: DurableEntity, Row: Stored> ViewTarget<E, Row> {
     }
 }
 
+impl<E: DurableEntity, Row: Stored + 'static> Steps for ViewProjection<E, Row> {
+    fn apply<'a>(&'a mut self, events: Undecoded, cursor: &'a Cursor) -> Handling<'a> {
+        Box::pin(self.handle_undecoded(events, cursor))
+    }
+}
+
 impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, Row> {
     type Event = Change<E::Event>;
     type Error = Failure;
@@ -90,6 +97,8 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             }
             entities[place].2.push(event);
         }
+
+        // Each row is read and written once, however many events it has.
         let ids: Vec<_> = entities
             .iter()
             .map(|entity| RowId::of(key_text::<E>(&entity.1)))
@@ -103,6 +112,8 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             if after == before {
                 continue;
             }
+
+            // The first row is written whatever its size, so that the view makes progress.
             let change = RowChange::new(&self.0.table.indexes, id, before.as_ref(), after)?;
             bytes += change.size();
             if bytes > BATCH_BYTES && first > 0 {
@@ -110,6 +121,7 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             }
             changes.push(change);
         }
+
         // A state that was replaced during the build arrives only after the existing ones.
         let is_built = cursor.is_past_existing() && E::MODEL == Model::EventSourced;
         self.0.table.commit(changes, cursor, is_built).await

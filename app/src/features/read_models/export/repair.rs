@@ -1,0 +1,223 @@
+//! Corrects rows from the present state of their entities, where no change will do that.
+//!
+//! A rebuild never drops or empties the table. Each store first [sweeps](Export::sweep) the rows
+//! that are ahead of their entities, and its changes then overwrite the others. Refused rows are
+//! [retried](maintain) in the same way. Both lock the store's cursor, so no batch overtakes them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+use tokio_postgres::types::Type;
+use treewarden_base::join::try_join_all;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::follow::FollowError;
+use treewarden_persistence::{Journal, Store};
+use treewarden_runtime::Failure;
+
+use super::table::{Origin, Row, unescape};
+use super::values::{Encoded, Value, recover};
+use super::{Export, READ_TOGETHER, Source};
+use crate::base::Range;
+use crate::features::read_models::postgres::{Database, PostgresPart, PostgresParts};
+use crate::features::read_models::view::latest_rows;
+
+/// The number of keys that one transaction of a sweep checks.
+const SWEEP_KEYS: usize = 512;
+const MAINTAIN_EVERY: Duration = Duration::from_secs(5);
+
+/// A row to correct. `event` is 0 for a state, and for the deletion of events.
+struct Stale {
+    key: String,
+    event: u64,
+}
+
+/// The rows of this process that the database still refuses.
+#[derive(Default)]
+pub(super) struct Refused {
+    pub(super) count: usize,
+    pub(super) example: String,
+}
+
+impl Export {
+    fn journal(&self, store: &Store, key: &str) -> Journal {
+        store.journal(format!("{}/{key}", self.entity_type))
+    }
+
+    /// Returns what the table should have now.
+    async fn present(&self, store: &Store, Stale { key, event }: &Stale) -> Result<Row, Failure> {
+        let journal = self.journal(store, key);
+        let mut sequence = journal.load().await?;
+        let is_stored = (journal.first_sequence().max(1)..=sequence).contains(event);
+        if sequence == 0 || self.table.has_events && !is_stored {
+            return Ok(Row::delete_after(key, sequence));
+        }
+
+        // The entity can be deleted during the read. The caller then starts again.
+        let changed = || FollowError::CursorChanged;
+        let value = match &self.source {
+            Source::Events(json) => {
+                sequence = *event;
+                let mut replay = journal.replay(sequence..=sequence);
+                let events = replay.next().await?;
+                let event = events
+                    .and_then(|events| events.iter().next())
+                    .ok_or_else(changed)?;
+                Encoded::new(event.name, event.version, event.payload).value(*json)
+            }
+            Source::StoredStates(json) => {
+                let state = journal.snapshot(u64::MAX).await?.ok_or_else(changed)?;
+                sequence = state.sequence;
+                Encoded::new(&state.name, state.version, &state.payload).value(*json)
+            }
+            Source::FoldedStates(new) => {
+                let folded = recover(&journal, new(), sequence).await?;
+                folded.ok_or_else(changed)?.value()
+            }
+            Source::View(view, json) => match latest_rows(view, &[key]).await?.first() {
+                Some(row) => Value::new(None, &|| json(row)),
+                None => return Ok(Row::delete_after(key, 0)),
+            },
+        };
+
+        Ok(Row {
+            key: key.clone(),
+            sequence,
+            time: journal.written_at(sequence).await?,
+            value: Some(value),
+        })
+    }
+
+    /// Writes the present for some rows of a store, and describes those that are refused.
+    async fn correct(
+        &self,
+        part: &PostgresPart<Self>,
+        stale: &[Stale],
+    ) -> Result<Vec<String>, Failure> {
+        let cursors = &self.table.cursors;
+        let correcting = cursors.transact(|transaction, _| {
+            Box::pin(async {
+                part.lock(transaction).await?;
+                let mut reads = Vec::new();
+                for row in stale {
+                    let note = self.table.refusal(&row.key, row.event);
+                    cursors.remove_note(transaction, &note).await?;
+                    reads.push(self.present(&part.store, row));
+                }
+                let rows = try_join_all(reads).await?;
+                self.table.write(transaction, &rows, Origin::Present).await
+            })
+        });
+        correcting.await
+    }
+
+    /// Corrects the rows whose changes the store does not have. Their entities were deleted while
+    /// the export was behind, or a restore has lost those changes.
+    ///
+    /// The build has begun, so it receives the deletion of each entity that the sweep still finds.
+    pub(super) async fn sweep(&self, part: &PostgresPart<Self>) -> Result<(), Failure> {
+        let select = format!(
+            "SELECT key_range, key, max(sequence) FROM {}
+            WHERE (key_range, key) >= ($1, $2) AND key_range <= {}
+            GROUP BY 1, 2 ORDER BY 1, 2 LIMIT {SWEEP_KEYS}",
+            self.table.name(),
+            part.ranges.iter().last().expect("a store has a range")
+        );
+        let mut range = part.ranges.home().0.cast_signed();
+        let mut key = String::new();
+        loop {
+            let client = self.table.cursors.pool.get().await?;
+            let first = [(&range as _, Type::INT2), (&key as _, Type::TEXT)];
+            let page = client.watch(client.query_typed(&select, &first)).await??;
+            drop(client);
+
+            let mut checks = Vec::new();
+            for row in &page {
+                checks.push(async move {
+                    let key = unescape(row.try_get(1)?);
+                    let stored = self.journal(&part.store, &key).load().await?;
+                    let is_ahead = row.try_get::<_, i64>(2)? > stored.cast_signed();
+                    Ok::<_, Failure>(is_ahead.then_some(Stale { key, event: 0 }))
+                });
+            }
+            let stale: Vec<_> = try_join_all(checks).await?.into_iter().flatten().collect();
+            for stale in stale.chunks(READ_TOGETHER) {
+                self.correct(part, stale).await?;
+            }
+
+            let Some(last) = page.get(SWEEP_KEYS - 1) else {
+                return Ok(());
+            };
+            range = last.try_get(0)?;
+            key = last.try_get(1)?;
+        }
+    }
+
+    /// Retries a sample of the refused rows of this process, and returns whether any has passed.
+    async fn retry(&self, parts: &PostgresParts<Self>) -> Result<bool, Failure> {
+        let parts = parts.all();
+        let ranges: Vec<_> = parts
+            .iter()
+            .flat_map(|part| part.target.ranges.iter())
+            .map(|range| range.0)
+            .collect();
+        let cursors = &self.table.cursors;
+        let select = format!(
+            "SELECT cursor, generation, count(*) OVER () FROM {}
+            WHERE app = '{}' AND starts_with(name, '{}') AND store = ANY (ARRAY{ranges:?}::int[])
+            ORDER BY random() LIMIT {READ_TOGETHER}",
+            cursors.table(),
+            cursors.app,
+            self.table.refusals()
+        );
+        let notes = cursors.query(&select).await?;
+
+        let mut passed = 0;
+        let mut example = String::new();
+        for note in &notes {
+            let key = unescape(note.try_get(0)?);
+            let event = note.try_get::<_, i64>(1)?.cast_unsigned();
+            let range = Range::of(&key);
+            let part = parts
+                .iter()
+                .find(|part| part.target.ranges.iter().any(|own| own == range));
+            let part = part.ok_or_else(|| Failure::msg("a note has the wrong range"))?;
+            match self
+                .correct(&part.target, &[Stale { key, event }])
+                .await
+                .map(|mut causes| causes.pop())
+            {
+                Ok(None) => passed += 1,
+                Ok(Some(cause)) => example = cause,
+                // One store that is failing or has moved must not hold back the others.
+                Err(error) if example.is_empty() => example = format!("{error:#}"),
+                Err(_) => {}
+            }
+        }
+
+        let total: i64 = notes.first().map_or(Ok(0), |note| note.try_get(2))?;
+        let count = total as usize - passed;
+        *self.refused.locked() = Refused { count, example };
+        Ok(passed > 0)
+    }
+}
+
+/// Keeps checking the table, and retrying its refused rows.
+pub(super) async fn maintain(database: Arc<Database<Export>>, parts: PostgresParts<Export>) {
+    let export = &database.writer;
+    loop {
+        sleep(MAINTAIN_EVERY).await;
+        // The projections report a start that fails.
+        if database.open().await.is_err() {
+            continue;
+        }
+
+        let maintaining = async {
+            export.table.check(false).await?;
+            while export.retry(&parts).await? {}
+            Ok::<_, Failure>(())
+        };
+        let error = maintaining.await.err();
+        *export.unchecked.locked() = error.map(|error| format!("{error:#}"));
+    }
+}

@@ -1,0 +1,129 @@
+//! `schema` and `take-over` for the database of an app's SQL inbox, exports and read models.
+
+use serde_json::json;
+use treewarden_persistence::backup::BackupError;
+use treewarden_persistence::storage::{StorageError, StorageErrorKind};
+use treewarden_postgres::scripts::{
+    self, ANY_SERVICE, CURSORS, ExportTable, INBOX_TABLES, OWNER_LANE, OWNER_PREFIX,
+};
+use treewarden_postgres::{Address, describe};
+
+use super::args::TargetObjects;
+use super::report::Answer;
+use super::{StoreError, about};
+
+/// Returns a name if it needs no escape in SQL.
+fn checked(name: &str) -> Result<&str, StoreError> {
+    let is_allowed = |letter: char| matches!(letter, 'a'..='z' | '0'..='9' | '_' | '-');
+    if name.is_empty() || !name.chars().all(is_allowed) {
+        let text = format!("invalid name {name:?}: use the characters a to z, 0 to 9, _ and -");
+        return Err(StoreError::Usage(text));
+    }
+    Ok(name)
+}
+
+pub(super) fn sql(
+    schema: Option<&str>,
+    role: Option<&str>,
+    objects: &TargetObjects,
+) -> Result<Answer, StoreError> {
+    const ROWS: &str = "SELECT, INSERT, UPDATE, DELETE";
+    let mut sql = "BEGIN;\n".to_owned();
+    let mut grants = Vec::new();
+
+    if objects.inbox {
+        let schema = format!("\"{}\"", checked(schema.unwrap_or("treewarden"))?);
+        sql += &scripts::inbox(&schema);
+        grants.push(format!("USAGE ON SCHEMA {schema}"));
+        grants.push(format!("EXECUTE ON FUNCTION {schema}.send"));
+        grants.extend(INBOX_TABLES.map(|table| format!("{ROWS} ON {schema}.{table}")));
+    }
+
+    let schema = format!("\"{}\"", checked(schema.unwrap_or("public"))?);
+    if objects.has_cursors() {
+        sql += &scripts::cursors(&schema);
+        grants.push(format!("USAGE ON SCHEMA {schema}"));
+        grants.push(format!("{ROWS} ON {schema}.{CURSORS}"));
+    }
+    for name in objects.export.iter().chain(&objects.export_events) {
+        let app = objects.app.as_deref().expect("an export requires --app");
+        let table = ExportTable::new(app, checked(name)?, objects.export_events.contains(name));
+        sql += &table.script(&schema);
+        grants.push(format!("{ROWS} ON {schema}.{}", table.name));
+    }
+
+    if let Some(role) = role {
+        for grant in grants {
+            sql += &format!("GRANT {grant} TO \"{}\";\n", role.replace('"', "\"\""));
+        }
+    }
+    sql += "COMMIT;\n";
+    Ok(Answer::fine(sql.clone(), json!({ "sql": sql })))
+}
+
+pub(super) fn take_over(url: &str, schema: Option<&str>, app: &str) -> Result<Answer, StoreError> {
+    let address = Address::parse(url).map_err(|error| StoreError::Usage(error.to_string()))?;
+    let freeing = free(&address, schema.map(checked).transpose()?, checked(app)?);
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let freed = runtime.block_on(freeing).map_err(|cause| {
+        let error = StorageError::new(
+            StorageErrorKind::Failed,
+            format!("take over the target: {cause}"),
+        );
+        about(address.place().as_ref())(BackupError::Store(error))
+    })?;
+
+    let text = format!(
+        "freed: {}\nThe next service of the app gets them, unless their owner is still running.\n",
+        freed.join(", ")
+    );
+    Ok(Answer::fine(text, json!({ "app": app, "freed": freed })))
+}
+
+/// Lets any service claim the objects of an app, and returns their names.
+async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<String>, String> {
+    let client = address.connect().await.map_err(|error| error.to_string())?;
+    let query = async |sql: String| {
+        let rows = client.query_typed(&sql, &[]).await;
+        rows.map_err(|error| describe(&error))
+    };
+    let tables = format!(
+        "SELECT quote_ident(nspname), relname = 'inbox_lane' FROM pg_catalog.pg_class AS tables
+        JOIN pg_catalog.pg_namespace AS schemas ON schemas.oid = relnamespace
+        WHERE relname IN ('inbox_lane', '{CURSORS}') AND '{}' IN ('', nspname)
+        AND has_table_privilege(tables.oid, 'UPDATE')",
+        schema.unwrap_or_default()
+    );
+
+    let mut freed = Vec::new();
+    for table in query(tables).await? {
+        let schema: &str = table.get(0);
+        let is_inbox: bool = table.get(1);
+        let update = if is_inbox {
+            format!(
+                "UPDATE {schema}.inbox_lane SET app = regexp_replace(app, '^[^ ]*', '{ANY_SERVICE}')
+                WHERE lane = {OWNER_LANE} AND '{app}' IN (SELECT app FROM {schema}.inbox_lane)
+                RETURNING 'inbox'::text"
+            )
+        } else {
+            format!(
+                "UPDATE {schema}.{CURSORS} SET cursor = regexp_replace(cursor, '^[^ ]*', '{ANY_SERVICE}')
+                WHERE app = '{app}' AND starts_with(name, '{OWNER_PREFIX}')
+                RETURNING split_part(name, '/', 2)"
+            )
+        };
+        for row in query(update).await? {
+            freed.push(format!("{schema}.{}", row.get::<_, &str>(0)));
+        }
+    }
+
+    if freed.is_empty() {
+        return Err(format!(
+            "it has no inbox or read model of the app {app} that this role can change; check the \
+             URL, and start the app first"
+        ));
+    }
+    Ok(freed)
+}
