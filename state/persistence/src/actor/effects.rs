@@ -1,5 +1,6 @@
 //! [`Effects`]: collects a handler's writes, and the actions to run once they are durable.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use treewarden_runtime::{ActorRef, AskError, Context, Reply};
@@ -40,9 +41,11 @@ pub(super) struct Wanted<A: EventSourced> {
 pub(super) struct Beside {
     pub(super) journal: Journal,
     pub(super) expected: Expected,
-    pub(super) name: String,
+    pub(super) name: Cow<'static, str>,
     pub(super) version: u32,
     pub(super) payload: Vec<u8>,
+    /// The events up to this sequence number are deleted. With 0, none is.
+    pub(super) deletes_to: u64,
 }
 
 /// An effect that may need the state as it is after the events of its message.
@@ -96,9 +99,30 @@ impl<'c, A: EventSourced> Effects<'c, A> {
         self.wanted.beside.push(Beside {
             journal: journal.clone(),
             expected,
-            name: event.name.into(),
+            name: Cow::Owned(event.name.into()),
             version: event.version,
             payload: event.payload.into(),
+            deletes_to: 0,
+        });
+    }
+
+    /// Appends an event of version 1 to another journal, and deletes that journal's events up to
+    /// `deletes_to`, which must exist. Not part of the public API.
+    #[doc(hidden)]
+    pub fn append_and_trim(
+        &mut self,
+        journal: Journal,
+        name: &'static str,
+        payload: Vec<u8>,
+        deletes_to: u64,
+    ) {
+        self.wanted.beside.push(Beside {
+            journal,
+            expected: Expected::Any,
+            name: name.into(),
+            version: 1,
+            payload,
+            deletes_to,
         });
     }
 

@@ -233,6 +233,9 @@ impl<A: EventSourced> Persistent<A> {
         for other in &wanted.beside {
             let event = NewEvent::new(&other.name, other.version, &other.payload);
             transaction = transaction.append(&other.journal, other.expected, &[event]);
+            if other.deletes_to > 0 {
+                transaction = transaction.delete_to(&other.journal, other.deletes_to);
+            }
         }
         Ok(Prepared {
             transaction,

@@ -20,7 +20,8 @@ use crate::common::results::{Snapshot, SnapshotError};
 use crate::common::transaction::{Target, Transaction, Write};
 use crate::log::index::{Located, OnMiss};
 use crate::log::prefetch::Prefetched;
-use crate::log::read::{Cursor, may_have_moved, read_snapshot_with};
+use crate::log::read::{Cursor, may_have_moved, origin_of, read_snapshot_with};
+use crate::log::written::FrameTimes;
 use crate::pool::block_on;
 use crate::rows::Span;
 use crate::storage::StorageError;
@@ -105,6 +106,15 @@ impl Journal {
     #[doc(hidden)]
     pub async fn load(&self) -> Result<u64, ReadError> {
         self.ensure_loaded().await?;
+        Ok(self.last_sequence())
+    }
+
+    /// Like [`load`](Self::load), and usually without a query if the journal is new. Not part of
+    /// the public API.
+    #[doc(hidden)]
+    #[cfg(feature = "actors")]
+    pub async fn load_for_append(&self) -> Result<u64, ReadError> {
+        self.load_for_recovery().await?;
         Ok(self.last_sequence())
     }
 
@@ -219,8 +229,8 @@ impl Journal {
         Replay::new(self.clone(), first, end)
     }
 
-    /// Returns the wall-clock time at which this store wrote an event, for diagnostics. For a
-    /// restored event, that is the time of the restore.
+    /// Returns the wall-clock time at which this store wrote an event or the current revision of a
+    /// state, for diagnostics. For a restored one, that is the time of the restore.
     ///
     /// Returns `None` if the event does not exist, or if a compaction of the log has moved it.
     ///
@@ -236,9 +246,20 @@ impl Journal {
         let read = async move {
             let shared = &journal.store.inner.shared;
             let Some(table) = &shared.rows else {
-                return Cursor::new(number, sequence).written_ms(shared).await;
+                let located = journal.locate_snapshot(sequence);
+                let Some(state) =
+                    located.filter(|state| state.is_state && state.sequence == sequence)
+                else {
+                    return Cursor::new(number, sequence).written_ms(shared).await;
+                };
+                let origin = origin_of(shared, &Prefetched::default(), state).await?;
+                return FrameTimes::default().of(shared, origin).await;
             };
-            let span = Span::events(number, sequence, sequence);
+
+            let state = table.head(journal.name()).and_then(|head| head.state());
+            let span = state
+                .filter(|state| state.first == sequence)
+                .unwrap_or(Span::events(number, sequence, sequence));
             let events = table.events(shared, journal.name(), span).await?;
             Ok(events.first().map_or(0, |event| event.written_ms))
         };
@@ -266,14 +287,18 @@ impl Journal {
     /// live data. The journal keeps its name, its snapshots and its last sequence number. To remove
     /// those too, use [`delete`](Self::delete).
     pub fn delete_to(&self, sequence: u64) -> Appending {
-        self.submit(self.target().map(|target| Write {
+        self.submit(self.deletion_to(sequence))
+    }
+
+    pub(super) fn deletion_to(&self, sequence: u64) -> Result<Write, AppendError> {
+        self.target().map(|target| Write {
             target,
             kind: Kind::Deleted,
             expected: None,
             sequence,
             count: 0,
             records: Vec::new(),
-        }))
+        })
     }
 
     /// Deletes the journal: its events, its state, its snapshots and its name.

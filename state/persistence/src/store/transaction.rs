@@ -92,6 +92,12 @@ impl Transaction {
         self.add(journal, || journal.deletion(expected))
     }
 
+    /// Deletes the first events of a journal. See [`Journal::delete_to`].
+    #[cfg(feature = "actors")]
+    pub(crate) fn delete_to(self, journal: &Journal, sequence: u64) -> Self {
+        self.add(journal, || journal.deletion_to(sequence))
+    }
+
     #[cfg(feature = "actors")]
     pub(crate) fn store(&self) -> &Store {
         &self.store
