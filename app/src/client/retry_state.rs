@@ -47,6 +47,8 @@ pub(super) struct RetryState {
     crashes: u32,
     is_in_doubt: bool,
     is_refused: bool,
+    /// Whether a failure has ruled out further attempts, until a failover starts one.
+    has_given_up: bool,
     error: CallError,
 }
 
@@ -68,6 +70,7 @@ impl RetryState {
             crashes: 0,
             is_in_doubt: false,
             is_refused: false,
+            has_given_up: false,
             error: CallError::Ask(AskError::Timeout),
         }
     }
@@ -114,6 +117,7 @@ impl RetryState {
 
     /// Records the start of a further attempt.
     pub(super) fn on_attempt(&mut self, now: Instant) {
+        self.has_given_up = false;
         self.next_at = now + self.silence;
     }
 
@@ -141,7 +145,9 @@ impl RetryState {
         // Doubt is never cleared: the outcome of a later attempt proves nothing about this one.
         self.is_in_doubt |= !denies_effect(&failure.into());
         self.crashes += u32::from(failure == AskError::CrashedWhileHandling);
-        if self.is_refused {
+
+        // The late failure of an older attempt must not restart the timer.
+        if self.is_refused || self.has_given_up {
             return;
         }
 
@@ -151,6 +157,7 @@ impl RetryState {
         } else {
             // This only disables the timer. A pending attempt can still reply.
             self.next_at = self.deadline;
+            self.has_given_up = true;
         }
     }
 
@@ -234,6 +241,7 @@ mod tests {
             (vec![CrashedWhileHandling; 2], [true, true, false]),
             (vec![CrashedWhileHandling; 3], [false; 3]),
             (vec![Shed], [false; 3]),
+            (vec![Shed, Disconnected], [false; 3]),
             (vec![SelfAsk], [false; 3]),
             (vec![Incompatible], [false; 3]),
         ] {
