@@ -21,6 +21,11 @@ pub(super) fn parse(filter: &str) -> Result<Targets, ParseError> {
             }
         });
     }
+
+    // An empty filter usually comes from a variable that was not set, so it means the default.
+    if directives.is_empty() {
+        directives.push("info".into());
+    }
     let targets: Targets = directives.join(",").parse()?;
     Ok(match targets.default_level() {
         None if has_bare_module => targets.with_default(LevelFilter::WARN),
@@ -47,6 +52,8 @@ mod tests {
     fn no_spelling_of_a_level_hides_errors() {
         for (typed, meant) in [
             ("WARNING", "warn"),
+            ("", "info"),
+            (" , ", "info"),
             ("\"info\"\r", "info"),
             ("info, shop = Warning,", "info,shop=warn"),
             ("inof", "warn,inof=trace"),
