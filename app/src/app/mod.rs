@@ -1,5 +1,6 @@
 //! [`App`]: collects what a program adds, and wires the layers together.
 
+mod arguments;
 #[cfg(feature = "cluster")]
 mod cluster;
 mod config_check;
@@ -17,15 +18,18 @@ use treewarden_runtime::System;
 use treewarden_supervisor::Child;
 
 use crate::base::{AppConfig, AppError, check_name};
+use crate::delivery::census::Decoders;
 use crate::delivery::{self, Program};
 use crate::deployment::{StartOrder, Wiring};
 use crate::entity::{DurableEntity, Entities, EntityOptions};
+use crate::features::admin::calls::OperatorCommands;
 use crate::features::admin::entity::EntityTypes;
 use crate::features::admin::entity::state::{States, states_of};
 use crate::features::admin::{self, Admin};
 use crate::features::read_models::ReadModels;
 use crate::features::{bulk, subscriptions};
 use crate::host::{Blueprint, blueprint};
+use crate::protocol::recode;
 use crate::supervision::{self, Supervision, protection};
 use crate::tables::record_aborts;
 
@@ -36,8 +40,10 @@ use crate::tables::record_aborts;
 pub struct App {
     pub(crate) wiring: Wiring,
     supervision: Supervision,
-    /// The entity types that were removed on purpose.
     entity_types: EntityTypes,
+    decoders: Decoders,
+    operator_commands: OperatorCommands,
+    /// The entity types that were removed on purpose.
     retired_types: Vec<&'static str>,
     program: Program,
     read_models: ReadModels,
@@ -63,6 +69,8 @@ impl App {
                 wiring: Wiring::open(system, config).await?,
                 supervision: Supervision::default(),
                 entity_types: EntityTypes::new(),
+                decoders: Decoders::default(),
+                operator_commands: OperatorCommands::default(),
                 retired_types: Vec::new(),
                 program: Program::default(),
                 read_models: ReadModels::default(),
@@ -90,8 +98,10 @@ impl App {
         options: EntityOptions,
     ) -> Result<Entities<E>, AppError> {
         let shared = self.wiring.shared.clone();
-        let blueprint = blueprint::<E>(shared.clone()).guarded(shared.clone());
+        let blueprint =
+            blueprint::<E>(shared.clone(), options.has_command_history).guarded(shared.clone());
         self.add_entities(blueprint, states_of::<E>(), options)?;
+        self.decoders.0.insert(E::NAME, recode::<E::Command>);
         Ok(Entities::new(shared))
     }
 
@@ -124,11 +134,30 @@ impl App {
         Ok(())
     }
 
+    /// Allows operators to run the command with this name, with `treewarden call` or on an entity's
+    /// page in the dashboard. They can run no other command.
+    ///
+    /// Such a call needs the right to run actions, and is logged with its operator and its arguments.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the entity type has no such command.
+    pub fn expose_to_operators<E: DurableEntity>(
+        &mut self,
+        _entities: &Entities<E>,
+        command: &str,
+    ) -> Result<(), AppError> {
+        self.operator_commands.add::<E>(command)
+    }
+
     /// Declares that an entity type was removed on purpose.
     ///
     /// Otherwise, stored entities of a type that the app does not have are logged at start-up and
     /// degrade its health. Their data is kept in both cases. To erase it,
     /// [delete](crate::Entities::delete) the entities before you remove their type.
+    ///
+    /// Pending timers, messages and activities of a retired type are kept too, and are reported as work
+    /// that this release cannot run. Keep the type until `treewarden pending` no longer lists it.
     pub fn retire_entities(&mut self, name: &'static str) {
         self.retired_types.push(name);
     }
@@ -152,6 +181,8 @@ impl App {
     pub fn child(self) -> Child {
         let mut wiring = self.wiring;
         let types: Vec<_> = self.supervision.types.keys().copied().collect();
+        wiring.provide(Arc::new(self.decoders));
+        wiring.provide(Arc::new(self.operator_commands));
         delivery::install(&mut wiring, self.program);
         admin::install(&mut wiring, self.entity_types);
         admin::unclaimed::install(&mut wiring, [&types[..], &self.retired_types].concat());

@@ -13,6 +13,7 @@ use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Supervisor, Tree};
 
 use super::App;
+use super::arguments::{HELP, Mode};
 use crate::base::{AppConfig, AppError, Settings};
 use crate::deployment::Member;
 
@@ -28,7 +29,8 @@ impl App {
     /// the dashboard requires that token. The soft limit on file descriptors is raised to the hard one.
     ///
     /// With the argument `--check-config`, it only [checks and prints](AppConfig::show) the
-    /// settings.
+    /// settings. `--help` and `--version` print and exit, and a misspelled `--check-config` is an error.
+    /// Other arguments are left to the program.
     ///
     /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
     /// is wrong, and 1 after any other failure. The cause is written to standard error.
@@ -38,8 +40,8 @@ impl App {
     ) -> ExitCode {
         let mut process = Process::default();
         let code = treewarden_supervisor::run(async {
-            if env::args_os().any(|argument| argument == "--check-config") {
-                return check_config(name).map(|()| None);
+            if handle_arguments(name)? != Mode::Serve {
+                return Ok(None);
             }
             let mut app = process.open(name).await?;
             let routes = build(&mut app).await.map_err(build_failure)?;
@@ -132,6 +134,29 @@ fn raise_descriptor_limit() {
     if let Err(error) = setrlimit(Resource::Nofile, limit) {
         tracing::debug!(target: "treewarden::app", %error, "failed to raise the descriptor limit");
     }
+}
+
+/// Does what the command line asks for, unless that is to serve.
+fn handle_arguments(name: &str) -> Result<Mode, Failure> {
+    let arguments = env::args_os().skip(1);
+    let arguments: Vec<String> = arguments
+        .map(|argument| argument.to_string_lossy().into())
+        .collect();
+    let version = env!("CARGO_PKG_VERSION");
+
+    let mode = Mode::of(&arguments);
+    match &mode {
+        Mode::Serve => {}
+        Mode::Help => write!(io::stdout(), "Usage: {name} [OPTIONS]\n\n{HELP}")?,
+        Mode::Version => writeln!(io::stdout(), "{name} (treewarden {version})")?,
+        Mode::CheckConfig => check_config(name)?,
+        Mode::Misspelled(argument) => {
+            return Err(Failure::permanent(format!(
+                "unknown argument {argument:?}; did you mean --check-config?"
+            )));
+        }
+    }
+    Ok(mode)
 }
 
 fn check_config(name: &str) -> Result<(), Failure> {

@@ -59,7 +59,10 @@ impl App {
     /// Registers an `async fn` that handlers start with [`Context::activity`](crate::Context::activity).
     ///
     /// It has the [default options](ActivityOptions): 10 attempts of 10 minutes each, within 24
-    /// hours, and 32 at a time on each node. The name is stored with its activities, and follows the
+    /// hours, and 32 at a time on each node. **An outage of about three minutes uses up those
+    /// attempts;** see [`ActivityOptions::retry_for`].
+    ///
+    /// The name is stored with its activities, and follows the
     /// [rules for an app's name](crate::AppConfig::new).
     ///
     /// # Errors

@@ -7,6 +7,11 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 
 /// Longer delays are shortened to this, which every clock can represent.
 pub(crate) const DELAY_MAX: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+
+/// Returns whether a timeout is what remains of [`DELAY_MAX`], which stands for none.
+pub(crate) fn is_endless(timeout: Duration) -> bool {
+    timeout > DELAY_MAX / 2
+}
 /// This stands in for a timeout that the clock cannot represent.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3600);
 

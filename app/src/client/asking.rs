@@ -47,6 +47,8 @@ pub(crate) struct CallOptions {
     pub(crate) criticality: Option<Criticality>,
     pub(crate) idempotency_key: Option<String>,
     pub(crate) is_key_unique: bool,
+    /// The operator who makes a call with an idempotency key.
+    pub(crate) operator: Option<Box<str>>,
     pub(crate) repeatable: Repeatable,
 }
 
@@ -139,6 +141,7 @@ pub(crate) fn call<'a>(
                     send(Some(Origin::Call {
                         key: idempotency_key.clone(),
                         window: Some(window),
+                        operator: options.operator.clone(),
                         deadline_ms,
                     }))
                 };

@@ -17,11 +17,12 @@ use treewarden_resilience::rate::Rate;
 use treewarden_runtime::{Failure, Panic};
 
 use super::attempt::{Attempt, ERROR_BYTES_MAX, EntityRequest};
-use super::endings::{MOVED_LEASE, extension, timed_out};
+use super::endings::{MOVED_LEASE, extension, log_timeout, set_timeout, timed_out};
 use super::slots::Slot;
 use crate::client::{CALLING_ACTIVITY, Caller, HEARTBEAT};
 use crate::entity::{
-    ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, report_once,
+    ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, UndecodableReport,
+    report_once,
 };
 use crate::node::Shared;
 use crate::protocol::inspection::abbreviated;
@@ -97,14 +98,65 @@ pub(super) async fn discard(shared: &Shared, queue: &Queue, id: u64) -> Result<(
 
 /// Makes an attempt. [`Attempted::Delivered`] means that the activity has ended in any way.
 pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
-    let Some(function) = attempt.shared.get::<Functions>().named(&attempt.queue) else {
-        let error = "this program has no such activity; add it with App::activity";
-        return failure(Cause::Unsupported, error);
-    };
     let (key, started, started_ms) = match decode(&attempt.queued) {
         Ok(decoded) => decoded,
         Err(error) => return failure(Cause::Unsupported, error),
     };
+    let function = attempt.shared.get::<Functions>().named(&attempt.queue);
+    let attempted = match function {
+        Some(function) => {
+            run_function(attempt, link, function, key, started.clone(), started_ms).await
+        }
+        None => {
+            let error =
+                "this program has no such activity; add it with App::activity, or as an alias";
+            failure(Cause::Unsupported, error)
+        }
+    };
+
+    // The total timeout must not end an activity that waits for another release. It starts again
+    // once the function has run.
+    let timeout = match (&attempted, function) {
+        (Attempted::Failed(Cause::Unsupported, ..), _) => None,
+        (
+            Attempted::Failed(Cause::Transient | Cause::Interrupted | Cause::Probe, ..),
+            Some(function),
+        ) => Some(function.options.total_timeout),
+        _ => return attempted,
+    };
+    let Some(timers) = link
+        .timers
+        .upgrade()
+        .filter(|_| !attempt.departure.has_started())
+    else {
+        return attempted;
+    };
+    let setting = set_timeout(
+        &attempt.shared,
+        &timers,
+        &started.entity,
+        &started.timer,
+        timeout,
+    );
+    match Box::pin(setting).await {
+        // The next attempt of an unsupported activity would be too late to repeat this.
+        Err(error) if timeout.is_none() => {
+            let error =
+                format!("this program cannot run it, and failed to suspend its timeout: {error}");
+            failure(Cause::Waiting, error)
+        }
+        _ => attempted,
+    }
+}
+
+async fn run_function(
+    attempt: &Attempt,
+    link: &Link,
+    function: &Function,
+    key: u128,
+    started: Started,
+    started_ms: u64,
+) -> Attempted {
     if !has_type_of(&attempt.shared, &started.entity) {
         let error = "this program does not have the type of its entity";
         return failure(Cause::Unsupported, error);
@@ -118,12 +170,17 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         attempt.share(),
     );
     function.attempted.send_if_modified(|keys| keys.insert(key));
+    let is_extra = link
+        .queue
+        .upgrade()
+        .is_some_and(|queue| queue.with(|pending, _| pending.has_extra_attempt(attempt.begin.id)));
     let activity = Activity {
         attempt,
         function,
         link,
         key,
         started_ms,
+        is_extra,
         reporter,
     };
 
@@ -163,6 +220,8 @@ struct Activity<'a> {
     link: &'a Link,
     key: u128,
     started_ms: u64,
+    /// Whether an operator has requested this attempt ahead of its time.
+    is_extra: bool,
     reporter: Arc<Reporter>,
 }
 
@@ -206,13 +265,24 @@ impl Activity<'_> {
     }
 
     fn extension(&self) -> Duration {
-        extension(&self.attempt.holds, self.function, self.started_ms)
+        extension(
+            &self.attempt.holds,
+            &self.attempt.queue,
+            self.function,
+            self.started_ms,
+        )
     }
 
     fn timed_out(&self) -> Report {
         let queue = self.link.queue.upgrade();
         let id = self.attempt.begin.id;
-        timed_out(queue.and_then(|shared| shared.with(|queue, _| queue.returned_error(id))))
+        let error = queue.and_then(|shared| shared.with(|queue, _| queue.returned_error(id)));
+        log_timeout(
+            self.function.name(),
+            &self.reporter.started.entity,
+            error.as_deref(),
+        );
+        timed_out(error)
     }
 
     /// Has the entity handle a result at once. Returns `None` if the result must be reported instead.
@@ -272,23 +342,36 @@ impl Activity<'_> {
     async fn finish(&self, report: Report, limit: Duration) -> Result<(), Attempted> {
         let drain = &self.attempt.shared.get::<Messaging>().drain;
         let started = Instant::now();
-        let set_aside = || {
+        let set_aside = |error: &Failure| {
+            let reserve = || {
+                let memory = self.function.unreported.clone();
+                memory
+                    .try_acquire_many_owned(report.encode().len() as u32)
+                    .ok()
+            };
+            if error.downcast_ref::<UndecodableReport>().is_some() {
+                return Some((Cause::Unsupported, reserve()));
+            }
+
             let has_next = !drain.has_started() && !self.attempt.departure.has_started();
-            let memory = (has_next && started.elapsed() >= limit)
-                .then(|| self.function.unreported.clone())?;
-            memory
-                .try_acquire_many_owned(report.encode().len() as u32)
-                .ok()
+            let memory = (has_next && started.elapsed() >= limit).then(reserve)??;
+            Some((Cause::Waiting, Some(memory)))
         };
+
         let refused = tokio::select! {
             refused = self.reporter.report_unless(&report, set_aside) => refused,
             () = drain.until(|phase| phase == Phase::Cancelling) => return Err(Attempted::Cancelled),
         };
-        let Some((memory, error)) = refused else {
+        let Some(((cause, memory), error)) = refused else {
             return Ok(());
         };
-        *self.link.run.unreported.locked() = Some(Box::new((report, memory)));
-        Err(failure(Cause::Waiting, error))
+
+        // The next owner may run a release whose own result fits.
+        if self.attempt.departure.has_started() {
+            return Err(Attempted::NotStarted);
+        }
+        *self.link.run.unreported.locked() = memory.map(|memory| Box::new((report, memory)));
+        Err(failure(cause, error))
     }
 
     async fn input(&self) -> Result<Bytes, Attempted> {
@@ -550,8 +633,8 @@ impl Activity<'_> {
             self.attempt.failures + 1
         };
 
-        // Neither a probe of the breaker nor a requested delay uses up an attempt.
-        let uses_attempt = !is_probe && error.retry_after.is_none();
+        // A probe of the breaker, an operator's retry and a requested delay use up no attempt.
+        let uses_attempt = !is_probe && !self.is_extra && error.retry_after.is_none();
         let is_exhausted = uses_attempt && failures >= options.attempts_max;
         if error.is_permanent || is_exhausted {
             tracing::warn!(
@@ -593,7 +676,7 @@ impl Activity<'_> {
     async fn follow_move(&self) -> Attempted {
         let Attempt { shared, holds, .. } = self.attempt;
         self.attempt.departure.started().await;
-        let request = (&*self.function.queue, self.attempt.begin.id);
+        let request = (&*self.attempt.queue, self.attempt.begin.id);
         let mut until = Instant::now() + MOVED_LEASE;
         loop {
             sleep(RENEW_EVERY).await;

@@ -485,10 +485,17 @@ impl Dispatcher<'_> {
             .queue
             .with(|queue, _| queue.finish(id, attempted, sender, now, random));
         if let Some((what, error)) = decision.stuck {
+            let sender = self.queue.with(|queue, _| queue.sender(id));
+            let trace_id = sender.and_then(|sender| sender.trace?.id());
+            let limit = if self.terms.is_external {
+                "within the limits of its options"
+            } else {
+                "until it succeeds or is discarded"
+            };
             tracing::warn!(
                 target: "treewarden::app",
-                id = format_args!("{}:{id}", self.state.range), what, error,
-                "a delivery keeps failing; it is retried until it succeeds or is discarded"
+                id = format_args!("{}:{id}", self.state.range), what, error, trace_id,
+                "a delivery keeps failing; it is retried {limit}"
             );
         }
         match decision.store {

@@ -3,15 +3,17 @@
 use std::time::Duration;
 
 use tokio::time::timeout;
-use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
 use treewarden_runtime::Failure;
 
 use super::attempt::Attempt;
 use crate::base::DELAY_MAX;
 use crate::client::ask_or_fail;
 use crate::entity::{Function, Functions};
+use crate::node::Shared;
 use crate::protocol::{ActivityStage, ActivityTimer, Origin, Outcome, Record, Report};
-use crate::tables::{Holds, Queue};
+use crate::supervision::has_type_of;
+use crate::tables::{Holds, Queue, append, stored_timer};
 
 /// How long an attempt whose range has moved continues without a response from the new owner.
 pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
@@ -19,8 +21,12 @@ pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
 const EXTENSION_MIN: Duration = Duration::from_secs(60);
 
 /// Returns the time that an activity has left because its function was paused.
-pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> Duration {
-    let queue = &*function.queue;
+pub(super) fn extension(
+    holds: &Holds,
+    queue: &str,
+    function: &Function,
+    started_ms: u64,
+) -> Duration {
     let now_ms = now_ms();
     let (paused_ms, is_paused) = holds.read(|holds| {
         (
@@ -41,6 +47,14 @@ pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> 
     }
 }
 
+/// Names the entity of an activity that has reached its total timeout.
+pub(super) fn log_timeout(activity: &str, entity: &str, error: Option<&str>) {
+    tracing::warn!(
+        target: "treewarden::app",
+        activity, entity, error, "an activity has failed to finish within its total_timeout"
+    );
+}
+
 /// Returns the outcome at the total timeout, given the error that the last attempt has returned.
 pub(super) fn timed_out(error: Option<String>) -> Report {
     match error {
@@ -52,10 +66,47 @@ pub(super) fn timed_out(error: Option<String>) -> Report {
     }
 }
 
+/// Suspends an activity's total timeout with `None`, or else restarts it if it is suspended.
+///
+/// A suspension is stored as a timer that is never due, so it also holds in an earlier release.
+pub(super) async fn set_timeout(
+    shared: &Shared,
+    timers: &Queue,
+    entity: &str,
+    name: &str,
+    timeout: Option<Duration>,
+) -> Result<(), Failure> {
+    timers.catch_up().await?;
+    let Some(timer) = stored_timer(timers, entity, name).await? else {
+        return Ok(());
+    };
+    let is_suspended = timer
+        .activity
+        .as_ref()
+        .is_some_and(|awaited| awaited.is_suspended);
+    if is_suspended == timeout.is_none() {
+        return Ok(());
+    }
+
+    if has_type_of(shared, entity) {
+        let report = timeout.map_or(Report::Suspend, Report::Extend);
+        let origin = Origin::Report { timer: name.into() };
+        return ask_or_fail(shared, entity, report.encode().into(), &origin).await;
+    }
+
+    // This owner cannot run the entity, so no command races with this write.
+    let timer = timer.with_timeout(timeout);
+    let queued = timer.queued(entity.into(), name.into(), true, now_ms(), false);
+    append(&timers.journal, QUEUED, &[queued]).await?;
+    timers.wake();
+    Ok(())
+}
+
 /// Prepares the `attempt` of an activity's timer. Returns `false` if the timer was replaced instead.
 pub(super) async fn may_fire(
     attempt: &Attempt,
     queue: &Queue,
+    timers: &Queue,
     entity: &str,
     timer: ActivityTimer<'_>,
 ) -> Result<bool, Failure> {
@@ -78,10 +129,20 @@ pub(super) async fn may_fire(
         Some(id) => (queue.records.queued_ms(id), queue.returned_error(id)),
         None => (None, None),
     });
+    let is_supported = function.is_some() && has_type_of(&attempt.shared, entity);
+    if started_ms.is_some() && !is_supported {
+        set_timeout(&attempt.shared, timers, entity, &timer.to_string(), None).await?;
+        return Ok(false);
+    }
+
     let left = function
         .zip(started_ms)
-        .map(|(function, at)| extension(&attempt.holds, function, at));
-    let report = match left.filter(|left| !left.is_zero()) {
+        .map(|(function, at)| extension(&attempt.holds, &timer.queue(), function, at));
+    let left = left.filter(|left| !left.is_zero());
+    if left.is_none() && attempt.begin.attempt == 1 {
+        log_timeout(timer.function, entity, error.as_deref());
+    }
+    let report = match left {
         Some(left) => Report::Extend(left),
         None if error.is_some() || timer.is_cleanup() => timed_out(error),
         None => return Ok(true),

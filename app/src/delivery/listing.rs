@@ -2,17 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use treewarden_base::sync::MutexExt;
 use treewarden_persistence::ReadError;
 use treewarden_persistence::actor::CodecError;
-use treewarden_persistence::outbox::plumbing::{QUEUED, take_number};
+use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms, take_number};
+use treewarden_resilience::IdempotencyKey;
 use treewarden_runtime::Failure;
 
+use super::kinds::activities::run_of;
 use super::kinds::work_of;
+use crate::base::{Now, is_endless};
+use crate::entity::Functions;
 use crate::protocol::inspection::{LISTED_MAX, Listed, Listing, Stage, content};
 use crate::protocol::{
-    BulkProgress, Envelope, Message, QueueKind, Record, Saved, Sender, Started, decode_dead_letter,
+    BulkProgress, Envelope, Message, QueueKind, Record, Sender, Started, decode_dead_letter,
     envelope, id_of, name_of, sender_name,
 };
+use crate::scheduler::running_activity;
 use crate::tables::{Queue, RangeState, payload, stored_timer};
 
 /// The most stuck messages of a range that are read before its whole journal.
@@ -36,10 +42,30 @@ fn describe(
         ..Listed::default()
     };
     listed.set_trace(sender.and_then(|sender| sender.trace));
+    if matches!(kind, QueueKind::Activity | QueueKind::Outbox) {
+        listed.idempotency_key = Some(IdempotencyKey::new(record.key).to_string());
+    }
+
     let command = work_of(kind).describe(record, &mut listed)?;
     let payload = command.as_deref().unwrap_or(record.payload);
     listed.content = has_content.then(|| content(payload, CONTENT_BYTES));
     Ok(listed)
+}
+
+/// Completes the activities of a listing with what only their functions know.
+pub(crate) fn add_attempts_left(functions: &Functions, listing: &mut Listing) {
+    for listed in &mut listing.listed {
+        if let Some(function) = functions.named(&listed.queue)
+            && function.options.attempts_max < u32::MAX
+        {
+            // It gets a last attempt even if a release has lowered the limit.
+            let left = function
+                .options
+                .attempts_max
+                .saturating_sub(listed.failures);
+            listed.attempts_left = Some(left.max(1));
+        }
+    }
 }
 
 /// In these functions, `entity` is `type/key`.
@@ -54,9 +80,16 @@ impl RangeState {
         let mut rows = self.disk_timers.rows_of(&steady, entity).await?;
         let ids = self.timers.with(|queue, _| {
             rows.retain(|row| row.is_live(queue));
-            let names = queue.timers().timers_of(entity);
-            names
-                .filter_map(|name| queue.timers().timer(entity, name))
+
+            // An activity's own row shows its timeout, unless that timer is itself the problem.
+            let listed_id = |name| {
+                let id = queue.timers().timer(entity, name)?;
+                (running_activity(name).is_none() || queue.is_tried(id)).then_some(id)
+            };
+            queue
+                .timers()
+                .timers_of(entity)
+                .filter_map(listed_id)
                 .collect()
         });
         let mut listing = self.list(&self.timers, ids, has_content).await?;
@@ -272,13 +305,23 @@ impl RangeState {
         Ok(Listing { total, listed })
     }
 
-    /// Returns the progress that an activity has last saved.
-    async fn progress(&self, queued: &[u8]) -> Result<Option<Saved>, Failure> {
+    /// Adds the total timeout and the progress of an activity, which its timer has.
+    async fn add_progress(&self, queued: &[u8], listed: &mut Listed) -> Result<(), Failure> {
         let started = envelope(queued)
             .and_then(|envelope| Started::of_envelope(&envelope))
             .map_err(Failure::boxed)?;
         let timer = stored_timer(&self.timers, &started.entity, &started.timer).await?;
-        Ok(timer.and_then(|timer| timer.activity?.progress))
+        let Some(timer) = timer else { return Ok(()) };
+
+        if !is_endless(timer.delay) {
+            listed.timeout_at = Some(now_ms() + timer.delay.as_millis() as u64);
+        }
+        if let Some(saved) = timer.activity.and_then(|awaited| awaited.progress) {
+            let bulk = BulkProgress::decode(BulkProgress::NAME, 1, &saved.value);
+            listed.progress_at = saved.at_ms;
+            listed.counts = bulk.ok().map(|bulk| bulk.to_string());
+        }
+        Ok(())
     }
 
     /// Returns `None` if the record has ended.
@@ -298,12 +341,14 @@ impl RangeState {
             .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
         let mut listed = listed.map_err(Failure::boxed)?;
 
-        if kind == QueueKind::Activity
-            && let Some(saved) = self.progress(&queued).await?
-        {
-            let bulk = BulkProgress::decode(BulkProgress::NAME, 1, &saved.value);
-            listed.progress_at = saved.at_ms;
-            listed.counts = bulk.ok().map(|bulk| bulk.to_string());
+        if kind == QueueKind::Activity {
+            self.add_progress(&queued, &mut listed).await?;
+            if let Some(run) = run_of(queue, id)
+                && let Some((name, key)) = run.step.locked().as_deref()
+            {
+                listed.step = Some(name.clone());
+                listed.step_key = Some(key.to_string());
+            }
         }
 
         // The record may have ended during the reads above, so the queue is checked again.
@@ -315,10 +360,15 @@ impl RangeState {
                 stage if is_paused && stage != Stage::Running => Stage::Paused,
                 stage => stage,
             };
+            let now = Now::read();
+            let due = queue.retry_due(id, now.instant).filter(|_| !is_paused);
             queue.records.contains(id).then(|| Listed {
                 id: format!("{}:{id}", self.range),
                 stage,
                 attempts: queue.records.attempts(id),
+                failures: queue.failures(id),
+                timeout_at: listed.timeout_at.filter(|_| !is_paused),
+                next_at: due.map(|due| now.unix_ms + (due - now.instant).as_millis() as u64),
                 error: queue.last_error(id),
                 ..listed
             })

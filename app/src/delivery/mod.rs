@@ -5,12 +5,13 @@
 
 mod activity;
 mod attempt;
+pub(crate) mod census;
 mod compaction;
 mod dispatcher;
 mod endings;
 mod handover;
 pub(crate) mod kinds;
-mod listing;
+pub(crate) mod listing;
 pub(crate) mod monitor;
 mod replies;
 mod schedules;

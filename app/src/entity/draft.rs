@@ -29,8 +29,8 @@ pub(crate) struct Draft {
     /// When the timer that has sent this command was due.
     pub(crate) due_ms: Option<u64>,
     pub(crate) causes: Causes,
-    /// Whether the reply becomes a message.
-    pub(crate) is_answered: bool,
+    /// Whether the trace is stored even without effects: with the reply's message, or in the history.
+    pub(crate) needs_trace: bool,
     /// Why the command is rejected.
     rejection: Option<String>,
 }

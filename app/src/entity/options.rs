@@ -15,6 +15,7 @@ pub struct EntityOptions {
     active_max: Option<usize>,
     queue: Option<usize>,
     pub(crate) handler_timeout: Option<Duration>,
+    pub(crate) has_command_history: bool,
 }
 
 impl EntityOptions {
@@ -48,6 +49,17 @@ impl EntityOptions {
     /// 256. An entity that makes progress also accepts a burst of up to 32,768 calls.
     pub fn queue(mut self, commands: usize) -> Self {
         self.queue = Some(commands);
+        self
+    }
+
+    /// Keeps each entity's last 20 commands for `treewarden entity` and the dashboard. It is off by
+    /// default.
+    ///
+    /// An entry has the time, the command's name, its origin, its trace ID and the error of a failed
+    /// activity, but no arguments or reply. It commits with its command, so a command that stores
+    /// nothing has no entry. The history is deleted with its entity.
+    pub fn command_history(mut self, is_kept: bool) -> Self {
+        self.has_command_history = is_kept;
         self
     }
 

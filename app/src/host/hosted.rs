@@ -14,14 +14,16 @@ use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::Failure;
 
 use super::Blueprint;
+use super::history::{deleted_history, entry_of, entry_of_report};
 use super::incarnation::{
     Abort, Incarnation, Incoming, LastFailure, invalid_key, read_origin, undecodable,
 };
 use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
+use crate::protocol::command_history::HistoryEntry;
 use crate::protocol::{
-    Causes, DELETE, NO_REPLY, Names, Origin, Refusal, Request, ReturnAddress, Trace, recode,
-    split_activity,
+    Causes, DELETE, NO_REPLY, Names, Origin, Record, Refusal, Request, ReturnAddress, Trace,
+    recode, split_activity,
 };
 use crate::supervision::{Command, Running, Source};
 use crate::tables::publish;
@@ -33,12 +35,13 @@ struct Hosted<E: DurableEntity> {
 }
 
 /// Returns the entity type that hosts `E`.
-pub(crate) fn blueprint<E: DurableEntity>(shared: Arc<Shared>) -> Blueprint {
+pub(crate) fn blueprint<E: DurableEntity>(shared: Arc<Shared>, has_history: bool) -> Blueprint {
     let options = Arc::new(PersistentOptions::with_model(E::MODEL).snapshots(E::snapshots()));
     Blueprint {
         name: E::NAME,
         create: Box::new(move |key, journal| {
-            let hosted = Hosted::<E>::new(shared.clone(), key);
+            let mut hosted = Hosted::<E>::new(shared.clone(), key);
+            hosted.incarnation.history = has_history.then(Box::default);
             Ok(AnyPersistent::new(Persistent::new(
                 hosted,
                 journal,
@@ -96,7 +99,7 @@ async fn dispatch<E: DurableEntity>(
                 Some(decoded) => state.handle(decoded, cx).await?,
                 None => cx.delete(),
             }
-            if !cx.draft.effects.is_empty() || cx.draft.is_answered {
+            if !cx.draft.effects.is_empty() || cx.draft.needs_trace {
                 trace = Trace::of_handler(origin.and_then(Origin::trace));
             }
             Ok(())
@@ -154,7 +157,19 @@ impl<E: DurableEntity> Hosted<E> {
                 Admission::New => {}
                 Admission::Repeated(reply) => return Ok(reply),
                 Admission::Recorded(writes) => {
+                    let mut entry = steps
+                        .history
+                        .as_ref()
+                        .and_then(|_| entry_of_report(command, origin));
+                    let preparing = steps.prepare_entry(
+                        entity,
+                        &|| store_of(effects),
+                        None,
+                        entry.as_deref_mut(),
+                    );
+                    OptionFuture::from(preparing).await.transpose()?;
                     write(writes, effects);
+                    write_entry(steps, entry, effects);
                     return Ok(NO_REPLY);
                 }
             }
@@ -192,7 +207,7 @@ impl<E: DurableEntity> Hosted<E> {
         let (decoded, names) = decode::<E>(to_run, origin.as_ref())?;
 
         let mut cx = Context::new(self.identity.clone());
-        cx.draft.is_answered = asker.is_some();
+        cx.draft.needs_trace = asker.is_some() || steps.history.is_some();
         steps.prepare(entity, &mut cx.draft, origin.as_ref(), to_run);
         let handling = dispatch(
             &self.identity,
@@ -216,6 +231,33 @@ impl<E: DurableEntity> Hosted<E> {
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };
 
+        // Only a command that commits anyway gets an entry in the history.
+        let has_effects = !cx.events.is_empty() || !cx.draft.effects.is_empty();
+        let mut entry = None;
+        if steps.history.is_some() && (writes || has_effects) && !cx.draft.deletes {
+            let request = concluded.as_ref().map(|ended| &*ended.timer);
+            entry = Some(Box::new(HistoryEntry {
+                trace,
+                is_rolled_back: cx.draft.rolls_back,
+                has_no_effects: !has_effects,
+                ..entry_of(to_run, origin.as_ref(), request)
+            }));
+            let preparing = steps.prepare_entry(
+                entity,
+                &|| store_of(effects),
+                origin.as_ref(),
+                entry.as_deref_mut(),
+            );
+            OptionFuture::from(preparing).await.transpose()?;
+
+            // A late message that a deleted entity ignores must not start a new history.
+            let is_first = steps
+                .history
+                .as_ref()
+                .is_some_and(|history| history.is_empty());
+            entry.take_if(|_| is_first && !has_effects);
+        }
+
         if let Some(Concluded { timer, .. }) = concluded {
             // It precedes the handler's effects, so that `cancel_activity` no longer finds it.
             cx.draft.effects.insert(0, Effect::Timer(timer, None));
@@ -237,6 +279,7 @@ impl<E: DurableEntity> Hosted<E> {
             let recording = steps.record(entity, &|| store_of(effects), origin, handled, wanted);
             write(recording.await?, effects);
         }
+        write_entry(steps, entry, effects);
         self.persist(cx, effects);
         Ok(reply)
     }
@@ -262,6 +305,10 @@ impl<E: DurableEntity> Hosted<E> {
         }
         if cx.draft.deletes {
             effects.delete();
+            let writer = self.incarnation.history.as_deref_mut();
+            if let Some(history) = deleted_history(writer, &*self.identity, &store_of(effects)) {
+                effects.delete_beside(&history);
+            }
             self.incarnation.note_deleted(&*self.identity);
         }
     }
@@ -272,6 +319,23 @@ fn write<A: EventSourced>(writes: Writes, effects: &mut Effects<'_, A>) {
         effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
     }
     effects.then(writes.on_durable());
+}
+
+fn write_entry<A: EventSourced>(
+    steps: &mut Incarnation,
+    entry: Option<Box<HistoryEntry>>,
+    effects: &mut Effects<'_, A>,
+) {
+    if let Some((history, entry)) = steps.history.as_mut().zip(entry) {
+        history.append(&entry, &mut |event| {
+            effects.append_and_trim(
+                event.journal,
+                HistoryEntry::NAME,
+                event.payload,
+                event.deletes_to,
+            );
+        });
+    }
 }
 
 impl<E: DurableEntity> EventSourced for Hosted<E> {

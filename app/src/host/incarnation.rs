@@ -12,11 +12,13 @@ use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{Failure, Severity, SystemEvent};
 
+use super::history::HistoryWriter;
 use crate::entity::{Draft, IndexChecks, Transients};
 use crate::node::AnyEntity;
+use crate::protocol::command_history::HistoryEntry;
 use crate::protocol::{
-    Answer, Answered, Causes, DELETE, Lineage, Origin, Part, Recode, Refusal, ReturnAddress,
-    decode_origin, identity,
+    ActivityStage, ActivityTimer, Answer, Answered, Causes, DELETE, Lineage, Origin, Part, Recode,
+    Refusal, ReturnAddress, decode_origin, identity,
 };
 use crate::supervision::{Supervision, UNREADABLE_FOR};
 use crate::transaction::{Admission, Concluded, Effect, Handled, Recorder, Writes};
@@ -84,6 +86,8 @@ pub(super) struct Incarnation {
     transients: Option<Box<Transients>>,
     /// Whether the entity is stored, if this incarnation has written or deleted it.
     pub(super) exists: Option<bool>,
+    /// It is set if the entity's type keeps a history of commands.
+    pub(super) history: Option<Box<HistoryWriter>>,
 }
 
 impl Incarnation {
@@ -267,6 +271,46 @@ impl Incarnation {
             entity.shared().write_gate.check(entity.key())?;
         }
         Ok(reply)
+    }
+
+    /// Reads what an entry of the history needs: the end of its journal, and the error of a failed
+    /// activity. Most commands need neither.
+    pub(super) fn prepare_entry<'a>(
+        &'a mut self,
+        entity: &'a dyn AnyEntity,
+        store: &dyn Fn() -> Store,
+        origin: Option<&'a Origin>,
+        entry: Option<&'a mut HistoryEntry>,
+    ) -> Option<BoxFuture<'a, Result<(), Abort>>> {
+        let entry = entry?;
+        let history = self.history.as_mut()?;
+        let failed = match origin {
+            Some(Origin::Timer { name, .. }) => ActivityTimer::parse(name)
+                .is_some_and(|timer| timer.stage == ActivityStage::Failed)
+                .then_some(name),
+            _ => None,
+        };
+        if history.is_loaded() && failed.is_none() {
+            return None;
+        }
+
+        let store = store();
+        let recorder = self.recorder.as_mut();
+        Some(Box::pin(async move {
+            if let Some((name, recorder)) = failed.zip(recorder) {
+                let timer = recorder.timer(&entity.address(), name).await;
+                let timer = timer.map_err(|refusal| abort(recorder, refusal))?;
+                entry.error = timer.and_then(|timer| timer.outcome_error());
+            }
+            if history.is_loaded() {
+                return Ok(());
+            }
+            match history.load(entity, &store).await {
+                Ok(()) => Ok(()),
+                Err(_) if store.has_failed() => Err(Abort::StoreFailed),
+                Err(error) => Err(Refusal::overload(error.to_string()).into()),
+            }
+        }))
     }
 
     /// Returns the records that commit with the events of a command.

@@ -2,6 +2,7 @@
 
 pub(crate) mod blueprint;
 mod guard;
+mod history;
 mod hosted;
 mod incarnation;
 

@@ -1,5 +1,6 @@
 //! What is stored about an activity, and what its attempts send to its entity.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -177,6 +178,9 @@ pub(crate) struct Awaited {
     /// The range of each call's receiver, if this is a request with a timeout.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) repliers: Vec<u16>,
+    /// Whether the total timeout is suspended, because a release could not run the activity.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_suspended: bool,
 }
 
 /// The progress of an activity. A delayed report cannot replace one with a higher step.
@@ -186,6 +190,19 @@ pub(crate) struct Saved {
     pub(crate) value: Bytes,
     /// The Unix time, unless release 0.1.3 has stored it.
     pub(crate) at_ms: Option<u64>,
+}
+
+/// The encoded value of a step, or its permanent error.
+pub(crate) type StepResult = Result<Bytes, String>;
+
+/// The progress of an activity that has steps.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Steps {
+    #[serde(rename = "$steps")]
+    pub(crate) finished: BTreeMap<String, StepResult>,
+    /// The steps whose results this attempt has returned.
+    #[serde(skip)]
+    pub(crate) returned: BTreeSet<String>,
 }
 
 impl Awaited {
@@ -198,11 +215,30 @@ impl Awaited {
             outcome: (start, start + outcome.len()),
             progress: None,
             repliers: Vec::new(),
+            is_suspended: false,
         })
     }
 }
 
 impl Timer {
+    /// Sets the time until an activity's total timeout, or suspends that timeout with `None`.
+    pub(crate) fn with_timeout(mut self, timeout: Option<Duration>) -> Self {
+        self.delay = timeout.unwrap_or(Duration::MAX);
+        if let Some(awaited) = &mut self.activity {
+            awaited.is_suspended = timeout.is_none();
+        }
+        self
+    }
+
+    /// Returns the error in an activity's command, if its outcome is a failure.
+    pub(crate) fn outcome_error(&self) -> Option<String> {
+        let (start, end) = self.activity.as_ref()?.outcome;
+        match cbor::decode::<Outcome<()>>(self.command.get(start..end)?) {
+            Ok(Outcome::Failed(error)) => Some(error),
+            _ => None,
+        }
+    }
+
     /// Replaces the outcome in an activity's command. A CBOR container counts items and not bytes,
     /// so the rest of the command stays valid.
     pub(crate) fn with_outcome(mut self, outcome: &[u8]) -> Self {
@@ -224,8 +260,16 @@ pub(crate) enum Report {
     Progress(Saved),
     /// With the encoded outcome.
     Outcome(ActivityStage, Bytes),
-    /// The new time until the total timeout, after a pause. Only the owner sends it.
+    /// The new time until the total timeout, after a pause or a suspension. Only the owner sends it.
     Extend(Duration),
+    /// Suspends the total timeout. Only the owner sends it.
+    Suspend,
+    /// The encoded outcome with which an operator ends the activity. Unlike the other reports, it is
+    /// refused if the activity has ended.
+    Completed {
+        operator: String,
+        outcome: Bytes,
+    },
     /// The answer to a message that an operator has discarded.
     Answer(Answer),
     Batch(Batch),

@@ -15,6 +15,11 @@ use bytes::Bytes;
 use super::{ActivityStage, ActivityTimer, CauseId, Origin, fingerprint, hash};
 
 impl CauseId {
+    /// Identifies a step of the activity with this key.
+    pub(crate) fn of_step(key: u128, name: &str) -> Self {
+        Self::of_key(key).with(b"step", name.as_bytes())
+    }
+
     /// Identifies the command for this outcome of an activity or a request.
     pub(crate) fn of_outcome(key: u128, outcome: ActivityStage) -> Self {
         Self::of_key(key).with(b"outcome", outcome.name().as_bytes())

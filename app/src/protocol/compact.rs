@@ -145,7 +145,11 @@ impl TimerSet {
     /// Returns the payload of a `queued` event, if this is the timer of an activity.
     pub(super) fn compact(&self, due_ms: u64) -> Option<Vec<u8>> {
         let timer = ActivityTimer::parse(&self.name)?;
-        let awaited = self.activity.clone()?;
+        // The compact form has no field for a suspension.
+        let awaited = self
+            .activity
+            .clone()
+            .filter(|awaited| !awaited.is_suspended)?;
         let rest: Rest = (
             STAGES.iter().position(|stage| *stage == timer.stage)?,
             self.delay_ms,
@@ -184,6 +188,7 @@ impl TimerSet {
                 outcome,
                 progress,
                 repliers,
+                is_suspended: false,
             }),
             replaces,
             cause,

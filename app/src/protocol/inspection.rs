@@ -1,9 +1,12 @@
 //! What the owner of a range reports to an operator. The dashboard gets these fields as JSON.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use treewarden_entities::admin::payload_json;
 
 use super::Trace;
+use super::command_history::HistoryEntry;
 
 /// The most deliveries in a [`Listing`].
 pub(crate) const LISTED_MAX: usize = 20;
@@ -41,6 +44,21 @@ pub(crate) struct Listed {
     /// When it was sent or, for a timer, when it is due, in Unix milliseconds.
     pub(crate) at: u64,
     pub(crate) attempts: u32,
+    /// The attempts that count toward the limit.
+    #[serde(skip)]
+    pub(crate) failures: u32,
+    /// It is set for an activity whose attempts are limited.
+    pub(crate) attempts_left: Option<u32>,
+    /// When the next attempt of an outside call is due, in Unix milliseconds.
+    pub(crate) next_at: Option<u64>,
+    /// When the total timeout of an activity is due, in Unix milliseconds.
+    pub(crate) timeout_at: Option<u64>,
+    /// Whether this is the timer of a request without a timeout.
+    pub(crate) is_never_due: bool,
+    pub(crate) idempotency_key: Option<String>,
+    /// The step that an activity has last started on this node, and its idempotency key.
+    pub(crate) step: Option<String>,
+    pub(crate) step_key: Option<String>,
     pub(crate) error: Option<String>,
     /// When an activity has last saved its progress, in Unix milliseconds.
     pub(crate) progress_at: Option<u64>,
@@ -52,8 +70,7 @@ pub(crate) struct Listed {
 
 impl Listed {
     pub(crate) fn set_trace(&mut self, trace: Option<Trace>) {
-        let parent = trace.and_then(|trace| trace.parent());
-        self.trace = parent.map(|parent| format!("{:032x}", parent.trace_id));
+        self.trace = trace.and_then(Trace::id);
     }
 }
 
@@ -97,6 +114,8 @@ pub(crate) struct Owned {
     pub(crate) stored: Option<History>,
     pub(crate) timers: Option<Listing>,
     pub(crate) outgoing: Option<Listing>,
+    /// The latest commands, the newest first.
+    pub(crate) history: Option<Vec<HistoryEntry>>,
     pub(crate) gaps: Vec<String>,
 }
 
@@ -129,7 +148,7 @@ pub(crate) struct StoredRecord {
     pub(crate) version: u32,
     pub(crate) bytes: usize,
     pub(crate) content: Option<String>,
-    /// When an event was written, in Unix milliseconds.
+    /// When it was written, in Unix milliseconds.
     #[serde(default)]
     pub(crate) at: Option<u64>,
 }
@@ -140,6 +159,52 @@ pub(crate) struct CurrentState {
     pub(crate) sequence: u64,
     /// It is `None` if the type cannot be shown.
     pub(crate) content: Option<String>,
+}
+
+/// What the stored records in one line of `treewarden pending` have in common.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct WorkGroup {
+    pub(crate) entity_type: String,
+    /// `message`, `timer`, `outcome`, `activity` or `outbox`.
+    pub(crate) kind: String,
+    /// The name of the command, the function or the outbox.
+    pub(crate) name: String,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct WorkCount {
+    pub(crate) pending: u64,
+    /// How many of those this release cannot run.
+    pub(crate) unsupported: u64,
+    /// The entity and the error of an unsupported one.
+    pub(crate) example: Option<String>,
+}
+
+/// The counts of stored work.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Census(pub(crate) BTreeMap<WorkGroup, WorkCount>);
+
+impl Census {
+    /// A command that is not an enum has data in place of a name, so the groups need a limit.
+    const GROUPS_MAX: usize = 1000;
+
+    pub(crate) fn add(&mut self, mut group: WorkGroup, count: WorkCount) {
+        if self.0.len() >= Self::GROUPS_MAX && !self.0.contains_key(&group) {
+            group.name = "(others)".into();
+        }
+
+        let sum = self.0.entry(group).or_default();
+        sum.pending += count.pending;
+        sum.unsupported += count.unsupported;
+        sum.example = sum.example.take().or(count.example);
+    }
+
+    pub(crate) fn merge(&mut self, other: Self) {
+        for (group, count) in other.0 {
+            self.add(group, count);
+        }
+    }
 }
 
 /// Work during which a process has died.

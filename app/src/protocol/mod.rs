@@ -23,10 +23,12 @@ pub(crate) mod broadcasts;
 mod call_id;
 mod cause_id;
 mod causes;
+pub(crate) mod command_history;
 mod compact;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
 mod encoding;
+pub(crate) mod exact;
 pub(crate) mod feed;
 mod holds;
 mod idempotency_key;

@@ -16,6 +16,9 @@ pub(crate) enum Origin {
         /// [`key_window`]: super::key_window
         #[serde(default, skip_serializing_if = "Option::is_none")]
         window: Option<u64>,
+        /// The name of the operator who makes the call, for the entity's history.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        operator: Option<Box<str>>,
         /// The deadline on the caller's wall clock. It must remain the last field.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         deadline_ms: Option<u64>,

@@ -96,7 +96,8 @@ pub(crate) enum Cause {
     Quarantined,
     /// The handler would multiply a loop that has filled its share of the backlog.
     Looping,
-    /// This release does not have an activity's function, or cannot decode its input.
+    /// This release does not have an activity's function, or cannot decode its input, its progress
+    /// or the command with its result.
     Unsupported,
 }
 
@@ -130,6 +131,9 @@ pub(crate) struct Retry {
     pub(crate) is_timeout: Option<bool>,
     /// Why it is reported as failing.
     pub(crate) stuck: Option<Box<str>>,
+    /// Whether an operator has requested an extra attempt before the next one is due.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_extra_attempt: bool,
 }
 
 /// The start of the error of an attempt that has timed out. Earlier releases recognize a timeout by

@@ -17,6 +17,8 @@ pub(crate) const SLOTS: &str = "activities/slots";
 pub(crate) const OPERATE: &str = "deliveries/operate";
 pub(crate) const INTERRUPT: &str = "deliveries/interrupt";
 pub(crate) const ACTIVITIES: &str = "activities/list";
+pub(crate) const COMPLETE: &str = "activities/complete";
+pub(crate) const PENDING_WORK: &str = "deliveries/pending";
 pub(crate) const PAUSE: &str = "deliveries/pause";
 pub(crate) const PAUSED: &str = "deliveries/paused";
 pub(crate) const SUSPECTS: &str = "deliveries/suspects";
@@ -69,6 +71,15 @@ pub(crate) struct Handling {
     pub(crate) entity_type: String,
     pub(crate) key: String,
     pub(crate) command: Bytes,
+}
+
+/// An operator's result for the activity with this ID.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Completion {
+    pub(crate) queue: String,
+    pub(crate) id: u64,
+    pub(crate) json: String,
+    pub(crate) operator: String,
 }
 
 /// The state of the projection of one store, as it is sent to other nodes.

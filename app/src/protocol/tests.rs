@@ -34,6 +34,7 @@ fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
         terms(Some(Origin::Call {
             key: key.into(),
             window: Some(1),
+            operator: None,
             deadline_ms: Some(deadline_ms << 40),
         }))
     };
@@ -85,6 +86,7 @@ fn earlier_releases_exchange_calls_without_their_deadlines() {
     let keyed = encode_headers(&Origin::Call {
         key: "k".into(),
         window: Some(1),
+        operator: None,
         deadline_ms: Some(1 << 40),
     });
     let read = cbor::decode::<Headers<Released>>(&keyed).unwrap();

@@ -72,6 +72,11 @@ impl Trace {
         })
     }
 
+    /// Returns the trace ID as an operator sees it.
+    pub(crate) fn id(self) -> Option<String> {
+        Some(format!("{:032x}", self.parent()?.trace_id))
+    }
+
     /// Returns the context in which the delivery runs.
     pub(crate) fn context(self) -> MessageContext {
         let mut context = MessageContext::new();

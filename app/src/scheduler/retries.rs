@@ -45,6 +45,17 @@ impl Pending {
         self.retries.get(&id)?.stored.returned_error().cloned()
     }
 
+    /// Returns whether an operator has requested the current or next attempt ahead of its time.
+    pub(crate) fn has_extra_attempt(&self, id: u64) -> bool {
+        let retry = self.retries.get(&id);
+        retry.is_some_and(|retry| retry.stored.has_extra_attempt)
+    }
+
+    /// Returns the end of an outside call's backoff, unless it has passed.
+    pub(crate) fn retry_due(&self, id: u64, now: Instant) -> Option<Instant> {
+        self.retries.get(&id)?.due.filter(|due| *due > now)
+    }
+
     /// Returns the state of a record for a change, which the dispatcher then writes.
     pub(super) fn change_retry(&mut self, id: u64) -> &mut Retrying {
         self.unsaved.insert(id);
@@ -62,23 +73,31 @@ impl Pending {
     ) -> AfterFailure {
         let attempts = self.records.attempts(id).saturating_add(1);
         let before = self.failures(id);
-        let is_excused =
-            requested.is_some() && (self.terms.is_long || attempts - before <= OUTBOX_DELAYS_MAX);
+        let is_extra = self.has_extra_attempt(id);
+        let may_request_delay = self.terms.is_long || attempts - before <= OUTBOX_DELAYS_MAX;
+        let is_excused = is_extra || (requested.is_some() && may_request_delay);
         let failures = before.saturating_add(u32::from(!is_excused));
         if cause == Cause::Permanent || failures >= self.rules.attempts_max {
             return self
                 .records
                 .failed(id, Cause::Permanent.failed(None), now, random);
         }
+
+        // An extra attempt leaves the schedule as it was, unless the receiver requests a delay.
         let mut delays = self.rules.backoff.delays();
         let backoff = (0..failures.max(1)).fold(Duration::ZERO, |_, _| delays.next(random));
-        let due = now + requested.unwrap_or_default().min(REQUESTED_MAX) + backoff;
+        let due = match self.retry_due(id, now) {
+            Some(planned) if is_extra && requested.is_none() => planned,
+            _ => now + requested.unwrap_or_default().min(REQUESTED_MAX) + backoff,
+        };
+
         self.records.tried(id, attempts);
         self.records.retry_at(id, due);
         let retry = self.change_retry(id);
         retry.due = Some(due);
         retry.stored.excused = attempts - failures;
         retry.stored.interruptions = 0;
+        retry.stored.has_extra_attempt = false;
         AfterFailure::Retry { attempts }
     }
 
@@ -97,7 +116,10 @@ impl Pending {
             .get(&id)
             .map_or(cleared.excused > 0, |retry| retry.stored != cleared);
         if has_changed {
-            self.change_retry(id).stored = cleared;
+            *self.change_retry(id) = Retrying {
+                stored: cleared,
+                due: None,
+            };
         }
         has_changed
     }
@@ -160,10 +182,8 @@ impl Pending {
     /// Puts a record off that has just begun, if it has inherited a later time. Returns whether it has.
     pub(super) fn continue_wait(&mut self, id: u64, now: Instant) -> bool {
         let due = self
-            .retries
-            .get(&id)
-            .and_then(|retry| retry.due)
-            .filter(|due| *due > now);
+            .retry_due(id, now)
+            .filter(|_| !self.has_extra_attempt(id));
         let Some((due, tried)) = due.zip(self.tried.get_mut(&id)) else {
             return false;
         };
@@ -174,10 +194,10 @@ impl Pending {
         true
     }
 
-    /// Makes a record that has failed ready at once.
+    /// Makes a record that has failed ready at once, for an operator.
     pub(super) fn end_wait(&mut self, id: u64, now: Instant) {
-        if self.retries.contains_key(&id) {
-            self.change_retry(id).due = None;
+        if self.retry_due(id, now).is_some() {
+            self.change_retry(id).stored.has_extra_attempt = true;
         }
         self.records.schedule(id, now);
     }

@@ -15,6 +15,7 @@ use treewarden_runtime::Failure;
 use super::{Messaging, Queue, RangeState, append, maintenance};
 use crate::base::{Range, read_failure};
 use crate::node::Shared;
+use crate::protocol::command_history::COMMANDS;
 use crate::protocol::{
     CALLS, IDEMPOTENCY, KeyAges, LEVEL_3, QueueKind, RECEIPTS, Record, outbox_of_dead_letters,
 };
@@ -93,7 +94,10 @@ pub(crate) async fn repair(
     let queue = queues.find(|queue| queue.with(|pending, _| *pending.name == *queue_name));
 
     // The content of these journals exists nowhere else, so every repair loses data.
-    let is_data = name == IDEMPOTENCY || outbox.is_some() || name.starts_with("timer/due/");
+    let is_data = name == IDEMPOTENCY
+        || outbox.is_some()
+        || name.starts_with("timer/due/")
+        || name.starts_with(COMMANDS);
     if is_data && !may_lose {
         return Ok(0);
     }
@@ -136,6 +140,7 @@ pub(crate) async fn repair(
         (KeyAges::NAME, _) => drop(put(KeyAges::NAME, &KeyAges::default().encode()).await?),
         ("holds", _) => state.holds.rewrite(may_lose).await?,
         ("read-model-reset", _) => drop(put(name, &[]).await?),
+        _ if name.starts_with(COMMANDS) => maintenance::delete_to(&journal, last).await?,
         _ if name.starts_with("timer") => state.disk_timers.repair(name, last).await?,
         _ => {
             return Err(Failure::msg(format!(

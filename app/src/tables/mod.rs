@@ -11,6 +11,7 @@
 //! | `received` | [`receipts`] |
 //! | `idempotency`, `key-digests`, `key-ages` | [`keys`] |
 //! | `calls` | [`calls`] |
+//! | `commands/...` | none: the histories of entities |
 //! | `holds` | [`holds`]: pauses, [`quarantine`] and handovers |
 
 mod calls;

@@ -18,6 +18,7 @@ use super::{DiskTimers, Followed, Holds, KeyIndex, Keys, Messaging, Queue, Recei
 use crate::base::{RANGES, Range};
 use crate::deployment::Wiring;
 use crate::node::Shared;
+use crate::protocol::inspection::Census;
 use crate::protocol::{CALLS, IDEMPOTENCY, LEVEL_3, QueueKind, RECEIPTS, dead_letters};
 use crate::scheduler::{Inherited, Scheduler};
 
@@ -48,6 +49,8 @@ pub(crate) struct RangeState {
     overlaps: Mutex<BTreeMap<(String, String), u32>>,
     /// The errors of the journals whose work has failed.
     pub(crate) problems: Mutex<BTreeMap<Arc<str>, String>>,
+    /// The stored work that this release cannot run, as of the last census.
+    pub(crate) unsupported: Mutex<Census>,
 }
 
 /// Returns the rules for messages and timers, which are retried without limit.
@@ -106,6 +109,7 @@ impl RangeState {
             workers: AtomicU32::new(0),
             overlaps: Mutex::default(),
             problems: Mutex::default(),
+            unsupported: Mutex::default(),
         }
     }
 

@@ -108,7 +108,8 @@ impl Recorder {
             }
             Origin::Attempt(attempt) => return self.admit_attempt(attempt.id).await,
             Origin::Report { timer } => {
-                return Box::pin(self.admit_report(messaging, entity, timer, command)).await;
+                return Box::pin(self.admit_report(messaging, entity, timer, command, recode))
+                    .await;
             }
             Origin::Message(sent) => self.is_new(messaging, entity, sent, None).await?,
             Origin::Pipelined(sent, after) => {

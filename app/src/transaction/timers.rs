@@ -7,8 +7,8 @@ use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, now_ms, numbers};
 
 use super::{Admission, Recorder, Writes, load, unavailable};
 use crate::protocol::{
-    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Record,
-    Refusal, Report, Subject, Timer, TimerEnded, is_internal,
+    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Recode,
+    Record, Refusal, Report, Subject, Timer, TimerEnded, is_internal,
 };
 use crate::scheduler::running_activity;
 use crate::tables::{Messaging, stored_timer};
@@ -34,6 +34,25 @@ pub(super) fn conclude(
     };
     changes.insert(name.to_string(), None);
     changes.insert(ActivityTimer { stage, ..name }.to_string(), Some(timer));
+}
+
+/// Counts the outcome of a cleanup, which has no entity to handle it.
+fn note_cleanup(
+    messaging: &Messaging,
+    entity: &str,
+    ended: ActivityTimer<'_>,
+    writes: &mut Writes,
+) {
+    if ended.stage != ActivityStage::Done {
+        tracing::warn!(
+            target: "treewarden::app",
+            activity = ended.function, entity, outcome = ended.stage.name(),
+            "the cleanup of a deleted entity has not finished"
+        );
+    }
+    if let Some(count) = messaging.outcome_count(&ended.to_string(), false) {
+        writes.count(count);
+    }
 }
 
 impl Recorder {
@@ -141,31 +160,39 @@ impl Recorder {
         entity: &str,
         name: &str,
         report: &[u8],
+        recode: Recode,
     ) -> Result<Admission, Refusal> {
         let report = Report::decode(Report::NAME, 1, report);
         let report = report.map_err(|error| Refusal::unknown_command(error.to_string()))?;
         let Some((parsed, mut timer)) =
             ActivityTimer::parse(name).zip(self.timer(entity, name).await?)
         else {
-            return Ok(Admission::Repeated(NO_REPLY));
+            return match report {
+                Report::Completed { .. } => Err(Refusal::rejected("it has already ended".into())),
+                _ => Ok(Admission::Repeated(NO_REPLY)),
+            };
         };
 
         let mut changes = TimerChanges::new();
         let mut writes = Writes::default();
         match report {
             Report::Outcome(stage, _) if parsed.is_cleanup() => {
-                if stage != ActivityStage::Done {
-                    tracing::warn!(
-                        target: "treewarden::app",
-                        activity = parsed.function, entity, outcome = stage.name(),
-                        "the cleanup of a deleted entity has not finished"
-                    );
-                }
-                if let Some(count) =
-                    messaging.outcome_count(&ActivityTimer { stage, ..parsed }.to_string(), false)
-                {
-                    writes.count(count);
-                }
+                note_cleanup(
+                    messaging,
+                    entity,
+                    ActivityTimer { stage, ..parsed },
+                    &mut writes,
+                );
+                changes.insert(name.into(), None);
+            }
+            Report::Completed { .. } if parsed.is_cleanup() => {
+                let stage = ActivityStage::Done;
+                note_cleanup(
+                    messaging,
+                    entity,
+                    ActivityTimer { stage, ..parsed },
+                    &mut writes,
+                );
                 changes.insert(name.into(), None);
             }
             Report::Answer(answer) => self.take_answer(answer, &mut changes).await?,
@@ -173,7 +200,20 @@ impl Recorder {
                 return Box::pin(self.admit_batch(messaging, entity, parsed, timer, batch)).await;
             }
             Report::Extend(delay) => {
-                drop(changes.insert(name.into(), Some(Timer { delay, ..timer })))
+                changes.insert(name.into(), Some(timer.with_timeout(Some(delay))));
+            }
+            Report::Suspend => {
+                changes.insert(name.into(), Some(timer.with_timeout(None)));
+            }
+            Report::Outcome(ActivityStage::Done, outcome) | Report::Completed { outcome, .. } => {
+                // The command and the result can be from two releases. If they do not fit, no
+                // release might ever decode the stored timer.
+                recode(&timer.clone().with_outcome(&outcome).command).map_err(|error| {
+                    Refusal::unknown_command(format!(
+                        "the result does not fit the command that awaits it: {error}"
+                    ))
+                })?;
+                conclude(&mut changes, parsed, timer, ActivityStage::Done, &outcome);
             }
             Report::Outcome(stage, outcome) => {
                 conclude(&mut changes, parsed, timer, stage, &outcome)

@@ -21,6 +21,7 @@ mod patterns;
 mod read_models;
 mod simulation;
 mod subscriptions;
+mod support;
 mod upgrades;
 mod values;
 

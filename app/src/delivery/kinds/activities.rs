@@ -69,7 +69,7 @@ impl Activities {
     }
 }
 
-fn run_of(queue: &Queue, id: u64) -> Option<Arc<Run>> {
+pub(crate) fn run_of(queue: &Queue, id: u64) -> Option<Arc<Run>> {
     queue.with(|queue, _| queue.policy::<Activities>().run(queue, id).cloned())
 }
 

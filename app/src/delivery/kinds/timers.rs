@@ -1,8 +1,11 @@
 //! Timers and schedules: commands from an entity to itself, at a later time.
 
+use std::time::Duration;
+
 use treewarden_persistence::actor::CodecError;
 
 use super::{Attempting, Described, Work};
+use crate::base::is_endless;
 use crate::delivery::attempt::{Attempt, EntityRequest};
 use crate::delivery::endings::may_fire;
 use crate::delivery::replies::has_stored_replies;
@@ -31,8 +34,10 @@ impl Work for TimerWork {
             .ok()
             .and_then(activity_of)
             .filter(|activity| activity.function != REQUEST);
-        let queue =
-            activity.map(|activity| state.added_queue(attempt.shared.get(), &activity.queue()));
+        let queues = activity.map(|activity| {
+            let queue = state.added_queue(attempt.shared.get(), &activity.queue());
+            (queue, state.timers.clone())
+        });
 
         Box::pin(async move {
             let request = match request {
@@ -43,8 +48,8 @@ impl Work for TimerWork {
                 Err(error) => return failure(Cause::Certain, error),
             };
 
-            if let Some((queue, timer)) = queue.zip(activity_of(&request)) {
-                match Box::pin(may_fire(&attempt, &queue, &request.entity, timer)).await {
+            if let Some(((queue, timers), timer)) = queues.zip(activity_of(&request)) {
+                match Box::pin(may_fire(&attempt, &queue, &timers, &request.entity, timer)).await {
                     Ok(true) => {}
                     Ok(false) => return Attempted::Delivered,
                     Err(error) => return failure(Cause::Transient, error),
@@ -68,6 +73,8 @@ impl Work for TimerWork {
         listed.name = command_name(&timer.command()).into();
         listed.timer = Some(ActivityTimer::shown(&timer.name));
         listed.period_ms = timer.period_ms;
+        listed.is_never_due = timer.activity.is_some()
+            && is_endless(Duration::from_millis(timer.delay_ms.unwrap_or(0)));
         listed.schedule = timer
             .schedule
             .as_ref()

@@ -2,8 +2,8 @@
 
 use std::error::Error;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -18,7 +18,7 @@ use super::broadcaster::Broadcaster;
 use super::{ActivityError, Reporter, encode_any};
 use crate::entity::{DurableEntity, Entities, IntoKey};
 use crate::protocol::broadcasts::{Item, encode_value};
-use crate::protocol::{Report, Saved};
+use crate::protocol::{Report, Saved, Steps};
 
 const PROGRESS_BYTES_MAX: usize = 64 << 10;
 
@@ -30,6 +30,16 @@ pub struct ActivityContext {
     attempt: u32,
     progress: Option<Bytes>,
     step: AtomicU64,
+    /// They are read from the progress at the first step.
+    pub(super) steps: tokio::sync::Mutex<Option<Steps>>,
+    writer: OnceLock<ProgressWriter>,
+}
+
+/// The method with which an attempt writes its progress.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum ProgressWriter {
+    SaveProgress,
+    Step,
 }
 
 /// The reason why an activity's progress cannot be saved or read.
@@ -85,6 +95,8 @@ impl ActivityContext {
         Self {
             reporter,
             broadcaster: Default::default(),
+            steps: Default::default(),
+            writer: OnceLock::new(),
             key,
             attempt,
             step: AtomicU64::new(saved.as_ref().map_or(0, |progress| progress.step)),
@@ -136,7 +148,14 @@ impl ActivityContext {
     /// `?` or as the source of another one, the activity uses no attempt, and waits for a release
     /// that can decode its progress. An error that has only its text is an ordinary error.
     pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
-        let decoded = self.progress.as_deref().map(cbor::decode).transpose();
+        self.note_decoded(self.progress.as_deref().map(cbor::decode).transpose())
+    }
+
+    /// Lets the attempt recognize the error of undecodable progress.
+    pub(super) fn note_decoded<T>(
+        &self,
+        decoded: Result<T, CodecError>,
+    ) -> Result<T, ProgressError> {
         let decoded = decoded.map_err(|error| error.to_string());
         *self.reporter.undecodable.locked() = decoded.as_ref().err().cloned();
         decoded.map_err(ProgressError::Format)
@@ -152,12 +171,22 @@ impl ActivityContext {
     ///
     /// # Errors
     ///
-    /// Fails if the value does not encode, or has more than 64 KiB.
+    /// Fails if the value does not encode or has more than 64 KiB, or if the function has
+    /// [steps](Self::step).
     pub fn save_progress<T: Serialize + DeserializeOwned>(
         &self,
         progress: &T,
     ) -> BoxFuture<'_, Result<(), ProgressError>> {
-        self.save(encode_any(progress))
+        let claimed = self.claim_progress(ProgressWriter::SaveProgress);
+        self.save(claimed.and_then(|()| encode_any(progress)))
+    }
+
+    /// Fails if the other method has been used, because each would overwrite the other's value.
+    pub(super) fn claim_progress(&self, writer: ProgressWriter) -> Result<(), CodecError> {
+        if *self.writer.get_or_init(|| writer) != writer {
+            return Err("a function cannot use both step and save_progress".into());
+        }
+        Ok(())
     }
 
     /// Sends a value to the [subscribers](crate::Subscribe::broadcasts) of this activity's entity, for
@@ -187,7 +216,10 @@ impl ActivityContext {
         })
     }
 
-    fn save(&self, encoded: Result<Bytes, CodecError>) -> BoxFuture<'_, Result<(), ProgressError>> {
+    pub(super) fn save(
+        &self,
+        encoded: Result<Bytes, CodecError>,
+    ) -> BoxFuture<'_, Result<(), ProgressError>> {
         Box::pin(async move {
             let value = encoded.map_err(|error| ProgressError::Format(error.to_string()))?;
             if value.len() > PROGRESS_BYTES_MAX {

@@ -22,6 +22,7 @@ use treewarden_runtime::{Failure, MetricFamily};
 use super::{ActivityContext, ActivityOptions, CONCURRENCY, FormatMismatch};
 use crate::base::{AppError, Gauge, check_name};
 use crate::entity::NodeSlots;
+use crate::protocol::exact::from_json;
 use crate::protocol::{ActivityStage, Outcome, PAYLOAD_BYTES_MAX, QueueKind};
 use crate::tables::{OutcomeCounts, rules_for_a_range};
 
@@ -97,6 +98,12 @@ impl ActivityError {
         }
     }
 
+    /// Returns whether this error ends the activity without a retry.
+    #[must_use]
+    pub fn is_permanent(&self) -> bool {
+        self.is_permanent
+    }
+
     /// Adds a delay that the outside system has requested, of at most one day, to the backoff.
     /// The attempt then does not count toward [`ActivityOptions::attempts_max`].
     #[must_use]
@@ -154,11 +161,27 @@ pub(crate) type Calling = BoxFuture<'static, Result<Bytes, ActivityError>>;
 /// Decodes an input, and prepares an attempt.
 type Call = Box<dyn Fn(ActivityContext, &[u8]) -> Result<Calling, CodecError> + Send + Sync>;
 
+/// What depends on the types of a function, apart from its call.
+#[derive(Clone, Copy)]
+pub(crate) struct Signature {
+    type_id: TypeId,
+    pub(crate) check_input: fn(&[u8]) -> Result<(), CodecError>,
+    pub(crate) outcome_of_json: fn(&str) -> Result<Bytes, String>,
+}
+
+/// Returns the encoded [`Outcome::Done`] of a result that an operator has entered.
+pub(crate) fn outcome_of_json<T: Serialize + DeserializeOwned>(
+    json: &str,
+) -> Result<Bytes, String> {
+    let result: T = from_json(json).map_err(|error| format!("the result is invalid: {error}"))?;
+    encode(&Outcome::Done(result)).map_err(|cause| format!("the result {cause}"))
+}
+
 /// A registered function, with its state on this node.
 pub(crate) struct Function {
     pub(crate) queue: Arc<str>,
     /// A bulk operation has none.
-    type_id: Option<TypeId>,
+    pub(crate) signature: Option<Signature>,
     pub(crate) options: ActivityOptions,
     pub(crate) call: Call,
     pub(crate) slots: NodeSlots,
@@ -176,6 +199,13 @@ pub(crate) struct Function {
 }
 
 impl Function {
+    /// Returns its own queue, and those of its aliases.
+    fn queues(&self) -> impl Iterator<Item = Arc<str>> {
+        let aliases = self.options.aliases.iter();
+        let queues = aliases.map(|alias| QueueKind::Activity.queue(alias));
+        queues.chain([self.queue.clone()])
+    }
+
     pub(crate) fn name(&self) -> &str {
         QueueKind::parse(&self.queue).map_or("", |parsed| parsed.1)
     }
@@ -187,36 +217,49 @@ pub(crate) struct Functions(BTreeMap<Arc<str>, Function>);
 
 impl Functions {
     pub(crate) fn named(&self, queue: &str) -> Option<&Function> {
-        self.0.get(queue)
+        let has_queue = |function: &&Function| function.queues().any(|own| *own == *queue);
+        self.0
+            .get(queue)
+            .or_else(|| self.0.values().find(has_queue))
     }
 
     pub(crate) fn of_type(&self, type_id: TypeId) -> Option<&Function> {
         self.0
             .values()
-            .find(|function| function.type_id == Some(type_id))
+            .find(|function| function.signature.is_some_and(|own| own.type_id == type_id))
     }
 
     pub(super) fn bulk(&self, name: &str) -> Option<&Function> {
         self.named(&QueueKind::Activity.queue(name))
-            .filter(|function| function.type_id.is_none())
+            .filter(|function| function.signature.is_none())
     }
 
     /// Returns each queue with the rules of one range's share of it. It never gives up, because
     /// the last attempt reports its failure. Its spare slots are for results that wait for an
     /// entity.
     pub(crate) fn queues(&self) -> impl Iterator<Item = (Arc<str>, Rules)> {
-        self.0.values().map(|Function { queue, options, .. }| {
+        self.0.values().flat_map(|function| {
+            let options = &function.options;
             let sender = SenderOptions::new()
                 .attempts_max(u32::MAX)
                 .backoff(options.backoff);
             let sender = sender.concurrency(options.node_concurrency() + CONCURRENCY);
-            (queue.clone(), rules_for_a_range(&sender))
+            function
+                .queues()
+                .map(move |queue| (queue, rules_for_a_range(&sender)))
         })
     }
 
     pub(crate) fn outcomes(&self) -> BTreeMap<Arc<str>, OutcomeCounts> {
-        let counts = |function: &Function| (function.queue.clone(), function.outcomes.clone());
-        self.0.values().map(counts).collect()
+        let mut counts = BTreeMap::new();
+        for function in self.0.values() {
+            counts.extend(
+                function
+                    .queues()
+                    .map(|queue| (queue, function.outcomes.clone())),
+            );
+        }
+        counts
     }
 
     pub(crate) fn metrics(&self, app: &str) -> [MetricFamily; 3] {
@@ -267,13 +310,18 @@ impl Functions {
                     .map_err(|cause| ActivityError::permanent(format!("the result {cause}")))
             }))
         });
-        self.insert(name, Some(TypeId::of::<F>()), options, call)
+        let signature = Signature {
+            type_id: TypeId::of::<F>(),
+            check_input: |input| cbor::decode::<I>(input).map(drop),
+            outcome_of_json: outcome_of_json::<F::Output>,
+        };
+        self.insert(name, Some(signature), options, call)
     }
 
     pub(crate) fn insert(
         &mut self,
         name: &str,
-        type_id: Option<TypeId>,
+        signature: Option<Signature>,
         options: ActivityOptions,
         call: Call,
     ) -> Result<(), AppError> {
@@ -285,16 +333,25 @@ impl Functions {
         // Stored records find a function by its name, and handlers by its type, so both must be
         // unique.
         let queue = QueueKind::Activity.queue(name);
-        if let Some(other) = self.named(&queue).or_else(|| self.of_type(type_id?)) {
+        if let Some(other) = self
+            .named(&queue)
+            .or_else(|| self.of_type(signature?.type_id))
+        {
             return Err(invalid(format!(
                 "the activity {:?} already has this name or function",
                 other.name()
             )));
         }
+        for alias in &options.aliases {
+            check_name("activity", alias)?;
+            if self.named(&QueueKind::Activity.queue(alias)).is_some() {
+                return Err(invalid(format!("its alias {alias:?} is taken")));
+            }
+        }
 
         let function = Function {
             queue: queue.clone(),
-            type_id,
+            signature,
             slots: NodeSlots::new(options.node_concurrency()),
             rate_turn: self.rate_turn(&options),
             options,

@@ -25,6 +25,7 @@ mod options;
 mod requests;
 mod run;
 mod start;
+mod steps;
 
 pub(crate) use self::{bulk::*, run::*};
 pub use self::{context::*, function::*, options::*};

@@ -29,10 +29,14 @@ pub struct ActivityOptions {
     concurrency: Option<usize>,
     pub(crate) cluster_concurrency: Option<usize>,
     pub(crate) breaker: Option<Arc<Breaker>>,
+    pub(super) aliases: Vec<String>,
 }
 
 impl ActivityOptions {
     /// Creates the default options.
+    ///
+    /// **They give up after about three minutes** if each attempt fails at once. To outlast a longer
+    /// outage, use [`retry_for`](Self::retry_for).
     pub fn new() -> Self {
         let backoff = BackoffConfig::default()
             .first(Duration::from_secs(1))
@@ -48,13 +52,14 @@ impl ActivityOptions {
             concurrency: None,
             cluster_concurrency: None,
             breaker: None,
+            aliases: Vec::new(),
         }
     }
 
     /// Sets the number of failed attempts at which the activity ends. The default is 10.
     ///
     /// An attempt that a crash or a stop interrupts does not count, so even with a limit of 1 the
-    /// function can run twice. Neither does an error with a
+    /// function can run twice. Neither does an operator's retry, or an error with a
     /// [requested delay](crate::ActivityError::retry_after). New
     /// [progress](crate::ActivityContext::save_progress) resets the count.
     pub fn attempts_max(mut self, attempts: u32) -> Self {
@@ -88,15 +93,30 @@ impl ActivityOptions {
     /// to `Failed` if its last attempt has returned an error. It includes all waiting and downtime,
     /// except for [pauses](crate::Admin::pause) of the function. The default is 24 hours.
     ///
-    /// An activity keeps the value with which it has started, unless it is paused.
+    /// An activity keeps the value with which it has started, unless it is paused. While a release
+    /// cannot run the activity, the timeout is suspended, and it starts again afterwards.
     pub fn total_timeout(mut self, timeout: Duration) -> Self {
         self.total_timeout = timeout;
         self
     }
 
+    /// Retries until this time has passed since the activity's start. It removes the limit on
+    /// attempts, and sets the [total timeout](Self::total_timeout).
+    pub fn retry_for(self, duration: Duration) -> Self {
+        self.attempts_max(u32::MAX).total_timeout(duration)
+    }
+
+    /// Also runs the activities that another release has stored under this name. It can be repeated.
+    ///
+    /// They share the function's limits, and stay in the queue `activity/ALIAS`.
+    pub fn alias(mut self, name: impl Into<String>) -> Self {
+        self.aliases.push(name.into());
+        self
+    }
+
     /// Removes the limit on attempts and the total timeout, for a step whose result must be known.
     pub fn retry_forever(self) -> Self {
-        self.attempts_max(u32::MAX).total_timeout(Duration::MAX)
+        self.retry_for(Duration::MAX)
     }
 
     /// Sets how many attempts run at once on each node, up to 1,000,000. The default is the

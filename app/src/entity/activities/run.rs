@@ -8,9 +8,10 @@ use tokio::sync::{Notify, OwnedSemaphorePermit};
 use tokio::time::{Instant, sleep};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
+use treewarden_resilience::IdempotencyKey;
 use treewarden_runtime::Failure;
 
-use crate::client::{Heartbeat, ask_or_fail};
+use crate::client::{Heartbeat, ask_once};
 use crate::node::Shared;
 use crate::protocol::{Origin, Record, Report, Started};
 
@@ -25,6 +26,8 @@ pub(crate) struct Run {
     pub(crate) unreported: Mutex<Option<Box<(Report, OwnedSemaphorePermit)>>>,
     /// When its attempt on the previous owner was last known to run.
     pub(crate) renewed: Mutex<Option<Instant>>,
+    /// The name and the key of the step that it has last started.
+    pub(crate) step: Mutex<Option<Box<(String, IdempotencyKey)>>>,
 }
 
 /// Marks an activity as running until it is dropped.
@@ -98,22 +101,23 @@ impl Reporter {
 
     /// Returns once the entity has stored the report, or no longer has the activity.
     pub(crate) async fn report(&self, report: &Report) {
-        self.report_unless(report, || None::<()>).await;
+        self.report_unless(report, |_| None::<()>).await;
     }
 
     /// Like [`report`](Self::report), but ends after an error if `give_up` returns a value.
     pub(crate) async fn report_unless<T>(
         &self,
         report: &Report,
-        give_up: impl Fn() -> Option<T>,
+        give_up: impl Fn(&Failure) -> Option<T>,
     ) -> Option<(T, String)> {
         let mut failures = 0;
         loop {
             let error = report_once(&self.shared, &self.started, report)
                 .await
                 .err()?;
+            let given_up = give_up(&error);
             let error = format!("failed to report to the entity: {error}");
-            if let Some(value) = give_up() {
+            if let Some(value) = given_up {
                 return Some((value, error));
             }
             self.run.note_error(error);
@@ -129,6 +133,11 @@ impl Reporter {
     }
 }
 
+/// The release of the entity's owner cannot decode a report, or the command with its result.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(crate) struct UndecodableReport(String);
+
 pub(crate) async fn report_once(
     shared: &Shared,
     started: &Started,
@@ -136,5 +145,9 @@ pub(crate) async fn report_once(
 ) -> Result<(), Failure> {
     let timer = started.timer.clone();
     let origin = Origin::Report { timer };
-    ask_or_fail(shared, &started.entity, report.encode().into(), &origin).await
+    match ask_once(shared, &started.entity, report.encode().into(), &origin).await? {
+        Ok(_) => Ok(()),
+        Err(refusal) if refusal.is_unknown() => Err(UndecodableReport(refusal.cause).into()),
+        Err(refusal) => Err(Failure::msg(refusal.cause)),
+    }
 }

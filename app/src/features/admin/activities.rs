@@ -8,6 +8,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::Failure;
 
 use crate::base::Range;
+use crate::delivery::listing::add_attempts_left;
 use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::inspection::{Listed, Listing, Stage, abbreviated};
@@ -24,7 +25,10 @@ pub(super) fn serve(wiring: &mut Wiring) {
         wiring,
         ACTIVITIES,
         |shared, state, name: String| async move {
-            of_range(&state, &state.added_queue(shared.get(), &name.into())).await
+            let queue = state.added_queue(shared.get(), &name.into());
+            let mut listing = of_range(&state, &queue).await?;
+            add_attempts_left(shared.get(), &mut listing);
+            Ok(listing)
         },
     );
 }
@@ -119,6 +123,23 @@ fn line(activity: &Listed) -> String {
     }
     if let Some(content) = &activity.content {
         facts.push(format!("content: {}", abbreviated(content, CONTENT_BYTES)));
+    }
+
+    // These come last, so that the start of a line is the same in every release.
+    if let Some(left) = activity.attempts_left {
+        facts.push(format!("attempts left: {left}"));
+    }
+    if let Some(at) = activity.next_at {
+        facts.push(format!(
+            "next attempt in {} s",
+            at.saturating_sub(now_ms()) / 1000
+        ));
+    }
+    if let Some(key) = &activity.idempotency_key {
+        facts.push(format!("idempotency key {key}"));
+    }
+    if let Some((step, key)) = activity.step.as_ref().zip(activity.step_key.as_ref()) {
+        facts.push(format!("step {step:?} with the key {key}"));
     }
 
     facts.join(", ")

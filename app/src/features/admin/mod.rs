@@ -3,13 +3,16 @@
 //! Each request goes to the owners of the ranges, which read their stores. No entity is activated.
 
 mod activities;
+pub(crate) mod calls;
 mod cancel;
+mod complete;
 mod damage;
 mod deliveries;
 pub(crate) mod entity;
 pub(crate) mod formats;
 pub(super) mod inspect;
 mod interrupt;
+mod pending;
 mod purge;
 mod quarantine;
 mod queues;
@@ -52,9 +55,11 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: entity::EntityTypes) {
         actions.extend(deliveries::actions(&weak.upgrade()?));
         actions.extend(quarantine::actions(&weak.upgrade()?));
         actions.extend(formats::actions(&weak.upgrade()?));
+        actions.push(pending::action(&weak.upgrade()?));
         for name in &names {
             actions.extend(entity_actions(&weak, name));
             actions.push(cancel::action(&weak, name));
+            actions.extend(calls::action(&weak.upgrade()?.shared, name));
         }
         Some(actions)
     });
@@ -64,6 +69,8 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: entity::EntityTypes) {
     purge::serve(&mut wiring.services, admin);
 
     activities::serve(wiring);
+    complete::serve(wiring);
+    pending::install(wiring);
     interrupt::serve(wiring);
     deliveries::serve(wiring);
     quarantine::serve(wiring);

@@ -1,6 +1,7 @@
 //! The operator's actions on a queue: `list`, `retry`, `retry-one` and `discard`. They cover the
 //! whole cluster.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use treewarden_persistence::outbox::plumbing::{DONE, TRIED, count_dead, numbers}
 use treewarden_persistence::outbox::{DeadLetter, Outbox};
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
-use super::activities;
+use super::{activities, complete};
 use crate::base::{RANGES, Range};
 use crate::delivery::kinds::work_of;
 use crate::delivery::monitor::queue_names;
@@ -18,7 +19,8 @@ use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::inspection::{abbreviated, content};
 use crate::protocol::{
-    ENTITIES, Envelope, Handling, Note, OPERATE, QueueKind, QueueOperation, Sender, sender_name,
+    ENTITIES, Envelope, Handling, Note, OPERATE, QueueKind, QueueOperation, Sender, name_of,
+    sender_name,
 };
 use crate::supervision::hung_after;
 use crate::tables::{Messaging, Queue, RangeState, append, serve_range};
@@ -75,7 +77,7 @@ pub(super) fn install(wiring: &mut Wiring) {
     );
 }
 
-fn parse_id(wanted: &str) -> Option<(Range, u64)> {
+pub(super) fn parse_id(wanted: &str) -> Option<(Range, u64)> {
     let (range, id) = wanted.split_once(':')?;
     Some((Range(range.parse().ok()?), id.parse().ok()?))
 }
@@ -93,11 +95,15 @@ struct QueueActions {
 }
 
 impl QueueActions {
-    fn actions(self) -> [Action; 4] {
+    fn actions(self) -> impl Iterator<Item = Action> {
+        let is_activity = QueueKind::Activity.has(&self.name);
+        let complete =
+            is_activity.then(|| complete::action(self.shared.clone(), self.name.clone()));
+
         let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
         let listed = self.clone();
         let retried = self.clone();
-        let lists = if QueueKind::Activity.has(&self.name) {
+        let lists = if is_activity {
             "Lists the failing and the oldest activities on all nodes. Changes nothing."
         } else {
             "Lists the failing deliveries and the dead letters on all nodes. Changes nothing."
@@ -121,6 +127,8 @@ impl QueueActions {
                 "",
             ),
         ]
+        .into_iter()
+        .chain(complete)
     }
 
     /// Asks all ranges. Also returns a line about those that have failed, or an empty text.
@@ -406,9 +414,13 @@ impl Part {
                     .filter(|&id| queue.tag(id).looping == looping)
                     .collect()
             } else if let Some(entity) = wanted.strip_prefix(ENTITIES) {
-                pending
-                    .filter(|&id| queue.entity(id).is_some_and(|owner| **owner == *entity))
-                    .collect()
+                // An outside call has no receiving entity, and is selected by its sender.
+                let name = name_of(entity);
+                let is_wanted = |&id: &u64| match queue.sender(id) {
+                    Some(sender) => sender.from == name,
+                    None => queue.entity(id).is_some_and(|owner| **owner == *entity),
+                };
+                pending.filter(is_wanted).collect()
             } else if let Some(one) = wanted.strip_prefix(PENDING).and_then(parse_id) {
                 pending.filter(|&id| (range, id) == one).collect()
             } else if wanted == ALL {
@@ -430,6 +442,14 @@ impl Part {
         })
     }
 
+    /// Returns the sender of an outside call, or the receiver of any other record.
+    fn entity_of(&self, id: u64) -> Option<String> {
+        self.queue.with(|queue, _| match queue.sender(id) {
+            Some(sender) => Some(sender.from.clone()),
+            None => queue.entity(id).map(|entity| entity.to_string()),
+        })
+    }
+
     async fn discard_records(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
         let range = self.state.range;
         let mut ids = self.select_for_discard(shared, wanted);
@@ -445,16 +465,30 @@ impl Part {
 
         // A record whose cancellation is refused stays. The refusal is reported only after the
         // other records have been discarded.
-        let work = self.queue.with(|queue, _| work_of(queue.kind));
+        let (work, name) = self
+            .queue
+            .with(|queue, _| (work_of(queue.kind), queue.name.clone()));
         let mut refusal = None;
         for page in std::mem::take(&mut ids).chunks(PAGE) {
+            let entities: Vec<_> = page.iter().map(|&id| self.entity_of(id)).collect();
             let cancelling = page.iter().map(|&id| work.cancel(shared, &self.queue, id));
             let cancelled = join_all(cancelling).await;
-            for (&id, cancelled) in page.iter().zip(cancelled) {
+
+            let mut affected = BTreeSet::new();
+            for ((&id, entity), cancelled) in page.iter().zip(entities).zip(cancelled) {
                 match cancelled {
-                    Ok(()) => ids.push(id),
+                    Ok(()) => {
+                        ids.push(id);
+                        affected.extend(entity);
+                    }
                     Err(error) => refusal = Some((id, error)),
                 }
+            }
+            if !affected.is_empty() {
+                tracing::warn!(
+                    target: "treewarden::app",
+                    queue = &*name, entities = ?affected, "discarding deliveries of these entities"
+                );
             }
         }
 
@@ -481,7 +515,7 @@ impl Part {
 
         if let Some((id, error)) = refusal {
             return Err(Failure::msg(format!(
-                "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard its timer"
+                "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard entities/TYPE/KEY in the queue of timers"
             )));
         }
         let dead = match wanted {

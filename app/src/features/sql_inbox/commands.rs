@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_runtime::Panic;
 
-use super::exact::from_json;
 use crate::entity::DurableEntity;
+use crate::protocol::exact::from_json;
 use crate::protocol::sql_inbox::deferred;
 use crate::protocol::{
     ADDRESS_BYTES_MAX, PAYLOAD_BYTES_MAX, Variant, command_name, encode_command, short_text,

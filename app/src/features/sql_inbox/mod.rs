@@ -6,7 +6,6 @@
 
 mod api;
 mod commands;
-mod exact;
 mod monitor;
 mod receipts;
 mod schema;

@@ -31,7 +31,7 @@ pub(crate) use self::rows::Row;
 use self::rows::Rows;
 use super::Queue;
 use crate::base::{Now, Range};
-use crate::protocol::{LANES, Lanes, Record};
+use crate::protocol::{LANES, Lanes, Place, Record, TimerSet};
 
 /// No timer moves while this is held. Its value changes with each move.
 pub(crate) type Steady<'a> = RwLockReadGuard<'a, Option<u64>>;
@@ -197,6 +197,24 @@ impl DiskTimers {
     /// Returns the record of a row, or `None` if the row is gone.
     pub(crate) async fn record(&self, row: &Row) -> Result<Option<Vec<u8>>, Failure> {
         self.rows.record(row.place).await
+    }
+
+    /// Returns the next rows, with the timers of the live ones. An empty page is the last.
+    pub(crate) async fn page(
+        &self,
+        after: Option<Place>,
+    ) -> Result<Vec<(Place, Option<TimerSet>)>, Failure> {
+        if !self.is_used() {
+            return Ok(Vec::new());
+        }
+
+        let mut page = self.rows.page(after).await?;
+        self.timers.with(|queue, _| {
+            for (place, timer) in &mut page {
+                timer.take_if(|timer| !Row::new(timer, *place).is_live(queue));
+            }
+        });
+        Ok(page)
     }
 
     /// Deletes the timers of an entity, and returns their number. The caller holds `moves`.

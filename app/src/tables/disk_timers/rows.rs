@@ -23,6 +23,9 @@ use crate::scheduler::{Scheduler, TimerName};
 const STATE: &str = "timer";
 /// The most names in one scan.
 const LISTED_MAX: usize = 1024;
+/// The most timers in a page, and the size at which it ends earlier.
+const PAGE_MAX: usize = 256;
+const PAGE_BYTES: usize = 1 << 20;
 
 /// A timer on disk.
 pub(crate) struct Row {
@@ -206,6 +209,38 @@ impl Rows {
         page.iter()
             .map(|name| Place::of(name).ok_or_else(|| malformed(name)))
             .collect()
+    }
+
+    /// Returns the next places of all lanes with their timers, or `None` for a row that has just
+    /// been deleted.
+    pub(super) async fn page(
+        &self,
+        after: Option<Place>,
+    ) -> Result<Vec<(Place, Option<TimerSet>)>, Failure> {
+        let mut scan = Scan::prefix(&self.by_time(""), PAGE_MAX);
+        if let Some(place) = after {
+            scan = scan.after(&self.by_time(place));
+        }
+        let mut names = self.store.scan(scan).await?;
+
+        let mut places = Vec::new();
+        let mut bytes = 0;
+        for name in &names {
+            let place = Place::of(name).ok_or_else(|| malformed(name))?;
+            places.push(place);
+            bytes += place.bytes;
+            if bytes >= PAGE_BYTES {
+                break;
+            }
+        }
+        names.truncate(places.len());
+
+        let mut page = Vec::new();
+        for (place, state) in places.into_iter().zip(self.store.states(names).await?) {
+            let timer = state.map(|state| TimerSet::of_envelope(&envelope(&state.payload)?));
+            page.push((place, timer.transpose().map_err(Failure::boxed)?));
+        }
+        Ok(page)
     }
 
     /// Returns the timer and the record at each place. Consecutive places share their reads.

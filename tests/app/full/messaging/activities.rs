@@ -277,13 +277,10 @@ fn activity_runs_for_an_hour_beside_its_entity_and_is_not_late() {
             "/problems",
             "/outgoing/listed/0/name",
             "/outgoing/listed/0/stage",
-            "/timers/listed/0/timer",
+            "/timers/total",
         ]
         .map(|path| report.pointer(path).unwrap().to_string());
-        assert_eq!(
-            shown.join(" "),
-            r#"[] "a" "running" "a (activity timeout)""#
-        );
+        assert_eq!(shown.join(" "), r#"[] "a" "running" 0"#);
         let read = |name| metric(app.system(0), name, QUEUE);
         assert_eq!(
             ["app_activity_running", "app_queue_oldest_seconds"].map(read),

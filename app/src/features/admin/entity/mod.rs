@@ -18,6 +18,7 @@ use treewarden_base::plural::counted;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use self::state::States;
+use super::calls::OperatorCommands;
 use super::{Admin, AdminError};
 use crate::base::Range;
 use crate::deployment::Wiring;
@@ -120,6 +121,7 @@ impl Reporter {
 
         let mut report = report::of(&admin.shared.name, &query, &owner, &owned, &incoming, gaps);
         report["current"] = serde_json::json!(current);
+        report["commands"] = admin.shared.get::<OperatorCommands>().describe(entity_type);
         Ok(format!("{report:#}"))
     }
 

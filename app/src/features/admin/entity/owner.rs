@@ -7,17 +7,19 @@ use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use treewarden_base::join::join_all;
-use treewarden_persistence::Store;
+use treewarden_persistence::{ReadError, Store};
 use treewarden_runtime::Failure;
 
 use crate::base::Range;
+use crate::delivery::listing::add_attempts_left;
 use crate::deployment::Wiring;
 use crate::node::Shared;
+use crate::protocol::command_history::{ENTRIES_MAX, HistoryEntry, journal_of};
 use crate::protocol::inspection::{
     History, Holding, Listing, Owned, Query, RunningCommand, STATE_BYTES, StoredRecord,
     abbreviated, content,
 };
-use crate::protocol::{ENTITIES, INCOMING, OWNED};
+use crate::protocol::{ENTITIES, INCOMING, OWNED, Record};
 use crate::supervision::Supervision;
 use crate::tables::{Messaging, RangeState};
 
@@ -73,13 +75,15 @@ async fn read(
     // Each part has its own timeout, so that a part that hangs leaves only one gap. The scan fills
     // `outgoing` in place, so that its partial result survives a timeout.
     let mut outgoing = Listing::default();
-    let (activity, held, stored, timers, scanned) = tokio::join!(
+    let (activity, held, stored, history, timers, scanned) = tokio::join!(
         within(activity),
         within(held(&state, &query)),
         within(stored(&store, &query)),
+        within(history(&store, &query)),
         within(state.timers_of(&entity, has_content)),
         within(state.sent_by(&entity, has_content, &mut outgoing)),
     );
+    add_attempts_left(shared.get(), &mut outgoing);
     let running = entity_type.and_then(|entity_type| entity_type.running(key));
     let recovery_error = entity_type.and_then(|entity_type| entity_type.recovery_error(key));
 
@@ -87,6 +91,7 @@ async fn read(
     let activity = or_gap(activity, "its activity", &mut gaps);
     let held = or_gap(held, "its pauses", &mut gaps);
     let stored = or_gap(stored, "its state and events", &mut gaps);
+    let history = or_gap(history, "its history", &mut gaps);
     let timers = or_gap(timers, "its timers", &mut gaps);
     let is_scan_complete = or_gap(scanned, "all deliveries from it", &mut gaps).is_some();
     let outgoing = (is_scan_complete || !outgoing.listed.is_empty()).then_some(outgoing);
@@ -103,6 +108,7 @@ async fn read(
         stored,
         timers,
         outgoing,
+        history,
         gaps,
     })
 }
@@ -129,6 +135,32 @@ async fn held(state: &RangeState, query: &Query) -> Result<Holding, Failure> {
             suspects: suspects.collect(),
         }
     }))
+}
+
+/// Returns the latest commands, the newest first.
+async fn history(store: &Store, query: &Query) -> Result<Vec<HistoryEntry>, Failure> {
+    let journal = store.journal(journal_of(&query.entity_type, &query.key));
+    'start: loop {
+        let last = journal.load().await?;
+        let first = journal
+            .first_sequence()
+            .max(last.saturating_sub(ENTRIES_MAX) + 1);
+        let mut replay = journal.replay(first..=last);
+        let mut entries = Vec::new();
+        loop {
+            let batch = match replay.next().await {
+                // A busy entity has replaced these entries during the read.
+                Err(ReadError::Gone { .. }) if journal.first_sequence() > first => continue 'start,
+                batch => batch?,
+            };
+            let Some(batch) = batch else {
+                return Ok(entries);
+            };
+            for event in batch.iter() {
+                entries.insert(0, HistoryEntry::of_event(&event).map_err(Failure::boxed)?);
+            }
+        }
+    }
 }
 
 async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
@@ -163,21 +195,8 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
     }
     events.reverse();
 
-    let lookups = events
-        .iter()
-        .map(|event| journal.written_at(event.sequence));
-    let times = join_all(lookups).await;
-    for (event, time) in events.iter_mut().zip(times) {
-        // A compaction or a deletion can interfere. The event is then shown without its time.
-        let since_epoch = time
-            .ok()
-            .flatten()
-            .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-        event.at = since_epoch.map(|elapsed| elapsed.as_millis() as u64);
-    }
-
     let state = journal.snapshot(u64::MAX).await?;
-    let state = state.map(|state| {
+    let mut state = state.map(|state| {
         record(
             state.sequence,
             &state.name,
@@ -186,5 +205,21 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
             STATE_BYTES,
         )
     });
+
+    // A snapshot gets the time of its last event.
+    let lookups = events
+        .iter()
+        .chain(&state)
+        .map(|event| journal.written_at(event.sequence));
+    let times = join_all(lookups).await;
+    for (event, time) in events.iter_mut().chain(&mut state).zip(times) {
+        // A compaction or a deletion can interfere. The event is then shown without its time.
+        let since_epoch = time
+            .ok()
+            .flatten()
+            .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+        event.at = since_epoch.map(|elapsed| elapsed.as_millis() as u64);
+    }
+
     Ok(History { state, events })
 }

@@ -4,8 +4,9 @@ use serde_json::{Value, json};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use crate::base::Range;
+use crate::protocol::command_history::{EntryOrigin, HistoryEntry};
 use crate::protocol::inspection::{Listed, Listing, Owned, Query, Stage};
-use crate::protocol::{ENTITIES, QueueKind};
+use crate::protocol::{ActivityStage, ENTITIES, QueueKind, Trace};
 
 /// A command that has run for this long is listed as a problem, because all others wait for it.
 const SLOW_MS: u64 = 5000;
@@ -57,8 +58,42 @@ pub(super) fn of(
         "outgoing": owned.outgoing.as_ref().map(|listed| listing(app, listed)),
         "timers": owned.timers.as_ref().map(|listed| listing(app, listed)),
         "stored": owned.stored,
+        "history": owned.history.as_deref().map(history),
         "actions": actions,
     })
+}
+
+fn history(entries: &[HistoryEntry]) -> Value {
+    let shown = |entry: &HistoryEntry| {
+        let mut json = json!(entry);
+        json["trace"] = json!(entry.trace.and_then(Trace::id));
+        json
+    };
+    entries.iter().map(shown).collect()
+}
+
+/// Describes the latest activity that has failed, unless an operator has acted since, or the same
+/// function has had another outcome.
+fn failed_activity(entries: &[HistoryEntry]) -> Option<String> {
+    let mut superseded = Vec::new();
+    let recent = entries
+        .iter()
+        .take_while(|entry| entry.origin != EntryOrigin::Operator || entry.has_no_effects);
+    for entry in recent.filter(|entry| entry.origin == EntryOrigin::Activity) {
+        let name = entry.source.as_deref()?;
+        if superseded.contains(&name) {
+            continue;
+        }
+
+        if let Some(error) = &entry.error {
+            return Some(format!("The activity {name:?} has given up: {error}"));
+        }
+        if entry.outcome.as_deref() == Some(ActivityStage::TimedOut.name()) {
+            return Some(format!("The activity {name:?} has timed out."));
+        }
+        superseded.push(name);
+    }
+    None
 }
 
 fn listing(app: &str, listing: &Listing) -> Value {
@@ -80,6 +115,12 @@ fn listing(app: &str, listing: &Listing) -> Value {
         }
         if *stage == Stage::Paused && QueueKind::parse(queue).is_some() {
             actions.push(action(&format!("app/{app}/deliveries"), "resume", queue));
+        }
+        if QueueKind::Activity.has(queue) {
+            // The operator's input follows the value, after a space.
+            let mut complete = action(&path, "complete", id);
+            complete["input"] = "The result, as JSON".into();
+            actions.push(complete);
         }
         actions.push(match stage {
             Stage::Failing | Stage::Dead => action(&path, "discard", id),
@@ -133,6 +174,10 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             text,
             is_quarantined.then(|| action(&format!("app/{app}/quarantine"), "release", id)),
         );
+    }
+
+    if let Some(text) = owned.history.as_deref().and_then(failed_activity) {
+        add(text, None);
     }
 
     let listings = [

@@ -17,7 +17,7 @@ const DEPTH_MAX: u8 = 128;
 
 /// Decodes a value. A type that accepts any JSON, as decimal types do, gets a number as text if a
 /// float would round it. If it refuses that, it gets the nearest float.
-pub(super) fn from_json<T: DeserializeOwned>(text: &str) -> Result<T> {
+pub(crate) fn from_json<T: DeserializeOwned>(text: &str) -> Result<T> {
     let raw = serde_json::from_str(text)?;
     let decode = |rounds| {
         T::deserialize(Exact {
