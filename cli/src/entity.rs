@@ -102,9 +102,11 @@ pub fn render(report: &Value, addr: &str) -> String {
     page.deliveries("MESSAGES TO IT", "incoming");
     page.deliveries("DELIVERIES FROM IT", "outgoing");
     page.deliveries("TIMERS", "timers");
+    page.history();
     page.stored();
     page.text += "\nOTHER ACTIONS\n";
     page.actions(report);
+    page.calls();
     page.text
 }
 
@@ -166,9 +168,17 @@ impl Page<'_> {
 
     fn item(&mut self, line: &str, item: &Value) {
         let _ = writeln!(self.text, "  {line}");
-        for field in ["error", "content", "trace"] {
+        for field in [
+            "error",
+            "idempotency_key",
+            "step",
+            "step_key",
+            "content",
+            "trace",
+        ] {
             if item[field].is_string() {
-                let _ = writeln!(self.text, "    {field}: {}", shown(&item[field]));
+                let label = field.replace('_', " ");
+                let _ = writeln!(self.text, "    {label}: {}", shown(&item[field]));
             }
         }
         self.actions(item);
@@ -176,16 +186,58 @@ impl Page<'_> {
 
     fn actions(&mut self, item: &Value) {
         for action in list(&item["actions"]) {
-            let words =
+            let [path, verb, value] =
                 ["path", "verb", "value"].map(|field| action[field].as_str().unwrap_or_default());
-            self.text += "    $ treewarden act";
-            if self.addr != client::ADDR {
-                let _ = write!(self.text, " --at {}", quoted(&redacted(self.addr)));
+            let input = if action["input"].is_string() {
+                " JSON"
+            } else {
+                ""
+            };
+            self.command_line("act", &[path, verb, &[value, input].concat()]);
+        }
+    }
+
+    /// Lists the commands that the program exposes to operators.
+    fn calls(&mut self) {
+        let report = self.report;
+        for command in list(&report["commands"]) {
+            let arguments = list(&command["arguments"]).iter();
+            let arguments: Vec<_> = arguments.map(|name| format!("{name}: ...")).collect();
+            let arguments = format!("{{{}}}", arguments.join(", "));
+            let [kind, key, name] = [&report["type"], &report["key"], &command["name"]]
+                .map(|word| word.as_str().unwrap_or_default());
+            self.command_line("call", &[kind, key, name, &arguments]);
+        }
+    }
+
+    fn command_line(&mut self, subcommand: &str, words: &[&str]) {
+        let _ = write!(self.text, "    $ treewarden {subcommand}");
+        if self.addr != client::ADDR {
+            let _ = write!(self.text, " --at {}", quoted(&redacted(self.addr)));
+        }
+        if words.iter().any(|word| word.starts_with('-')) {
+            self.text += " --";
+        }
+        let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
+        let _ = writeln!(self.text, " {}", words.join(" "));
+    }
+
+    fn history(&mut self) {
+        let history = &self.report["history"];
+        self.title("HISTORY", history.as_array().map(Vec::len));
+
+        for entry in list(history) {
+            let age = span(number(&self.report["at"]).saturating_sub(number(&entry["at"])));
+            let mut line = format!("{age} ago: {}", shown(&entry["name"]));
+            for (separator, field) in [(" from ", "origin"), (" ", "source"), (", ", "outcome")] {
+                if entry[field].is_string() {
+                    let _ = write!(line, "{separator}{}", shown(&entry[field]));
+                }
             }
-            if words.iter().any(|word| word.starts_with('-')) {
-                self.text += " --";
+            if entry["is_rolled_back"] == true {
+                line += ", rolled back";
             }
-            let _ = writeln!(self.text, " {}", words.map(quoted).join(" "));
+            self.item(&line, entry);
         }
     }
 
@@ -202,6 +254,9 @@ impl Page<'_> {
             let text = |field: &str| shown(&delivery[field]);
             let age = span(now.saturating_sub(at));
             let peer = match field {
+                "timers" if delivery["is_never_due"] == true => {
+                    "after a reply, without a timeout".into()
+                }
                 "timers" if at > now => {
                     format!("by the timer {}, due in {}", text("timer"), span(at - now))
                 }
@@ -220,6 +275,14 @@ impl Page<'_> {
             }
             if let attempts @ 1.. = number(&delivery["attempts"]) {
                 let _ = write!(line, ", attempts: {attempts}");
+            }
+            if let Some(left) = delivery["attempts_left"].as_u64() {
+                let _ = write!(line, ", attempts left: {left}");
+            }
+            for (label, field) in [("next attempt", "next_at"), ("times out", "timeout_at")] {
+                if let Some(at) = delivery[field].as_u64() {
+                    let _ = write!(line, ", {label} in {}", span(at.saturating_sub(now)));
+                }
             }
             if let Some(at) = delivery["progress_at"].as_u64() {
                 let _ = write!(line, ", last progress {} ago", span(now.saturating_sub(at)));

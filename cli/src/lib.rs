@@ -10,6 +10,7 @@
 pub mod act;
 pub mod audit;
 mod backup;
+mod call;
 pub mod chaos;
 pub mod check;
 mod command;
@@ -22,6 +23,7 @@ mod formats;
 pub mod member;
 pub mod new;
 mod nodes;
+mod pending;
 pub mod store;
 pub mod top;
 pub mod voters;

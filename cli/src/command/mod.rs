@@ -17,7 +17,7 @@ use std::{
 use clap::{CommandFactory, FromArgMatches, Parser};
 
 pub(crate) use self::service::{ADDRESS_HELP, address};
-use crate::{backup, chaos, formats, nodes, store, voters};
+use crate::{backup, call, chaos, formats, nodes, pending, store, voters};
 
 /// The exit code of a command that failed, or that found problems.
 const FAILED: u8 = 1;
@@ -47,6 +47,8 @@ pub(crate) enum Command {
     Audit(service::Audit),
     Entities(service::Entities),
     Entity(service::Entity),
+    Call(call::Args),
+    Pending(pending::Args),
     Nodes(nodes::Args),
     Voters(voters::Args),
     Formats(formats::Args),
@@ -196,6 +198,12 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Entities(args) => args.run(),
         Command::Entity(args) => args.run(),
 
+        Command::Call(args) => args
+            .run(&mut io::stdin().lock(), out)
+            .map_err(|error| Failure::of(error.is_usage(), error)),
+        Command::Pending(args) => args
+            .run(out)
+            .map_err(|error| Failure::of(error.is_usage(), error)),
         Command::Nodes(args) => args
             .run(&mut io::stdin().lock(), out)
             .map_err(|error| Failure::of(error.is_usage(), error)),

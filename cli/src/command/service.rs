@@ -192,8 +192,8 @@ impl Audit {
 /// Show one entity of an app, and why it may be stuck
 ///
 /// Shows the entity's owner, running command, pending and failed deliveries, timers,
-/// state and latest events, with the command for each action. Any node can be asked,
-/// and the entity is not activated. Content needs the same access as an action.
+/// history, state and latest events, with the command for each action. Any node can be
+/// asked, and the entity is not activated. Content needs the same access as an action.
 /// The exit code is 1 if a part could not be read.
 #[derive(Args)]
 #[command(verbatim_doc_comment, after_help = ADDRESS_HELP)]

@@ -232,6 +232,12 @@ groups:
         annotations:
           summary: 'Durable messages, timers or outbox messages keep failing.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#deliveriesfailing
+      - alert: ActivitiesFailed
+        expr: 'increase(treewarden_app_activity_outcomes_total{outcome=~"failed|timed_out"}[10m]) > 0'
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Activities have given up, and their entities have received a failure or a timeout.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#activitiesfailed
       - alert: WorkQuarantined
         expr: 'treewarden_app_quarantined > 0'
         for: 1m

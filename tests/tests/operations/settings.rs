@@ -7,11 +7,15 @@ use treewarden_test_support::{DEADLINE, built, temp_dir};
 
 /// Returns the exit code and the output. The command must leave its directory unchanged.
 fn check(variables: &[(&str, &str)], node_file: &str) -> (Option<i32>, String) {
+    run_with("--check-config", variables, node_file)
+}
+
+fn run_with(argument: &str, variables: &[(&str, &str)], node_file: &str) -> (Option<i32>, String) {
     let dir = temp_dir();
     fs::write(dir.path().join("node.toml"), node_file).unwrap();
     let output = Command::new("timeout")
         .arg(DEADLINE.as_secs().to_string())
-        .args([&built("test_node"), "mailer", "--check-config"])
+        .args([&built("test_node"), "mailer", argument])
         .current_dir(dir.path())
         .env_clear()
         .envs(variables.iter().copied())
@@ -86,6 +90,21 @@ fn check_names_the_setting_that_a_start_would_refuse() {
         assert!(
             code == Some(2) && text.contains(expected),
             "{name}: {code:?}: {text}"
+        );
+    }
+}
+
+#[test]
+fn help_version_and_a_misspelled_check_start_nothing() {
+    for (argument, code, part) in [
+        ("--help", 0, "--check-config"),
+        ("--version", 0, env!("CARGO_PKG_VERSION")),
+        ("--check-confg", 2, "did you mean --check-config"),
+    ] {
+        let (exited, text) = run_with(argument, &[], "");
+        assert!(
+            exited == Some(code) && text.contains(part),
+            "{argument}: {text}"
         );
     }
 }

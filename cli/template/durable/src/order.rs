@@ -1,7 +1,7 @@
-//! An order, which asks the stock for its items with a durable message.
+//! An order, which asks the stock for its items and then books their shipment.
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{Context, Stored};
+use treewarden::app::{ActivityContext, ActivityError, Context, Outcome, Stored};
 
 use crate::stock::Stock;
 
@@ -14,6 +14,23 @@ pub enum Order {
     Pending,
     Accepted,
     OutOfStock,
+    ShippingFailed,
+}
+
+/// Stands in for the client of an outside system.
+#[derive(Default)]
+pub struct Carrier {
+    pub is_down: bool,
+}
+
+/// An activity: it runs outside the order, and is retried after errors and crashes.
+pub async fn ship(cx: ActivityContext, order: u64) -> Result<(), ActivityError> {
+    if cx.resource::<Carrier>().is_down {
+        return Err("the carrier does not respond".into());
+    }
+    // Every attempt has the same key, so the carrier can ignore a repeated request.
+    eprintln!("shipping order {order} as {}", cx.idempotency_key());
+    Ok(())
 }
 
 // With `rollback_on_err`, a method that returns `Err` stores no change and sends no message.
@@ -21,21 +38,39 @@ pub enum Order {
 impl Order {
     /// Places the order, unless it has been placed before.
     ///
-    /// The message is stored with the new state, and takes effect exactly once, even after a crash.
+    /// The request is stored with the new state, and takes effect exactly once, even after a crash.
     pub fn place(&mut self, cx: &mut Context<Self>, item: String, quantity: u32) {
         if *self == Self::NotPlaced {
             *self = Self::Pending;
-            cx.send(cx.of::<Stock>(item).take(*cx.key(), quantity));
+            cx.request(cx.of::<Stock>(item).take(quantity), OrderClient::taken);
         }
     }
 
-    /// Records the stock's decision.
-    pub fn settle(&mut self, is_in_stock: bool) {
-        *self = if is_in_stock {
-            Self::Accepted
+    /// Receives the stock's reply.
+    pub fn taken(&mut self, cx: &mut Context<Self>, outcome: Outcome<bool>) {
+        if outcome == Outcome::Done(true) {
+            cx.activity("ship", ship, *cx.key(), OrderClient::shipped);
         } else {
-            Self::OutOfStock
+            *self = Self::OutOfStock;
+        }
+    }
+
+    /// Receives the one outcome of the activity.
+    pub fn shipped(&mut self, outcome: Outcome<()>) {
+        *self = match outcome {
+            Outcome::Done(()) => Self::Accepted,
+            _ => Self::ShippingFailed,
         };
+    }
+
+    /// Lets an operator book a new shipment, after checking that the carrier has none.
+    pub fn ship_again(&mut self, cx: &mut Context<Self>) -> Result<(), String> {
+        if *self != Self::ShippingFailed {
+            return Err(format!("the order is {self:?}"));
+        }
+        *self = Self::Pending;
+        cx.activity("ship", ship, *cx.key(), OrderClient::shipped);
+        Ok(())
     }
 
     /// Returns the order's state.

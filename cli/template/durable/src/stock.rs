@@ -1,9 +1,7 @@
 //! The stock of one item.
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{Context, Stored};
-
-use crate::order::Order;
+use treewarden::app::Stored;
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "stock", version = 1)]
@@ -19,11 +17,11 @@ impl Stock {
         self.count
     }
 
-    /// Takes the items of an order if there are enough, and tells the order the result.
-    pub fn take(&mut self, cx: &mut Context<Self>, order: u64, quantity: u32) {
+    /// Takes the items of an order if there are enough, and returns whether it has.
+    pub fn take(&mut self, quantity: u32) -> bool {
         let rest = self.count.checked_sub(quantity.into());
         self.count = rest.unwrap_or(self.count);
-        cx.send(cx.of::<Order>(order).settle(rest.is_some()));
+        rest.is_some()
     }
 
     /// Returns the count. A `&self` method stores nothing.

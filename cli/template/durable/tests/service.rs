@@ -2,23 +2,18 @@
 
 use std::time::Duration;
 
+use treewarden::app::Subscribe;
 use treewarden::prelude::Failure;
 use treewarden::testkit::{Simulation, TestCluster};
 
 use my_durable_service::Shop;
-use my_durable_service::order::Order;
+use my_durable_service::order::{Carrier, Order};
 
-/// Waits until the stock has decided on an order.
+/// Waits until an order is no longer pending.
 async fn settled(shop: &Shop, order: u64) -> Result<Order, Failure> {
-    let settling = async {
-        loop {
-            match shop.orders.of(order).get().await {
-                Ok(Order::Pending) | Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
-                Ok(order) => return order,
-            }
-        }
-    };
-    Ok(tokio::time::timeout(Duration::from_secs(120), settling).await?)
+    let order = shop.orders.of(order);
+    let settling = order.wait_until(|order| *order != Order::Pending);
+    Ok(tokio::time::timeout(Duration::from_secs(300), settling).await??)
 }
 
 #[tokio::test]
@@ -51,6 +46,33 @@ async fn restocking_takes_effect_once_although_its_node_dies() -> Result<(), Fai
 
     assert_eq!(restock().await?, 5);
     Ok(())
+}
+
+/// A simulation has virtual time, so the hours pass at once.
+#[test]
+fn shipping_gives_up_after_an_hour_and_can_be_repeated() {
+    Simulation::new().run(async || {
+        let starting = TestCluster::start(1, |app| {
+            let shop = Shop::new(app)?;
+            app.provide(Carrier { is_down: true });
+            Ok(shop)
+        });
+        let mut app = starting.await.unwrap();
+        let order = app.node(0).orders.of(1);
+        app.node(0).stock.of("tea").add(1).await.unwrap();
+        order.place("tea".into(), 1).await.unwrap();
+
+        app.advance(Duration::from_secs(3000)).await;
+        assert_eq!(order.get().await.unwrap(), Order::Pending);
+        app.advance(Duration::from_secs(1000)).await;
+        assert_eq!(order.get().await.unwrap(), Order::ShippingFailed);
+
+        app.stop(0).await;
+        app.restart_with(0, Shop::new).await.unwrap();
+        let shop = app.node(0);
+        assert_eq!(shop.orders.of(1).ship_again().await.unwrap(), Ok(()));
+        assert_eq!(settled(shop, 1).await.unwrap(), Order::Accepted);
+    });
 }
 
 /// `TREEWARDEN_SEEDS=100 cargo test` tries more faults. With three nodes, they include partitions.

@@ -162,7 +162,7 @@ impl Operate {
             let result = PROGRESS.scope(progress, action.act(order)).await;
             let (kind, severity, summary) = match &result {
                 // Stored data must not remain in the history after its entity is purged.
-                Ok(output) if output.contains('\n') || is_inspection(&action) => {
+                Ok(output) if output.contains('\n') || returns_stored_data(&action) => {
                     let lines = output.lines().count();
                     ("action.done", Severity::Info, format!("{lines} lines"))
                 }
@@ -187,8 +187,9 @@ impl Operate {
     }
 }
 
-fn is_inspection(action: &Action) -> bool {
-    action.path.starts_with("entities/") && matches!(action.verb, "events" | "inspect" | "keys")
+fn returns_stored_data(action: &Action) -> bool {
+    action.path.starts_with("entities/")
+        && matches!(action.verb, "call" | "events" | "inspect" | "keys")
 }
 
 /// Removes control characters from an operator's name, and truncates it.

@@ -395,6 +395,16 @@ pub fn rules() -> Vec<Rule> {
             "Durable messages, timers or outbox messages keep failing.",
         ),
         rule(
+            "ActivitiesFailed",
+            Ticket,
+            Duration::ZERO,
+            series("app_activity_outcomes_total")
+                .with("outcome", &["failed", "timed_out"])
+                .increase(10 * MINUTE)
+                .above(0.0),
+            "Activities have given up, and their entities have received a failure or a timeout.",
+        ),
+        rule(
             "WorkQuarantined",
             Page,
             MINUTE,

@@ -24,6 +24,7 @@ use crate::operate::common::{
     counter::Count,
     samples,
 };
+use crate::operate::entity::repair::{fail_order, start_shop};
 
 /// Adds ten minutes to an age in a scrape. Ages follow the wall clock, which a test cannot advance.
 fn ten_minutes_later(text: &str, age: &str) -> String {
@@ -127,6 +128,25 @@ async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
         &figures_when(app.system(0), series, |value| value == 0.0).await,
     );
     assert!(!watch.fires("WorkQuarantined"));
+}
+
+#[tokio::test]
+async fn activity_that_gives_up_raises_an_alert() {
+    let app = start_shop().await;
+    let series = r#"treewarden_app_activity_outcomes_total{app="test",queue="activity/charge",outcome="failed"}"#;
+    let mut watch = Watch::new();
+    watch.pass(
+        2,
+        &figures_when(app.system(0), series, |count| count == 0.0).await,
+    );
+    assert!(!watch.fires("ActivitiesFailed"));
+
+    fail_order(&app).await;
+    let text = figures_when(app.system(0), series, |count| count == 1.0).await;
+    watch.pass(1, &text);
+    assert!(watch.fires("ActivitiesFailed"));
+    watch.pass(15, &text);
+    assert!(!watch.fires("ActivitiesFailed"));
 }
 
 /// A read model that waits for its database.

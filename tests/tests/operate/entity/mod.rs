@@ -1,6 +1,7 @@
 //! "Why is this entity stuck?", answered from any node: its report, its page and its trace.
 
 mod page;
+pub(super) mod repair;
 mod report;
 mod trace;
 

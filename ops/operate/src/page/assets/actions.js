@@ -28,13 +28,14 @@ async function openActions(path) {
   showDialog(path || "Actions", lines.length ? make("ul", {}, ...lines) : make("p", {}, none));
 }
 
-/** Confirms an action with a fixed value. `onDone` gets the result, and returns whether it has shown it. */
-async function openAction({ path, verb, value }, onDone) {
+/** Confirms an action with a fixed value. `input` is the label of a text that the operator adds to it.
+ * `onDone` gets the result, and returns whether it has shown it. */
+async function openAction({ path, verb, value, input }, onDone) {
   const answer = await api(`actions?${new URLSearchParams({ path })}`);
   const { actions, token } = answer?.ok ? await answer.json() : {};
   const action = actions?.find((it) => it.verb === verb);
   if (!action) return showDialog(path, make("p", { class: "error" }, actions ? "This node does not offer the action." : "The process did not respond."));
-  confirmAction({ ...action, input: null, value, onDone }, token && !sessionStorage.getItem("required-token"));
+  confirmAction({ ...action, input: input ? { label: input } : null, value, onDone }, token && !sessionStorage.getItem("required-token"));
 }
 
 function field(label, name, attributes) {
@@ -45,7 +46,7 @@ function confirmAction(action, token) {
   const form = make("form", {},
     make("p", {}, action.effect),
     action.value == null ? null : make("p", {}, "Target: ", make("b", {}, make("bdi", {}, action.value))),
-    action.input && field(action.input.label, "value", { value: action.input.now, required: "" }),
+    action.input && field(action.input.label, "value", { value: action.input.now, required: "", maxlength: null }),
     field("Your name, for the event log", "by", { value: localStorage.getItem("name") ?? "", required: "", maxlength: 64 }),
     token ? field("Token", "token", { type: "password", value: sessionStorage.getItem("token") ?? "", required: "" }) : null,
     make("button", { class: "do" }, `Yes, ${action.verb}`));
@@ -89,7 +90,8 @@ async function followWork(path, progress, show) {
   }
 }
 
-async function act(action, { value = action.value ?? "", by, token }) {
+async function act(action, { value: entered, by, token }) {
+  const value = [action.value, entered].filter((part) => part != null).join(" ");
   if (by !== ANONYMOUS) localStorage.setItem("name", by);
   const headers = { "Content-Type": "application/json", "Treewarden-Action": "1" };
   if (token) {

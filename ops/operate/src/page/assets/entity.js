@@ -77,10 +77,13 @@ function deliveries(report, id, title) {
   const items = listing?.listed.map((it) => {
     const peer = it.timer != null ? ["by the timer ", make("bdi", {}, it.timer)] : id === "incoming" ? ["from ", entityLink(it.from)] : ["to ", it.to ? entityLink(it.to) : it.queue];
     const age = report.at - it.at;
-    const time = it.timer == null ? `sent ${span(age)} ago` : age > 0 ? `due ${span(age)} ago` : `due in ${span(-age)}`;
+    const time = it.timer == null ? `sent ${span(age)} ago` : it.is_never_due ? "waits for a reply, without a timeout" : age > 0 ? `due ${span(age)} ago` : `due in ${span(-age)}`;
     const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.schedule && `cron ${it.schedule}`, it.attempts && plural(it.attempts, "attempt"), it.progress_at && `last progress ${span(report.at - it.progress_at)} ago`, it.counts, `ID ${it.id}`, it.trace && `trace ${it.trace}`];
+    const retries = [it.attempts_left && `${plural(it.attempts_left, "attempt")} left`, it.next_at && `next attempt in ${span(Math.max(it.next_at - report.at, 0))}`,
+      it.timeout_at && `times out in ${span(Math.max(it.timeout_at - report.at, 0))}`, it.idempotency_key && `idempotency key ${it.idempotency_key}`,
+      it.step_key && `step ${it.step} with the key ${it.step_key}`];
     return item([badge(it.stage === "dead" ? "dead letter" : it.stage, ["waiting", "running"].includes(it.stage)), " ", make("b", {}, it.name), " ", ...peer], it.actions,
-      quiet(facts.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error), contentOf(it));
+      quiet(facts.filter(Boolean).join(" · ")), quiet(retries.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error), contentOf(it));
   });
   const notes = [listing?.total > items?.length && `the first ${items.length} of ${count(listing.total)}`, listing?.is_partial && "some ranges did not answer"];
   return part(id, title, items, notes.filter(Boolean).join("; "));
@@ -97,6 +100,39 @@ function storedParts({ stored, current, at }) {
   return [part("state", "State", stored && (state ? [record(state)] : []), [source, note].filter(Boolean).join("; ")), latest];
 }
 
+function timeline({ history, at }) {
+  const entries = history?.map((it) => {
+    const outcome = it.outcome ? badge(it.outcome.replace("_", " "), it.outcome === "done") : null;
+    const facts = [`${new Date(it.at).toLocaleString()} (${span(Math.max(at - it.at, 0))} ago)`, it.is_rolled_back && "rolled back", it.trace && `trace ${it.trace}`];
+    return item([make("b", {}, it.name), ` from ${it.origin} `, make("bdi", {}, it.source), " ", outcome], null,
+      quiet(facts.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error));
+  });
+  const note = history?.length ? "the latest commands, the newest first" : "none; EntityOptions::command_history records the latest commands";
+  return part("history", "History", entries, history && note);
+}
+
+/** Returns the form for the commands that the program exposes to operators. */
+function callForm({ type, key, commands }) {
+  if (!commands?.length) return "";
+  const command = make("select", { name: "command", "aria-label": "Command" }, ...commands.map((it) => make("option", {}, it.name)));
+  const json = make("input", { name: "json", "aria-label": "Arguments, as JSON", autocomplete: "off", spellcheck: "false" });
+  command.onchange = () => json.value = `{${commands[command.selectedIndex].arguments.map((name) => `"${name}": `).join(", ")}}`;
+  command.onchange();
+
+  const form = make("form", {}, command, json, make("button", {}, "call"));
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    // The arguments stay text, because JavaScript would round large numbers.
+    const value = `${JSON.stringify(key)} ${JSON.stringify(command.value)} ${json.value}`;
+    openAction({ path: `entities/${type}`, verb: "call", value }, (reply) => {
+      showDialog(`The reply of ${command.value}`, make("pre", { role: "status" }, reply));
+      loadEntity();
+      return true;
+    });
+  };
+  return make("section", { id: "entity-call" }, make("div", { class: "head" }, make("h2", {}, "Run a command")), form);
+}
+
 function showEntity(report) {
   const { problems, gaps, running, stored } = report;
   const isEmpty = stored && !stored.state && !stored.events.length;
@@ -108,6 +144,6 @@ function showEntity(report) {
   const command = running ? [item([make("b", {}, running.command), ` for ${span(running.elapsed_ms)}`], running.actions, contentOf(running))] : report.activity && [];
   $("#entity").replaceChildren(entityHead(report), summary, part("running", "Running command", command),
     deliveries(report, "incoming", "Messages to it"), deliveries(report, "outgoing", "Deliveries from it"), deliveries(report, "timers", "Timers"),
-    ...storedParts(report), make("section", { id: "entity-actions" }, make("div", { class: "head" }, make("h2", {}, "Other actions"), actionButtons(report.actions))));
+    timeline(report), ...storedParts(report), callForm(report), make("section", { id: "entity-actions" }, make("div", { class: "head" }, make("h2", {}, "Other actions"), actionButtons(report.actions))));
   showAges();
 }
