@@ -47,8 +47,10 @@ pages! {
     standby: "concepts/standby.md",
     subscriptions: "guides/subscriptions.md",
     supervision: "concepts/supervision.md",
+    support: "operations/support.md",
     testing: "guides/testing.md",
     volumes: "concepts/volumes.md",
+    workflows: "guides/workflows.md",
 }
 
 // The READMEs that contain Rust blocks.
