@@ -265,12 +265,7 @@ impl Activity<'_> {
     }
 
     fn extension(&self) -> Duration {
-        extension(
-            &self.attempt.holds,
-            &self.attempt.queue,
-            self.function,
-            self.started_ms,
-        )
+        extension(&self.attempt.holds, self.function, self.started_ms)
     }
 
     fn timed_out(&self) -> Report {
@@ -420,7 +415,7 @@ impl Activity<'_> {
                 .take(attempt.share(), attempt.begin.attempt)
                 .await;
             // Only the holders of the node's slots poll an open breaker.
-            while self.is_breaker_open() {
+            while self.is_breaker_open() || self.is_other_name_paused() {
                 sleep(PAUSE).await;
             }
 
@@ -475,6 +470,13 @@ impl Activity<'_> {
         Ok((report.ok_or(attempted)?, called_at.elapsed()))
     }
 
+    /// The dispatcher knows only the pause of its own queue, and a function can have aliases.
+    fn is_other_name_paused(&self) -> bool {
+        let Attempt { holds, queue, .. } = self.attempt;
+        let mut others = self.function.queues().filter(|other| other != queue);
+        others.any(|other| holds.read(|holds| holds.stored.paused.contains(&*other)))
+    }
+
     fn is_breaker_open(&self) -> bool {
         let breaker = self.function.options.breaker.as_deref();
         breaker.is_some_and(|breaker| breaker.try_acquire(Instant::now().into_std()).is_err())
@@ -516,7 +518,13 @@ impl Activity<'_> {
             queue.with(|queue, _| queue.stop_waiting(begin.id));
         }
 
-        let cx = ActivityContext::new(self.reporter.clone(), self.key, begin.attempt, saved);
+        let cx = ActivityContext::new(
+            self.reporter.clone(),
+            self.key,
+            begin.attempt,
+            self.attempt.failures,
+            saved,
+        );
         let calling = match (self.function.call)(cx, &input) {
             Ok(calling) => calling,
             Err(error) => {
@@ -586,6 +594,11 @@ impl Activity<'_> {
         let ended = tokio::select! {
             biased;
             ended = calling => Ok(ended),
+            () = self.reporter.undecodable_step.notified() => {
+                let cause = self.reporter.undecodable.locked().take().unwrap_or_default();
+                let error = format!("failed to decode its progress: {cause}");
+                return failure(Cause::Unsupported, error);
+            }
             () = sleep(limit) => Err(("attempt_timeout", limit)),
             limit = self.silent() => Err(("heartbeat_timeout", limit)),
         };

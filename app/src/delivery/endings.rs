@@ -1,5 +1,6 @@
 //! The timeouts and the cancellation of an activity: what must happen before its timer fires.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::timeout;
@@ -21,12 +22,12 @@ pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
 const EXTENSION_MIN: Duration = Duration::from_secs(60);
 
 /// Returns the time that an activity has left because its function was paused.
-pub(super) fn extension(
-    holds: &Holds,
-    queue: &str,
-    function: &Function,
-    started_ms: u64,
-) -> Duration {
+pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> Duration {
+    let of_queue = |queue: Arc<str>| extension_in(holds, &queue, function, started_ms);
+    function.queues().map(of_queue).max().unwrap_or_default()
+}
+
+fn extension_in(holds: &Holds, queue: &str, function: &Function, started_ms: u64) -> Duration {
     let now_ms = now_ms();
     let (paused_ms, is_paused) = holds.read(|holds| {
         (
@@ -137,7 +138,7 @@ pub(super) async fn may_fire(
 
     let left = function
         .zip(started_ms)
-        .map(|(function, at)| extension(&attempt.holds, &timer.queue(), function, at));
+        .map(|(function, at)| extension(&attempt.holds, function, at));
     let left = left.filter(|left| !left.is_zero());
     if left.is_none() && attempt.begin.attempt == 1 {
         log_timeout(timer.function, entity, error.as_deref());

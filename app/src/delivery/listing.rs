@@ -343,11 +343,12 @@ impl RangeState {
 
         if kind == QueueKind::Activity {
             self.add_progress(&queued, &mut listed).await?;
-            if let Some(run) = run_of(queue, id)
-                && let Some((name, key)) = run.step.locked().as_deref()
-            {
-                listed.step = Some(name.clone());
-                listed.step_key = Some(key.to_string());
+            if let Some(run) = run_of(queue, id) {
+                let open = run.open_steps.locked();
+                let join = |all: String, next: String| format!("{all}, {next}");
+                listed.step = open.keys().take(LISTED_MAX).cloned().reduce(join);
+                let keys = open.values().take(LISTED_MAX);
+                listed.step_key = keys.map(ToString::to_string).reduce(join);
             }
         }
 

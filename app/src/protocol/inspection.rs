@@ -56,7 +56,7 @@ pub(crate) struct Listed {
     /// Whether this is the timer of a request without a timeout.
     pub(crate) is_never_due: bool,
     pub(crate) idempotency_key: Option<String>,
-    /// The step that an activity has last started on this node, and its idempotency key.
+    /// The unfinished steps of an activity, and their idempotency keys, separated by commas.
     pub(crate) step: Option<String>,
     pub(crate) step_key: Option<String>,
     pub(crate) error: Option<String>,

@@ -28,6 +28,7 @@ pub struct ActivityContext {
     broadcaster: tokio::sync::Mutex<Broadcaster>,
     key: u128,
     attempt: u32,
+    failures: u32,
     progress: Option<Bytes>,
     step: AtomicU64,
     /// They are read from the progress at the first step.
@@ -90,6 +91,7 @@ impl ActivityContext {
         reporter: Arc<Reporter>,
         key: u128,
         attempt: u32,
+        failures: u32,
         saved: Option<Saved>,
     ) -> Self {
         Self {
@@ -99,6 +101,7 @@ impl ActivityContext {
             writer: OnceLock::new(),
             key,
             attempt,
+            failures,
             step: AtomicU64::new(saved.as_ref().map_or(0, |progress| progress.step)),
             progress: saved.map(|progress| progress.value),
         }
@@ -115,6 +118,14 @@ impl ActivityContext {
     #[must_use]
     pub fn attempt(&self) -> u32 {
         self.attempt
+    }
+
+    /// Returns the failed attempts since the last finished [step](Self::step) or new progress, as they
+    /// count toward [`attempts_max`](crate::ActivityOptions::attempts_max).
+    #[must_use]
+    pub fn failures(&self) -> u32 {
+        let has_advanced = self.reporter.has_advanced.load(Ordering::Relaxed);
+        if has_advanced { 0 } else { self.failures }
     }
 
     /// Returns the client of an entity.
@@ -148,14 +159,7 @@ impl ActivityContext {
     /// `?` or as the source of another one, the activity uses no attempt, and waits for a release
     /// that can decode its progress. An error that has only its text is an ordinary error.
     pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
-        self.note_decoded(self.progress.as_deref().map(cbor::decode).transpose())
-    }
-
-    /// Lets the attempt recognize the error of undecodable progress.
-    pub(super) fn note_decoded<T>(
-        &self,
-        decoded: Result<T, CodecError>,
-    ) -> Result<T, ProgressError> {
+        let decoded = self.progress.as_deref().map(cbor::decode).transpose();
         let decoded = decoded.map_err(|error| error.to_string());
         *self.reporter.undecodable.locked() = decoded.as_ref().err().cloned();
         decoded.map_err(ProgressError::Format)

@@ -200,7 +200,7 @@ pub(crate) struct Function {
 
 impl Function {
     /// Returns its own queue, and those of its aliases.
-    fn queues(&self) -> impl Iterator<Item = Arc<str>> {
+    pub(crate) fn queues(&self) -> impl Iterator<Item = Arc<str>> {
         let aliases = self.options.aliases.iter();
         let queues = aliases.map(|alias| QueueKind::Activity.queue(alias));
         queues.chain([self.queue.clone()])

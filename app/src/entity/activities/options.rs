@@ -108,7 +108,7 @@ impl ActivityOptions {
 
     /// Also runs the activities that another release has stored under this name. It can be repeated.
     ///
-    /// They share the function's limits, and stay in the queue `activity/ALIAS`.
+    /// They share the function's limits and pauses, and stay in the queue `activity/ALIAS`.
     pub fn alias(mut self, name: impl Into<String>) -> Self {
         self.aliases.push(name.into());
         self

@@ -1,5 +1,6 @@
 //! [`Run`]: what the queue of an activity shares with its attempts, and the reports of those.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -26,8 +27,8 @@ pub(crate) struct Run {
     pub(crate) unreported: Mutex<Option<Box<(Report, OwnedSemaphorePermit)>>>,
     /// When its attempt on the previous owner was last known to run.
     pub(crate) renewed: Mutex<Option<Instant>>,
-    /// The name and the key of the step that it has last started.
-    pub(crate) step: Mutex<Option<Box<(String, IdempotencyKey)>>>,
+    /// The keys of the steps that have started on this node and have not finished.
+    pub(crate) open_steps: Mutex<BTreeMap<String, IdempotencyKey>>,
 }
 
 /// Marks an activity as running until it is dropped.
@@ -79,6 +80,8 @@ pub(crate) struct Reporter {
     pub(crate) has_advanced: AtomicBool,
     /// The error of this attempt's last read of its progress.
     pub(crate) undecodable: Mutex<Option<String>>,
+    /// Ends the attempt with that error.
+    pub(crate) undecodable_step: Notify,
 }
 
 impl Reporter {
@@ -96,6 +99,7 @@ impl Reporter {
             heartbeat: Heartbeat::new(),
             has_advanced: AtomicBool::new(false),
             undecodable: Mutex::default(),
+            undecodable_step: Notify::new(),
         })
     }
 

@@ -1,6 +1,7 @@
 //! The steps of an activity, whose results are its progress.
 
 use std::fmt::Display;
+use std::future::{Pending, pending};
 
 use futures_util::future::BoxFuture;
 use serde::Serialize;
@@ -47,7 +48,7 @@ impl ActivityContext {
     ///
     /// Returns the error of `run`. Fails permanently if two steps have one name, if the function also
     /// saves progress, or if the names and results of all steps exceed 64 KiB. A stored result that is
-    /// not a `T` is treated like [undecodable progress](Self::progress).
+    /// not a `T` drops the attempt, and the activity waits for a release that can decode it.
     pub async fn step<T, E, F>(
         &self,
         name: &str,
@@ -76,10 +77,18 @@ impl ActivityContext {
 
         // Every attempt gets the value as it is stored.
         let value = result.map_err(ActivityError::permanent)?;
-        cbor::decode(&value).or_else(|error| {
-            let error = format!("the step {name:?}: {error}");
-            Ok(self.note_decoded(Err(error.into()))?)
-        })
+        let error = match cbor::decode(&value) {
+            Ok(value) => return Ok(value),
+            Err(error) => format!("the step {name:?}: {error}"),
+        };
+        *self.reporter.undecodable.locked() = Some(error);
+        self.end_attempt().await
+    }
+
+    /// The function gets no error for an undecodable step, because it might compensate for that.
+    fn end_attempt<T>(&self) -> Pending<T> {
+        self.reporter.undecodable_step.notify_one();
+        pending()
     }
 
     fn stored_step<'a>(
@@ -92,7 +101,10 @@ impl ActivityContext {
             let mut loaded = self.steps.lock().await;
             let steps = match &mut *loaded {
                 Some(steps) => steps,
-                None => loaded.insert(self.progress()?.unwrap_or_default()),
+                None => match self.progress::<Steps>() {
+                    Ok(stored) => loaded.insert(stored.unwrap_or_default()),
+                    Err(_) => return self.end_attempt().await,
+                },
             };
 
             let stored = steps.finished.get(name).cloned();
@@ -107,7 +119,8 @@ impl ActivityContext {
     fn start_step(&self, name: &str) -> IdempotencyKey {
         let id = CauseId::of_step(self.idempotency_key().bits(), name);
         let key = IdempotencyKey::new(id.key());
-        *self.reporter.run.step.locked() = Some(Box::new((name.into(), key)));
+        let open = &self.reporter.run.open_steps;
+        open.locked().insert(name.into(), key);
         key
     }
 
@@ -127,6 +140,7 @@ impl ActivityContext {
             let saved = self.save(encode_any(&steps)).await;
             saved.map_err(|error| invalid(name, error))?;
             *current = Some(steps);
+            self.reporter.run.open_steps.locked().remove(name);
             Ok(())
         })
     }

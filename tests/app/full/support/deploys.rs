@@ -200,3 +200,31 @@ fn pending_work_of_all_nodes_is_counted() {
         );
     });
 }
+
+#[test]
+fn pause_covers_each_name_of_a_function() {
+    for paused in ["activity/charge", "activity/debit"] {
+        simulate_small(async || {
+            let (mut app, world) = with_failing_activity().await;
+            deploy(&mut app, &world, |app| {
+                app.activity_with("debit", options().alias("charge"), charge)?;
+                add_bills(app)
+            })
+            .await;
+            act(&app, "app/test/deliveries", "pause", paused)
+                .await
+                .unwrap();
+            let calls = world.calls();
+            bill(&app, "k").pay().await.unwrap();
+            sleep(400 * SECOND).await;
+            assert_eq!(world.calls(), calls);
+
+            world.set_down(&[]);
+            act(&app, "app/test/deliveries", "resume", paused)
+                .await
+                .unwrap();
+            sleep(10 * SECOND).await;
+            assert_eq!(outcomes(&app, "k").await, vec![Outcome::Done(500); 2]);
+        });
+    }
+}

@@ -98,6 +98,8 @@ enum Script {
     Mixed,
     TooLarge,
     Retyped,
+    Unfinished,
+    Counting,
 }
 
 async fn scripted(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
@@ -125,7 +127,13 @@ async fn scripted(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
         }
         Script::TooLarge => _ = text(70_000).await?,
         Script::Retyped if cx.attempt() == 1 => _ = step("a").await?,
-        Script::Retyped => _ = text(1).await?,
+        Script::Retyped => _ = text(1).await,
+        Script::Unfinished => _ = tokio::join!(step("bank"), step("a")).0?,
+        Script::Counting if cx.failures() < 2 => Err("not yet")?,
+        Script::Counting => {
+            step("a").await?;
+            return Ok((10 * cx.attempt() + cx.failures()).into());
+        }
     }
     step("bank").await?;
     Ok(0)
@@ -157,7 +165,11 @@ async fn run(script: Script) -> (Cluster, World) {
 
 #[test]
 fn concurrent_and_refused_steps_do_not_run_again() {
-    for (script, finished) in [(Script::Concurrent, 2), (Script::Refused, 1)] {
+    for (script, finished) in [
+        (Script::Concurrent, 2),
+        (Script::Refused, 1),
+        (Script::Unfinished, 2),
+    ] {
         simulate_small(async || {
             let (app, world) = run(script).await;
             let later = world.calls().split_off(finished);
@@ -196,5 +208,13 @@ fn step_with_another_type_waits_beyond_the_total_timeout() {
             "failed to decode its progress: the step",
         );
         assert_eq!(outcomes(&app, "k").await, []);
+    });
+}
+
+#[test]
+fn finished_step_resets_the_failures_but_not_the_number_of_the_attempt() {
+    simulate_small(async || {
+        let (app, _) = run(Script::Counting).await;
+        assert_eq!(outcomes(&app, "k").await, [Outcome::Done(30)]);
     });
 }

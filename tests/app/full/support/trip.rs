@@ -67,7 +67,7 @@ impl Trip {
         match outcome {
             Outcome::Done(true) => *self = Self::Confirmed,
             Outcome::Done(false) => *self = Self::Cancelled,
-            _ => {} // An operator has discarded the activity, and must settle the trip.
+            _ => {} // It has failed or was discarded, so an operator must settle the trip.
         }
     }
 }
