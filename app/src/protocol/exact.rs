@@ -58,6 +58,15 @@ impl<'a> Exact<'a> {
         ))
     }
 
+    /// Returns the text to parse. SQL writes a whole `numeric` with its scale, as in `5.00`.
+    fn scalar(self) -> &'a str {
+        let text = self
+            .raw
+            .get()
+            .trim_matches(|letter| self.is_key && letter == '"');
+        text.trim_end_matches('0').strip_suffix('.').unwrap_or(text)
+    }
+
     fn first_byte(self) -> Result<u8> {
         if self.depth >= DEPTH_MAX {
             return Err(Error::custom("the JSON is nested too deeply"));
@@ -101,7 +110,7 @@ impl<'a> IntoDeserializer<'a, Error> for Exact<'a> {
 macro_rules! parse {
     ($($method:ident $visit:ident)*) => {$(
         fn $method<V: Visitor<'a>>(self, visitor: V) -> Result<V::Value> {
-            let text = self.raw.get().trim_matches(|letter| self.is_key && letter == '"');
+            let text = self.scalar();
             match text.parse() {
                 Ok(value) if !text.parse().is_ok_and(f64::is_infinite) => visitor.$visit(value),
                 _ => self.raw.$method(visitor),
@@ -142,6 +151,14 @@ impl<'a> Deserializer<'a> for Exact<'a> {
         }
     }
 
+    fn deserialize_f32<V: Visitor<'a>>(self, visitor: V) -> Result<V::Value> {
+        match self.scalar().parse::<f32>() {
+            Ok(float) if float.is_finite() => visitor.visit_f32(float),
+            Ok(_) => Err(Error::custom("the number is out of range for an f32")),
+            Err(_) => self.raw.deserialize_f32(visitor),
+        }
+    }
+
     fn deserialize_option<V: Visitor<'a>>(self, visitor: V) -> Result<V::Value> {
         match self.raw.get() {
             "null" => visitor.visit_none(),
@@ -175,7 +192,7 @@ impl<'a> Deserializer<'a> for Exact<'a> {
     }
 
     parse! {
-        deserialize_bool visit_bool deserialize_f32 visit_f32 deserialize_f64 visit_f64
+        deserialize_bool visit_bool deserialize_f64 visit_f64
         deserialize_i8 visit_i8 deserialize_i16 visit_i16 deserialize_i32 visit_i32
         deserialize_i64 visit_i64 deserialize_i128 visit_i128
         deserialize_u8 visit_u8 deserialize_u16 visit_u16 deserialize_u32 visit_u32
@@ -232,6 +249,16 @@ mod tests {
             assert_eq!(from_json::<f64>(&float.to_string()).unwrap(), float);
             assert_eq!(from_json::<Value>(&float.to_string()).unwrap(), float);
         }
+    }
+
+    #[test]
+    fn number_is_accepted_if_its_type_can_hold_it() {
+        assert_eq!(
+            from_json::<(u64, u64, f32)>("[50.00, 100, 0.10]").unwrap(),
+            (50, 100, 0.1)
+        );
+        assert!(from_json::<u64>("5.10").is_err());
+        assert!(from_json::<f32>("1e39").is_err());
     }
 
     #[test]

@@ -51,6 +51,7 @@ pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSend
         schema: format!("\"{}\"", settings.schema),
         process: fresh_seed().cast_signed(),
         ownership: Ownership::new(wiring, "inbox", &pool),
+        layout: wiring.shared.profile.layout,
         pool: pool.share(),
         commands: settings.commands.clone(),
         monitor: monitor::register(&wiring.shared),

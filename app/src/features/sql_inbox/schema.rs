@@ -20,6 +20,8 @@ use treewarden_runtime::Failure;
 use super::commands::Exposed;
 use super::monitor::{Monitor, Task};
 use super::receipts;
+use super::transfer::range_of;
+use crate::base::{Layout, Range};
 use crate::features::read_models::postgres::{Owned, OwnerRow, Ownership};
 
 /// The number of lanes, which `inbox.sql` has too.
@@ -35,6 +37,7 @@ pub(super) struct Inbox {
     pub(super) schema: String,
     /// A random number that identifies this process in `inbox_command`.
     pub(super) process: i64,
+    pub(super) layout: Layout,
     pub(super) pool: Share,
     pub(super) ownership: Ownership,
     pub(super) commands: Vec<Exposed>,
@@ -47,9 +50,12 @@ impl Inbox {
         &'a self,
         work: impl for<'t> FnOnce(&'t Transaction<'t>, &'t &'a ()) -> Work<'t, T, Failure> + Send,
     ) -> Result<T, Failure> {
-        let transacting = async { self.pool.get().await?.transact(work).await };
+        // With one timeout for both, a busy process would cancel transactions that have just begun.
         let late = |_| Failure::msg(format!("a transaction has not ended within {TIMEOUT:?}"));
-        timeout(TIMEOUT, transacting).await.map_err(late)?
+        let mut client = timeout(TIMEOUT, self.pool.get()).await.map_err(late)??;
+        timeout(TIMEOUT, client.transact(work))
+            .await
+            .map_err(late)?
     }
 
     /// Creates the objects if they are missing, and renews the commands of this process.
@@ -172,14 +178,30 @@ impl Owned for Inbox {
 
     fn has_other_history<'a>(&'a self, store: &'a Store) -> Work<'a, bool, Failure> {
         Box::pin(async {
+            // This service does not poll before its claim, so a recent poll is that of another one.
+            let schema = &self.schema;
             let select = format!(
-                "SELECT receipt FROM {}.inbox_lane WHERE lane = 0",
-                self.schema
+                "SELECT lane, receipt, EXISTS (
+                    SELECT FROM pg_catalog.pg_stat_activity
+                    WHERE datname = current_database() AND query_start > now() - interval '5 s'
+                    AND starts_with(query, 'SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead')
+                ) FROM {schema}.inbox_lane WHERE lane >= 0"
             );
             let client = self.pool.get().await?;
-            let lane = client.watch(client.query_typed_one(&select, &[])).await??;
-            let stored = receipts::journal(store, 0).load().await?;
-            Ok(lane.try_get::<_, i64>(0)? > stored.cast_signed())
+            let lanes = client.watch(client.query_typed(&select, &[])).await??;
+
+            for row in lanes {
+                let lane = row.try_get::<_, i16>(0)?.cast_unsigned();
+                let confirmed = row.try_get::<_, i64>(1)?.cast_unsigned();
+                let is_polled: bool = row.try_get(2)?;
+                let is_in_store = self.layout.home(range_of(lane)) == Range(0);
+                if is_polled
+                    || is_in_store && confirmed > receipts::journal(store, lane).load().await?
+                {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
         })
     }
 }

@@ -11,8 +11,10 @@ DECLARE
 BEGIN
 $create_schema
 
+-- The restore of an older dump can leave its function beside the current one.
 SELECT * INTO installed FROM pg_catalog.pg_proc
-WHERE pronamespace = '$schema'::regnamespace AND proname = 'send' ORDER BY prosrc !~ 'inbox_command';
+WHERE pronamespace = '$schema'::regnamespace AND proname = 'send'
+ORDER BY prosrc !~ 'inbox_command', proargtypes[1] = key_type::regtype;
 IF installed.prosrc !~ 'inbox_command' OR to_regclass('$schema.inbox') IS NOT NULL AND NOT EXISTS (
     SELECT FROM pg_catalog.pg_attribute WHERE attrelid = to_regclass('$schema.inbox') AND attname = 'lane'
 ) THEN
@@ -147,6 +149,7 @@ $function$, 'KEY_TYPE', key_type);
     -- The function of release 0.1.5 has another signature. Running statements and the user's objects
     -- can refer to it, so it stays under another name, and forwards with its caller's privileges.
     IF installed.proargtypes[1] <> key_type::regtype THEN
+        DROP FUNCTION IF EXISTS $schema.send_text(text, text, text, jsonb, timestamptz);
         ALTER FUNCTION $schema.send(text, text, text, jsonb, timestamptz) RENAME TO send_text;
         CREATE OR REPLACE FUNCTION $schema.send_text(
             entity_type text, key text, command text, arguments jsonb DEFAULT '{}', at timestamptz DEFAULT NULL

@@ -13,6 +13,7 @@
 //! challenger replaces its service ID, so that it does not win during the owner's next deploy.
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -78,6 +79,8 @@ pub(crate) struct Ownership {
     directory: PathBuf,
     pool: Pool,
     claim: Arc<Mutex<Claim>>,
+    /// Whether a record has refused this process. The loss of that record then frees nothing.
+    has_met_owner: AtomicBool,
     /// Lets the projections of all ranges share a request.
     asking: tokio::sync::Mutex<()>,
 }
@@ -137,6 +140,7 @@ impl Ownership {
             directory: config.dir(),
             pool: pool.clone(),
             claim: Arc::default(),
+            has_met_owner: false.into(),
             asking: tokio::sync::Mutex::default(),
         }
     }
@@ -246,7 +250,9 @@ impl Ownership {
             }
 
             let is_free = found.record.is_empty()
-                && (self.token().is_some() || !object.has_other_history(store).await?);
+                && (self.token().is_some()
+                    || !self.has_met_owner.load(Ordering::Relaxed)
+                        && !object.has_other_history(store).await?);
             let has_won = challenge
                 .as_ref()
                 .is_some_and(|open| open.since.elapsed() >= SILENCE);
@@ -279,10 +285,12 @@ impl Ownership {
                     let since = Instant::now();
                     challenge = Some(Challenge { counter, since });
                     let object = &self.name;
-                    tracing::info!(target: "treewarden::app", object, "waiting {SILENCE:?} for the previous owner of a PostgresTarget");
+                    tracing::warn!(target: "treewarden::app", object, "taking over a PostgresTarget, unless its owner responds within {SILENCE:?}");
                 }
                 Claim::Pending
             } else {
+                self.has_met_owner
+                    .fetch_or(!found.record.is_empty(), Ordering::Relaxed);
                 Claim::Refused {
                     cause: self.refusal(),
                 }
