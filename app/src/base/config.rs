@@ -38,6 +38,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
 /// | `volumes` | 3 | the number of volumes of a new cluster |
 /// | `session` | `"2.8s"` | how long a silent node keeps its ranges |
+/// | `fast_failover` | `false` | whether a replica [can be evicted](Self::fast_failover) soon after a crash |
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
@@ -91,6 +92,7 @@ pub(crate) struct Settings {
     pub(crate) replicas: Option<usize>,
     pub(crate) volumes: Option<u16>,
     pub(crate) session: Option<Time>,
+    pub(crate) fast_failover: bool,
     #[serde(with = "config::time")]
     pub(crate) call_timeout: Duration,
     pub(crate) handler_timeout: Option<Time>,
@@ -153,6 +155,7 @@ impl Default for Settings {
             replicas: None,
             volumes: None,
             session: None,
+            fast_failover: false,
             call_timeout: Duration::from_secs(30),
             handler_timeout: None,
             entity_memory_mib: None,
@@ -308,6 +311,19 @@ impl AppConfig {
     /// from a directory, instead of keeping its secrets in the database.
     pub fn cluster_secrets(mut self, dir: impl Into<PathBuf>) -> Self {
         self.settings.cluster_secrets = Some(dir.into());
+        self
+    }
+
+    /// Lets the other [replicas](Self::cluster_on_postgres) evict this one if its process crashes.
+    /// Its callers then wait for less than a second instead of a whole [session](Self::session).
+    /// The default is `false`.
+    ///
+    /// The replica sends about three times as many idle statements, and its reads wait after 0.3
+    /// seconds without the database. If it is evicted while it still runs, the outside effects of
+    /// its handlers can overlap with those of the next owner until its session would have expired.
+    /// Replies, activities, outboxes and feeds keep their guarantees.
+    pub fn fast_failover(mut self, is_enabled: bool) -> Self {
+        self.settings.fast_failover = is_enabled;
         self
     }
 
@@ -601,6 +617,10 @@ impl AppConfig {
             _ if configures_replica && (is_cluster || !self.is_replica()) => {
                 "cluster_listen, cluster_advertise or cluster_secrets is set; they need cluster = \
                  \"postgres\", and no node_file"
+            }
+            _ if settings.fast_failover && !self.is_replica() => {
+                "fast_failover is set, but only identical replicas have it; set cluster = \
+                 \"postgres\", or remove it"
             }
             _ if settings.database_connections.is_some() && !has_database => {
                 "database_connections is set, but database_url is not; set both, or neither"

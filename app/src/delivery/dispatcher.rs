@@ -148,6 +148,14 @@ impl Dispatcher<'_> {
         };
         self.count_dead_letters().await?;
 
+        if is_external {
+            tokio::select! {
+                biased;
+                () = self.shared.agreement.until_exclusive(self.state.range) => {}
+                () = self.departure.started() => {}
+            }
+        }
+
         let drain = &self.shared.get::<Messaging>().drain;
         // Its deadline rarely changes, so it is not registered again in each iteration.
         let mut timer = Box::pin(sleep_until(Instant::now()));

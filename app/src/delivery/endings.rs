@@ -113,6 +113,12 @@ pub(super) async fn may_fire(
 ) -> Result<bool, Failure> {
     let function = attempt.shared.get::<Functions>().named(&timer.queue());
     if timer.stage == ActivityStage::Cancelled {
+        attempt
+            .shared
+            .agreement
+            .until_exclusive(attempt.holds.range)
+            .await;
+
         // A moved attempt has stopped by then, and a function that blocks its thread may never stop.
         let _ = timeout(MOVED_LEASE, stopped(&attempt.holds, queue, function, timer)).await;
     }

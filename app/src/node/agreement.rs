@@ -20,6 +20,12 @@ pub(crate) trait Agreement: Send + Sync {
         Box::pin(std::future::pending())
     }
 
+    /// Waits until no evicted owner can still make outside calls for a range whose store is open
+    /// here. Work that the store does not fence must wait for this.
+    fn until_exclusive(&self, _range: Range) -> BoxFuture<'static, ()> {
+        Box::pin(std::future::ready(()))
+    }
+
     /// Returns whether a range without an owner can still get one that this process reaches.
     fn expects_owners(&self) -> bool {
         false

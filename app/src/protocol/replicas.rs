@@ -14,6 +14,9 @@ pub(crate) struct Row {
     /// It is `None` for a replica of release 0.1.4.
     #[serde(default)]
     pub(crate) standing: Option<Standing>,
+    /// Whether its peers should ask for its eviction when it seems to have crashed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_evictable: bool,
     /// The revision of the row, which is lower for an older replica.
     #[serde(skip)]
     pub(crate) revision: u64,

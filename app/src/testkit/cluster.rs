@@ -555,6 +555,9 @@ impl<T: Send + 'static> TestCluster<T> {
                     let network = &from.world.network;
                     network.set_cut(from.ip, to.ip, is_cut && node != other);
                     network.set_tcp_cut(from.ip, to.ip, lacks_tcp && node != other);
+                    let mut faults = slot.faults.iter().chain(&peer.faults);
+                    let is_rejected = faults.any(|fault| *fault == NodeFault::RejectsTcp);
+                    network.set_rejected(from.ip, to.ip, is_rejected && node != other);
                     continue;
                 }
                 match peer.address {

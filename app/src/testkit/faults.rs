@@ -64,6 +64,9 @@ pub enum NodeFault {
     NoDatabasePool,
     /// The wall clock jumps by this many seconds. A repair sets it right again.
     ClockJump(i64),
+    /// A firewall resets and refuses the TCP connections between the node and all other nodes, as if
+    /// its process had died. UDP still works.
+    RejectsTcp,
 }
 
 /// Draws a number in a non-empty range from the stream that only the faults use.
@@ -138,6 +141,7 @@ impl<T: Send + 'static> TestCluster<T> {
             | NodeFault::CannotSend
             | NodeFault::CannotReceive
             | NodeFault::NoTcp
+            | NodeFault::RejectsTcp
             | NodeFault::DatabaseSlow(_)
             | NodeFault::NoDatabase
             | NodeFault::NoDatabasePool => {}
@@ -309,6 +313,7 @@ impl NodeFault {
                 | Self::CannotSend
                 | Self::CannotReceive
                 | Self::NoTcp
+                | Self::RejectsTcp
                 | Self::NoDatabase
                 | Self::NoDatabasePool
                 | Self::DiskFull
@@ -322,7 +327,7 @@ impl NodeFault {
     }
 
     pub(super) fn blocks_tcp_with(&self, peer: usize) -> bool {
-        *self == Self::NoTcp || *self == Self::NoTcpTo(peer)
+        matches!(self, Self::NoTcp | Self::RejectsTcp) || *self == Self::NoTcpTo(peer)
     }
 
     pub(super) fn blocks_receiving(&self) -> bool {

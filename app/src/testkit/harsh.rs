@@ -23,6 +23,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// a long run, and are repaired one node at a time. It also breaks links, drops only TCP,
     /// splits the network, slows the database, cuts a node or only its stores off from the database,
     /// and stops all nodes that do not vote. For identical replicas, it sets the database's clock back,
+    /// makes a running replica look dead,
     /// and gives the address of a dead replica to a [copy](Self::start_copy) of the service, which
     /// runs none of the app's code. At the end it repairs all nodes.
     ///
@@ -128,7 +129,12 @@ impl<T: Send + 'static> TestCluster<T> {
 
     /// A forward step of the clock is left out, because it allows stale reads.
     async fn mislead_replicas(&mut self, node: usize) {
-        if self.nodes[node].faults.is_empty() && below(2) == 0 {
+        if below(3) == 0 {
+            // The replica looks dead to its peers, and its renewals stop or are late.
+            let slow = NodeFault::DatabaseSlow(Duration::from_millis(random(10..600)));
+            self.inject(node, NodeFault::RejectsTcp);
+            self.inject(node, pick(&[slow, NodeFault::NoDatabase, NodeFault::Pause]));
+        } else if self.nodes[node].faults.is_empty() && below(2) == 0 {
             self.inject(node, NodeFault::Kill);
             let started = self.give_address_to_copy(node).await;
             started.unwrap_or_else(|error| panic!("failed to start a copy: {error:#}"));

@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use treewarden_base::lease::Lease;
@@ -32,6 +33,16 @@ pub trait Authority: Debug + Send + Sync {
 
     /// Returns a lease provider for one call of `hold`, with which waiting for the lease is cheap.
     fn candidacy(&self) -> Arc<dyn Lease>;
+
+    /// Returns the provider of this node's sessions, if the node allows their eviction.
+    fn evictable_leases(&self) -> Option<Arc<dyn Lease>> {
+        None
+    }
+
+    /// Returns the time until all evicted sessions would have expired.
+    fn evicted_for(&self) -> AuthorityFuture<'_, Duration> {
+        Box::pin(async { Ok(Duration::ZERO) })
+    }
 
     /// Returns the Raft store, if that is the authority. Only then has the cluster voters and disks.
     fn raft(&self) -> Option<&Consensus> {

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
-use treewarden_entities::internal::{ReminderCheck, Session};
+use treewarden_entities::internal::ReminderCheck;
 use treewarden_entities::{Entities, Reminders, ShardId};
 use treewarden_persistence::actor::Stored;
 use treewarden_runtime::{Actor, AskError, Context, Failure, Reply};
@@ -331,7 +331,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         let done = done.map_err(|error| error.to_string())?;
 
         // A command that changes nothing is not fenced by the store, so its result may be stale.
-        if expiry.is_valid() {
+        if expiry.is_held().await {
             Ok(done)
         } else {
             Err("the session of the owner has expired".into())

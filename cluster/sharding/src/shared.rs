@@ -80,7 +80,9 @@ impl Shared {
 
     /// Applies a committed assignment if it is newer than the known one.
     pub(crate) fn adopt(&self, table: Table) {
-        if self.state.adopt(Arc::new(table)) {
+        let kinds = self.kinds();
+        let invalidate = || kinds.iter().for_each(|kind| kind.invalidate_routes());
+        if self.state.adopt(Arc::new(table), invalidate) {
             self.follow();
         }
     }

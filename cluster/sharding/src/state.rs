@@ -1,6 +1,6 @@
 //! [`NodeState`]: the assignment, the session and the peers, as this node knows them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
 use tokio::runtime::Handle;
@@ -38,6 +38,8 @@ pub(crate) struct NodeState {
     /// Wakes the coordinator, if it runs on this node.
     pub(crate) nudged: Notify,
     pub(crate) peers: Peers,
+    /// When the links to peers that can be evicted have closed.
+    pub(crate) closed_links: Mutex<BTreeMap<NodeId, Instant>>,
     /// The runtime of the sharding child, once that has started.
     pub(crate) runtime: Mutex<Option<Handle>>,
 }
@@ -57,6 +59,7 @@ impl NodeState {
             coordinator: Mutex::default(),
             nudged: Notify::new(),
             peers: Peers::default(),
+            closed_links: Mutex::default(),
             runtime: Mutex::default(),
         }
     }
@@ -73,7 +76,10 @@ impl NodeState {
     }
 
     /// Adopts a committed assignment if it is newer than the known one, and returns whether it was.
-    pub(crate) fn adopt(&self, table: Arc<Table>) -> bool {
+    ///
+    /// `invalidate` runs while no task can read the assignment. A call that the change wakes thus
+    /// finds no cached route to a lost owner, and cannot cache one from the previous assignment.
+    pub(crate) fn adopt(&self, table: Arc<Table>, invalidate: impl FnOnce()) -> bool {
         self.table.send_if_modified(|known| {
             if known.version() >= table.version() {
                 return false;
@@ -90,6 +96,7 @@ impl NodeState {
                 *latest = owner.session.max(*latest);
             }
             *known = table;
+            invalidate();
             true
         })
     }

@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
 use futures_util::future::join;
-use tokio::sync::oneshot;
-use treewarden_runtime::{AskError, Reply};
+use tokio::sync::{mpsc, oneshot};
+use treewarden_entities::Entities;
+use treewarden_runtime::{AskError, Reply, TellError};
+use treewarden_sharding::range_of;
 
 use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
@@ -70,4 +73,41 @@ async fn a_reply_that_is_released_after_the_session_is_an_error() {
     };
     let ((local, remote), ()) = soon(join(asks, releases)).await;
     assert_eq!([local, remote], [Err(AskError::Disconnected); 2]);
+}
+
+/// Sends a message from inside its wake-up, like a thread that runs before its waker continues.
+struct Repeater {
+    counters: Entities<u64, CounterMsg>,
+    results: mpsc::UnboundedSender<Result<(), TellError<CounterMsg>>>,
+}
+
+impl Wake for Repeater {
+    fn wake(self: Arc<Self>) {
+        let result = self.counters.try_tell(&KEY, CounterMsg::Nap);
+        assert!(self.results.send(result).is_ok());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_that_a_failover_wakes_does_not_go_to_the_lost_owner() {
+    let (old, new) = start(&Lab::with_session(Duration::from_secs(2))).await;
+    new.cut_off(false);
+    until(async || new.sharding.report().has_session.then_some(())).await;
+
+    // The first call may precede the invalidation for the new session. The second caches the route.
+    for _ in 0..2 {
+        until(async || new.counters.ask(&KEY, CounterMsg::Where).await.ok()).await;
+    }
+    let _resume = old.pause().await;
+
+    let (results, mut repeated) = mpsc::unbounded_channel();
+    let counters = new.counters.clone();
+    let waker = Waker::from(Arc::new(Repeater { counters, results }));
+    let mut failover = new.sharding.failover(range_of(&KEY));
+    let polled = failover.as_mut().poll(&mut Context::from_waker(&waker));
+    assert!(polled.is_pending());
+
+    // The next owner has not opened the range yet, so only the lost one could take the message.
+    let result = soon(repeated.recv()).await.unwrap();
+    assert!(matches!(result, Err(TellError::Full(_))));
 }

@@ -203,17 +203,39 @@ where
         } else if this.wait.is_some() && this.gives_up(cx) {
             return Poll::Ready(Err(AskError::Timeout));
         }
-        polled.map(|reply| this.guard.release(reply))
+        match polled {
+            Poll::Ready(Ok(reply)) if this.guard.must_wait() => this.hold_back(reply, cx),
+            polled => polled.map(|reply| this.guard.release(reply)),
+        }
     }
 }
 
-impl<K: Send + 'static, M: Send + 'static, T: Send + 'static, F> Ask<'_, K, M, T, F> {
+impl<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> Ask<'a, K, M, T, F> {
     /// Returns the entity type and the key hash of the target.
-    fn target(&self) -> (&Inner<K, M>, u64) {
+    fn target(&self) -> (&'a Inner<K, M>, u64) {
         match &self.route {
             Route::Direct(_, entities, hash) => (entities, *hash),
             Route::Later(later) => (later.entities, later.hash),
         }
+    }
+
+    /// Makes this ask wait for the renewal of the session that allows its reply.
+    #[cold]
+    fn hold_back(&mut self, reply: T, cx: &mut Context<'_>) -> Poll<Result<T, AskError>> {
+        let confirmation = std::mem::take(&mut self.guard).confirmation();
+        let mut asking = after_confirmation(confirmation, reply);
+        let polled = asking.as_mut().poll(cx);
+
+        let (entities, hash) = self.target();
+        self.route = Route::Later(Box::new(Later {
+            entities,
+            hash,
+            question: None,
+            deadline: None,
+            context: None,
+            asking: Some(asking),
+        }));
+        polled
     }
 
     #[cold]
@@ -302,6 +324,17 @@ where
             }
         }));
     }
+}
+
+/// It is not a method, so that it is compiled only once for each type of reply.
+fn after_confirmation<T: Send + 'static>(
+    confirmation: Asking<'static, ()>,
+    reply: T,
+) -> Asking<'static, T> {
+    Box::pin(async move {
+        confirmation.await?;
+        Ok(reply)
+    })
 }
 
 fn not_sent<M>(error: TellError<M>) -> AskError {

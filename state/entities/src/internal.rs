@@ -32,7 +32,7 @@ pub use crate::key_type::{KeyCheck, KeyEvidence};
 pub use crate::protection::Protection;
 #[cfg(feature = "persistence")]
 pub use crate::reminders::ReminderCheck;
-pub use crate::session::{ReplyGuard, Session};
+pub use crate::session::{OnConfirmed, ReplyGuard, Session};
 pub use crate::shedding::{Backlog, Terms};
 pub use crate::suspension::Suspension;
 

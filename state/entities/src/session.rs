@@ -6,19 +6,51 @@
 //! - The host checks before it passes a message to an entity. If the session has expired, the
 //!   message stays in the entity's queue and moves to the next owner when the shard is closed.
 //! - A [`ReplyGuard`] checks again when the reply is released, however late that is.
+//!
+//! A session that can be evicted may end before it expires. The guard then also holds a reply back
+//! until a renewal confirms that the node had its session when the handler started.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use treewarden_runtime::AskError;
+use futures_util::future::BoxFuture;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout_at};
+use treewarden_runtime::{AskError, MessageContext};
+
+/// Receives whether a session was [confirmed](Session::when_confirmed).
+pub type OnConfirmed = Box<dyn FnOnce(bool) + Send>;
 
 /// The lease under which a node owns its shards.
 pub trait Session: Send + Sync + 'static {
-    /// Returns whether the lease is certainly still held. It is called for every message.
+    /// Returns whether the lease has certainly not expired. It is called for every message.
     ///
     /// Once it has returned `false`, it must keep doing so, and all shards that were opened under
     /// this session must be closed.
     fn is_valid(&self) -> bool;
+
+    /// Returns the current time on the session's clock if it may have been evicted by now.
+    fn unconfirmed_now(&self) -> Option<u64> {
+        None
+    }
+
+    /// Calls `then` once a renewal proves that the session was held at that time, or none can.
+    fn when_confirmed(&self, _time: u64, then: OnConfirmed) {
+        then(self.is_valid());
+    }
+}
+
+/// The session under which an entity has received a message.
+struct Bound {
+    session: Arc<dyn Session>,
+    unconfirmed: Option<Box<Unconfirmed>>,
+}
+
+/// A handler that has started without a recent renewal.
+struct Unconfirmed {
+    started: u64,
+    /// The deadline of the caller.
+    deadline: Option<Instant>,
 }
 
 /// Links the replies in a message to the session under which an entity received the message.
@@ -26,7 +58,7 @@ pub trait Session: Send + Sync + 'static {
 /// The default guard does nothing. Neither does the guard of a message that leaves this node
 /// unhandled, because the node that handles it has a guard of its own.
 #[derive(Clone, Default)]
-pub struct ReplyGuard(Option<Arc<OnceLock<Arc<dyn Session>>>>);
+pub struct ReplyGuard(Option<Arc<OnceLock<Bound>>>);
 
 impl ReplyGuard {
     /// Creates a guard for a message that contains replies. Clones share the session.
@@ -43,10 +75,65 @@ impl ReplyGuard {
     }
 
     /// Records that an entity receives the message under `session`.
-    pub(crate) fn bind(self, session: &Arc<dyn Session>) {
-        if let Some(bound) = self.0 {
-            bound.get_or_init(|| session.clone());
-        }
+    pub(crate) fn bind(self, session: &Arc<dyn Session>, context: Option<&MessageContext>) {
+        let Some(bound) = self.0 else {
+            return;
+        };
+        let unconfirmed = session.unconfirmed_now().map(|started| {
+            let deadline = context.and_then(MessageContext::deadline);
+            Box::new(Unconfirmed { started, deadline })
+        });
+        bound.get_or_init(|| Bound {
+            session: session.clone(),
+            unconfirmed,
+        });
+    }
+
+    #[inline]
+    fn unconfirmed(&self) -> Option<(&dyn Session, &Unconfirmed)> {
+        let bound = self.0.as_ref()?.get()?;
+        Some((&*bound.session, bound.unconfirmed.as_deref()?))
+    }
+
+    /// Returns whether a reply must wait for its [`confirmation`](Self::confirmation).
+    #[inline]
+    pub(crate) fn must_wait(&self) -> bool {
+        self.unconfirmed().is_some()
+    }
+
+    /// Waits for the renewal that allows a reply, until the caller's deadline.
+    #[cold]
+    pub(crate) fn confirmation(self) -> BoxFuture<'static, Result<(), AskError>> {
+        let deadline = self.unconfirmed().and_then(|(_, start)| start.deadline);
+        let (send, released) = oneshot::channel();
+        self.release_to(Ok(()), move |result| _ = send.send(result));
+
+        Box::pin(async move {
+            let released = match deadline {
+                Some(at) => timeout_at(at, released).await.or(Err(AskError::Timeout))?,
+                None => released.await,
+            };
+            released.unwrap_or(Err(AskError::Disconnected))
+        })
+    }
+
+    /// Like [`release`](Self::release), but first waits for a renewal if that is necessary.
+    pub fn release_to<T: Send + 'static>(
+        &self,
+        reply: Result<T, AskError>,
+        send: impl FnOnce(Result<T, AskError>) + Send + 'static,
+    ) {
+        let Some((session, start)) = self.unconfirmed().filter(|_| reply.is_ok()) else {
+            return send(self.release(reply));
+        };
+        let then = move |is_confirmed| {
+            send(if is_confirmed {
+                reply
+            } else {
+                Err(AskError::Disconnected)
+            });
+        };
+        session.when_confirmed(start.started, Box::new(then));
     }
 
     /// Returns `reply`, unless the session has expired.
@@ -57,7 +144,9 @@ impl ReplyGuard {
     #[inline]
     pub fn release<T>(&self, reply: Result<T, AskError>) -> Result<T, AskError> {
         match self.0.as_ref().and_then(|bound| bound.get()) {
-            Some(session) if reply.is_ok() && !session.is_valid() => Err(AskError::Disconnected),
+            Some(bound) if reply.is_ok() && !bound.session.is_valid() => {
+                Err(AskError::Disconnected)
+            }
             _ => reply,
         }
     }

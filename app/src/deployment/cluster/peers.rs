@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, Weak};
 
 use futures_util::future::BoxFuture;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 use treewarden_base::lease::Token;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{MemberInfo, State};
@@ -68,6 +68,14 @@ impl Agreement for ClusterAgreement {
         match self.0.upgrade() {
             Some(peers) => peers.sharding.failover(range.0),
             None => Box::pin(std::future::pending()),
+        }
+    }
+
+    fn until_exclusive(&self, range: Range) -> BoxFuture<'static, ()> {
+        let peers = self.0.upgrade();
+        match peers.and_then(|peers| peers.sharding.exclusive_at(range.0)) {
+            Some(at) => Box::pin(sleep_until(at)),
+            None => Box::pin(std::future::ready(())),
         }
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::StorageError;
-use treewarden_persistence::storage::cluster_table::{Entry, Request, Verb};
+use treewarden_persistence::storage::cluster_table::{EVICTION, Entry, Request, Verb, lease_value};
 use treewarden_sharding::{Authority, AuthorityError, AuthorityFuture, Versioned};
 
 use super::batches::{Batches, POLL_DELAY};
@@ -18,20 +18,31 @@ pub(super) struct DatabaseAuthority {
     pub(super) batches: Batches,
     /// Whether this replica has joined the others. Otherwise it gets no lease.
     pub(super) takes_part: Arc<AtomicBool>,
+    /// Whether this replica allows the eviction of its sessions.
+    pub(super) is_evictable: bool,
+}
+
+/// What the leases of a provider are for.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Purpose {
+    Candidacy,
+    EvictableSession,
+    Other,
 }
 
 impl DatabaseAuthority {
-    pub(super) fn new(batches: Batches) -> Self {
+    pub(super) fn new(batches: Batches, is_evictable: bool) -> Self {
         Self {
             batches,
             takes_part: Arc::default(),
+            is_evictable,
         }
     }
 
-    fn provider(&self, is_candidacy: bool) -> Arc<dyn Lease> {
+    fn provider(&self, purpose: Purpose) -> Arc<dyn Lease> {
         Arc::new(Leases {
             authority: self.clone(),
-            is_candidacy,
+            purpose,
             was_refused: AtomicBool::new(false),
             held: Mutex::default(),
         })
@@ -105,18 +116,34 @@ impl Authority for DatabaseAuthority {
     }
 
     fn leases(&self) -> Arc<dyn Lease> {
-        self.provider(false)
+        self.provider(Purpose::Other)
     }
 
     fn candidacy(&self) -> Arc<dyn Lease> {
-        self.provider(true)
+        self.provider(Purpose::Candidacy)
+    }
+
+    fn evictable_leases(&self) -> Option<Arc<dyn Lease>> {
+        self.is_evictable
+            .then(|| self.provider(Purpose::EvictableSession))
+    }
+
+    fn evicted_for(&self) -> AuthorityFuture<'_, Duration> {
+        Box::pin(async {
+            let Some(left) = self.read(EVICTION).await? else {
+                return Ok(Duration::ZERO);
+            };
+            let millis = String::from_utf8_lossy(&left.value).parse();
+            let damaged = |_| AuthorityError::Failed(format!("the key {EVICTION:?} holds no time"));
+            millis.map(Duration::from_millis).map_err(damaged)
+        })
     }
 }
 
 #[derive(Debug)]
 struct Leases {
     authority: DatabaseAuthority,
-    is_candidacy: bool,
+    purpose: Purpose,
     was_refused: AtomicBool,
     /// The holder and the token of each granted lease. A renewal that an outage has delayed must not
     /// acquire the lease again, because its holder has given up and the next one would have to wait.
@@ -142,16 +169,17 @@ impl Lease for Leases {
                 .filter(|holder| holder.0 == owner)
                 .map(|holder| holder.1);
             // The requests for the coordinator's lease can share the statements of the session.
-            let delay = if self.is_candidacy && self.was_refused.load(Relaxed) {
+            let is_candidacy = self.purpose == Purpose::Candidacy;
+            let delay = if is_candidacy && self.was_refused.load(Relaxed) {
                 POLL_DELAY.min(ttl / 4)
-            } else if self.is_candidacy && known.is_some() {
+            } else if is_candidacy && known.is_some() {
                 ttl / 12
             } else {
                 Duration::ZERO
             };
 
             let acquire = Request {
-                value: owner.into(),
+                value: lease_value(owner, ttl, self.purpose == Purpose::EvictableSession),
                 ttl,
                 ..request(Verb::Acquire, name, known)
             };

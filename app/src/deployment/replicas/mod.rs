@@ -6,12 +6,14 @@
 //! - A lease cannot be renewed after a failover of the database, so all ranges then get new owners
 //!   and higher fencing tokens, whichever grants were lost.
 //! - A replica gossips and links only with the boots that have a row in its own database.
-//! - Gossip declares no replica down by itself. A replica is gone when its row has expired.
+//! - Gossip declares no replica down by itself. A replica is gone when its row has expired, or
+//!   after its [eviction].
 //! - Of the replicas that reach the database but not each other, only some take leases.
 
 mod address;
 mod authority;
 mod batches;
+mod eviction;
 mod links;
 mod partition;
 mod registry;
@@ -87,7 +89,7 @@ pub(super) async fn start(
     schema.open_cluster_table().await?;
 
     let batches = Batches::start(schema.clone());
-    let authority = DatabaseAuthority::new(batches.clone());
+    let authority = DatabaseAuthority::new(batches.clone(), config.settings.fast_failover);
     let monitor = DatabaseMonitor::register(system, name, &database, true);
     #[cfg_attr(not(feature = "replicas"), allow(unused_mut))]
     let mut children = vec![monitor.clone().child(CHECK_EVERY)];

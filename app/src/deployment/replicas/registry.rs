@@ -18,6 +18,7 @@ use treewarden_supervisor::Child;
 
 use super::authority::{DatabaseAuthority, request};
 use super::batches::POLL_DELAY;
+use super::eviction::{Evictor, Watchers};
 use super::links::Links;
 use super::partition::{Partition, Rows, is_split};
 use super::trust::Trust;
@@ -25,7 +26,7 @@ use crate::base::add_check;
 use crate::deployment::schema::Schema;
 use crate::protocol::replicas::{Row, Standing};
 
-const PREFIX: &str = "replica/";
+pub(super) const PREFIX: &str = "replica/";
 /// It is also the shortest time for which the row of a replica is valid.
 const DEFAULT_SESSION: Duration = Duration::from_millis(2800);
 /// Expired rows and leases are removed after this time.
@@ -71,7 +72,7 @@ pub(in crate::deployment) struct Replica {
     authority: DatabaseAuthority,
     schema: Arc<dyn Schema>,
     policy: ByDatabase,
-    links: Links,
+    links: Arc<Links>,
     session: Duration,
     /// How long a row is valid.
     ttl: Duration,
@@ -99,7 +100,7 @@ impl Replica {
             authority,
             schema,
             policy,
-            links: Links::default(),
+            links: Arc::default(),
             session,
             ttl: session.max(DEFAULT_SESSION),
             revision: AtomicU64::new(0),
@@ -151,6 +152,13 @@ impl Replica {
         let mut timeline = None;
         let mut complete_at = started;
         let mut is_urgent = true;
+        let mut watchers = Watchers::new(Evictor {
+            node: self.node.clone(),
+            sharding: sharding.clone(),
+            batches: self.authority.batches.clone(),
+            links: self.links.clone(),
+            trust: trust.clone(),
+        });
 
         loop {
             let own_row = || self.own_row(&rows, partition.group(), sharding);
@@ -175,6 +183,7 @@ impl Replica {
                 }
                 rows = listed;
                 trust.extend(&rows, now + RETENTION);
+                watchers.follow(&rows);
 
                 // Gossip gets the addresses of the unreached peers, and one empty list when the
                 // last of them has been reached.
@@ -233,6 +242,7 @@ impl Replica {
                 seen: seen.unwrap_or(0),
                 group,
             }),
+            is_evictable: self.authority.is_evictable,
             revision: self.revision.load(Relaxed),
         }
     }

@@ -22,9 +22,10 @@ use super::handle::ReadModel;
 use super::options::ReadModelOptions;
 use super::parts::Target;
 use super::{Followee, ReadModels, key_text, parse_key};
-use crate::base::{AppError, Ranges};
+use crate::base::{AppError, Range, Ranges};
 use crate::deployment::Wiring;
 use crate::entity::DurableEntity;
+use crate::node::Agreement;
 use crate::protocol::Record;
 use crate::protocol::feed::FeedBuild;
 
@@ -68,6 +69,8 @@ type Handler<E> = Arc<dyn Fn(Changes<E>) -> BoxFuture<'static, Result<(), Failur
 struct FeedTarget<E: DurableEntity> {
     journals: Journals,
     handler: Handler<E>,
+    agreement: Arc<dyn Agreement>,
+    range: Range,
 }
 
 struct FeedProjection<E: DurableEntity> {
@@ -210,6 +213,9 @@ impl<E: DurableEntity> Projection for FeedProjection<E> {
     type Error = Failure;
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
+        let range = self.target.range;
+        self.target.agreement.until_exclusive(range).await;
+
         let cursor = self.target.journals.load_cursor().await?;
         self.build = self.target.journals.load_build().await?;
         self.next_version = self.build.reserved_to;
@@ -260,6 +266,7 @@ impl ReadModels {
     ) -> Result<ReadModel, AppError> {
         let name = format!("view/{}.feed", options.name);
         let version = options.version;
+        let agreement = wiring.shared.agreement.clone();
         let target = move |ranges: Ranges, store: Store| FeedTarget::<E> {
             journals: Journals {
                 cursor: store.journal(ranges.home().journal(&name)),
@@ -267,6 +274,8 @@ impl ReadModels {
                 version,
             },
             handler: handler.clone(),
+            agreement: agreement.clone(),
+            range: ranges.home(),
         };
         let followee = Followee::of::<E>().with_times();
         let (read_model, parts) = self.add(wiring, followee, &options, target)?;

@@ -6,7 +6,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use treewarden_persistence::storage::cluster_table::{Entry, Request, Verb};
+use treewarden_persistence::storage::cluster_table::{
+    EVICTION, Entry, Request, Verb, evictable_part,
+};
 
 /// The shortest time between two ticks, which mark the expired leases.
 const TICK: Duration = Duration::from_millis(250);
@@ -27,6 +29,9 @@ pub(super) struct ClusterTable {
     ahead: Duration,
     tick: Duration,
 }
+
+/// The start of the names of all sessions, and of the coordinator's lease.
+const SHARDING: &str = "sharding/";
 
 impl ClusterTable {
     /// Returns the table as a copy has it, whose timeline is another one.
@@ -49,6 +54,42 @@ impl ClusterTable {
             }
         }
         now
+    }
+
+    /// Returns the token of the evicted session. No simulated replica runs an earlier release.
+    fn evict(
+        &mut self,
+        now: Duration,
+        replica: &str,
+        holder: &[u8],
+        timeline: Option<u64>,
+    ) -> Option<u64> {
+        let is_held =
+            |name: &str, row: &Row| name.starts_with(SHARDING) && row.value.starts_with(holder);
+        let is_silent = |row: &Row| {
+            let part = evictable_part(&row.value).unwrap_or_default();
+            !part.is_zero() && row.timeline == timeline && row.ends <= Some(now + part)
+        };
+        let mut rows = self.rows.iter();
+        let (_, session) = rows.find(|(name, row)| is_held(name, row) && is_silent(row))?;
+        let token = session.revision;
+
+        let earlier = self.rows.get(EVICTION).and_then(|row| row.ends);
+        let eviction = Row {
+            revision: 0,
+            value: Vec::new(),
+            ends: session.ends.max(earlier),
+            timeline,
+        };
+        self.rows.insert(EVICTION.into(), eviction);
+
+        for (name, row) in &mut self.rows {
+            if name == replica || is_held(name, row) {
+                row.ends = Some(self.tick);
+                row.timeline = None;
+            }
+        }
+        Some(token)
     }
 
     pub(super) fn execute(
@@ -86,6 +127,13 @@ impl ClusterTable {
                 return valid
                     .map(|(name, row)| entry(name, row.revision, &row.value))
                     .collect();
+            }
+
+            (Verb::Evict, _) => self.evict(now, &name, &value, timeline),
+            (Verb::Read, Some(row)) if name == EVICTION => {
+                let left = row.ends.unwrap_or(now).saturating_sub(now);
+                let millis = left.as_micros().div_ceil(1000).to_string();
+                return vec![entry(&name, row.revision, millis.as_bytes())];
             }
 
             // A caller that has the current revision does not need the value again.

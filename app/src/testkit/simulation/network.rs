@@ -36,6 +36,8 @@ pub(super) struct State {
     cuts: BTreeSet<(IpAddr, IpAddr)>,
     /// The routes that carry only datagrams.
     tcp_cuts: BTreeSet<(IpAddr, IpAddr)>,
+    /// The routes on which a firewall refuses connections.
+    rejected: BTreeSet<(IpAddr, IpAddr)>,
     /// The longest added delay and the share of lost packets, for each sender.
     impairments: BTreeMap<IpAddr, (Duration, f64)>,
     pub(super) ports: BTreeMap<u64, Port>,
@@ -106,6 +108,7 @@ impl Network {
             unpowered: BTreeSet::new(),
             cuts: BTreeSet::new(),
             tcp_cuts: BTreeSet::new(),
+            rejected: BTreeSet::new(),
             impairments: BTreeMap::new(),
             ports: BTreeMap::new(),
             ends: BTreeMap::new(),
@@ -137,6 +140,26 @@ impl Network {
         } else {
             cuts.remove(&(from, to));
         };
+    }
+
+    pub(crate) fn set_rejected(&self, from: IpAddr, to: IpAddr, is_rejected: bool) {
+        let mut state = self.state.locked();
+        if !is_rejected {
+            state.rejected.remove(&(from, to));
+            return;
+        }
+
+        state.rejected.insert((from, to));
+        for end in state
+            .ends
+            .values_mut()
+            .filter(|end| end.route == (from, to))
+        {
+            end.in_flight.clear();
+            end.is_reset = true;
+            wake(&mut end.reader);
+            wake(&mut end.writer);
+        }
     }
 
     pub(crate) fn impair(&self, sender: IpAddr, delay: Duration, loss: f64) {
@@ -296,6 +319,9 @@ impl State {
     /// Returns the caller's end of a new connection, or `None` if the machine does not respond.
     pub(super) fn connect(&mut self, from: IpAddr, to: SocketAddr) -> Option<io::Result<u64>> {
         let routes = [(from, to.ip()), (to.ip(), from)];
+        if self.rejected.contains(&routes[0]) {
+            return Some(Err(ErrorKind::ConnectionRefused.into()));
+        }
         if !routes.iter().all(|route| self.carries_tcp(*route)) {
             return None;
         }

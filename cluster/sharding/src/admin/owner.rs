@@ -10,7 +10,6 @@ use treewarden_base::task;
 use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
-use treewarden_entities::internal::Session;
 use treewarden_persistence::{Expected, Store};
 use treewarden_runtime::{Failure, Reply};
 
@@ -133,7 +132,7 @@ pub(super) async fn execute(
     };
 
     // Reads are not fenced by the store, so a former owner would return stale data.
-    let has_moved = !session.is_valid() || store.is_closed();
+    let has_moved = store.is_closed() || !session.is_held().await;
     match done {
         _ if has_moved => Err(Failed::Interrupted("the range has moved".into())),
         Ok(()) => Ok(response),

@@ -18,7 +18,6 @@ use treewarden_base::task;
 use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, SharedBytes};
-use treewarden_entities::internal::Session;
 use treewarden_persistence::Store;
 use treewarden_persistence::backup::service::internal::{Cut, LocalCut, Mark, PartId, pause};
 use treewarden_runtime::{Failure, Reply};
@@ -97,15 +96,16 @@ impl Cuts {
 
 impl State {
     /// Pauses all stores, and passes their marks to `paused`. The future ends with the cut.
-    fn begin_cut<P, S>(
+    fn begin_cut<P, S, H>(
         self: &Arc<Self>,
         (cut, limit): (u64, Duration),
         has_session: S,
         paused: P,
-    ) -> impl Future<Output = ()> + use<P, S>
+    ) -> impl Future<Output = ()> + use<P, S, H>
     where
         P: FnOnce(Result<Marks, String>),
-        S: FnOnce() -> bool,
+        S: FnOnce() -> H,
+        H: Future<Output = bool>,
     {
         let (resume, resumed) = oneshot::channel();
         let (alive, mut kept) = watch::channel(());
@@ -158,8 +158,10 @@ impl State {
                 let listed = state.stores.locked().get(part).cloned();
                 listed.is_some_and(|listed| Arc::ptr_eq(&listed, store))
             };
-            let is_intact = local.is_current() && stores.iter().all(is_listed) && has_session();
+            let is_intact = local.is_current() && stores.iter().all(is_listed);
+            let has_session = has_session();
             drop(pauses);
+            let is_intact = is_intact && has_session.await;
 
             // After a database failover, this node may be the only one that still has the old data.
             let is_intact = match stores.values().next().filter(|_| is_intact) {
@@ -201,7 +203,7 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
             // An expired session never becomes valid again.
             let session = node.expiry.locked().clone();
             let paused = move |marks| reply.send(marks);
-            task::spawn(state.begin_cut((cut, limit), move || session.is_valid(), paused));
+            task::spawn(state.begin_cut((cut, limit), move || session.is_held(), paused));
         }
         Request::Resume(cut, reply) => {
             let resumed = state.resume(cut);
@@ -248,7 +250,11 @@ mod tests {
         let listed = Listed::new(state.clone(), PartId { stores, range }, store.clone());
         let (send, marks) = oneshot::channel();
         let paused = move |marks| drop(send.send(marks));
-        tokio::spawn(state.begin_cut((1, Duration::MAX), move || has_session, paused));
+        tokio::spawn(state.begin_cut(
+            (1, Duration::MAX),
+            move || std::future::ready(has_session),
+            paused,
+        ));
         assert_eq!(marks.await.unwrap().unwrap().len(), 1);
         (state, store, listed)
     }

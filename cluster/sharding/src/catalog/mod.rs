@@ -11,6 +11,7 @@ mod peers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
@@ -27,6 +28,8 @@ use crate::table::Range;
 /// The most concurrent calls of one node to the Raft store. When all ranges open at once, more
 /// calls would delay the renewals of the sessions, and an expired session opens all ranges again.
 const RAFT_CALLS_MAX: usize = 4;
+/// The same for a database, where concurrent calls share a statement. A renewal still fits into it.
+const DATABASE_CALLS_MAX: usize = 192;
 
 /// The name of a `Stores`, which is that of its first entity type, and one of its ranges.
 pub(crate) type Slot = (String, Range);
@@ -44,11 +47,19 @@ pub(crate) struct Entry {
     pub(crate) store: Option<u128>,
 }
 
+/// An entry as this node has read or written it.
+#[derive(Clone, Copy)]
+pub(crate) struct Known {
+    pub(crate) entry: Option<Entry>,
+    /// The revision of its key, if the authority has one.
+    revision: Option<u64>,
+}
+
 pub(crate) struct Catalog {
     pub(crate) state: Arc<NodeState>,
     pub(crate) registry: Registry,
     pub(crate) backups: Arc<crate::backups::State>,
-    raft_calls: Semaphore,
+    calls: Semaphore,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
@@ -59,29 +70,37 @@ pub(crate) struct Catalog {
 
 impl Catalog {
     pub(crate) fn new(state: Arc<NodeState>) -> Self {
+        let calls_max = if state.config.is_on_database() {
+            DATABASE_CALLS_MAX
+        } else {
+            RAFT_CALLS_MAX
+        };
         Self {
             state,
             registry: Registry::default(),
             backups: Arc::default(),
-            raft_calls: Semaphore::new(RAFT_CALLS_MAX),
+            calls: Semaphore::new(calls_max),
             entries: Mutex::default(),
             learned: Mutex::default(),
             synced: Mutex::default(),
         }
     }
 
-    /// Returns the entry of a range, or `None` if it is not known to have had a store.
-    pub(crate) async fn read(&self, slot: &Slot) -> Result<Option<Entry>, AuthorityError> {
-        self.update(slot, |_| None).await
+    /// Reads the entry of a range, which is `None` if it is not known to have had a store.
+    pub(crate) async fn read(&self, slot: &Slot) -> Result<Known, AuthorityError> {
+        self.update(slot, None, |_| None).await
     }
 
     /// Atomically replaces an entry with what `change` returns, unless that is `None`. Returns the
     /// entry as it is afterwards.
+    ///
+    /// `known` takes the place of the first read. If it is outdated, a write conflicts.
     pub(crate) async fn update(
         &self,
         slot: &Slot,
+        mut known: Option<Known>,
         change: impl Fn(Option<Entry>) -> Option<Entry>,
-    ) -> Result<Option<Entry>, AuthorityError> {
+    ) -> Result<Known, AuthorityError> {
         let change = |old: Option<Entry>| {
             let revision = old.map_or(0, |old| old.revision + 1);
             change(old).map(|new| Entry { revision, ..new })
@@ -92,35 +111,61 @@ impl Catalog {
             let mut entries = self.entries.locked();
             let old = entries.get(slot).copied();
             let Some(new) = change(old) else {
-                return Ok(old);
+                return Ok(Known {
+                    entry: old,
+                    revision: None,
+                });
             };
             entries.insert(slot.clone(), new);
             drop(entries);
             self.announce(slot, new);
-            return Ok(Some(new));
+            return Ok(Known {
+                entry: Some(new),
+                revision: None,
+            });
         };
 
-        // The semaphore is never closed.
-        let _permit = self.raft_calls.acquire().await;
-        loop {
-            let stored = key.read().await?;
-            let old = stored
-                .as_ref()
-                .map(|stored| take_from_bytes(&stored.value).map(|(entry, _)| entry));
-            let old = old.transpose().map_err(|_| {
-                AuthorityError::Failed(format!("the key {:?} holds no catalog entry", key.key))
-            })?;
+        // This case makes no call, so it must not queue behind those of other ranges.
+        if let Some(unchanged) = known.filter(|known| change(known.entry).is_none()) {
+            return Ok(unchanged);
+        }
 
-            let Some(new) = change(old) else {
+        // The semaphore is never closed.
+        let _permit = self.calls.acquire().await;
+        loop {
+            let old = match known.take() {
+                Some(known) => known,
+                None => read_entry(&key).await?,
+            };
+            let Some(new) = change(old.entry) else {
                 return Ok(old);
             };
             let bytes = postcard::to_allocvec(&new).expect("encoding into memory cannot fail");
-            match key.write(bytes, stored.map(|stored| stored.revision)).await {
+            match key.write(bytes, old.revision).await {
                 // The entry has changed since the read, so `change` must see the new one.
                 Err(AuthorityError::Conflict) => {}
-                written => return written.map(|_| Some(new)),
+                written => {
+                    return Ok(Known {
+                        entry: Some(new),
+                        revision: Some(written?),
+                    });
+                }
             }
         }
+    }
+
+    /// Returns how long an evicted node may still be working.
+    pub(crate) async fn evicted_for(&self) -> Result<Duration, AuthorityError> {
+        let config = &self.state.config;
+        let Some(key) = config
+            .assignment
+            .as_ref()
+            .filter(|_| config.is_on_database())
+        else {
+            return Ok(Duration::ZERO);
+        };
+        let _permit = self.calls.acquire().await;
+        key.authority.evicted_for().await
     }
 
     /// The key is outside the prefix that nodes watch for the assignment.
@@ -131,4 +176,16 @@ impl Catalog {
             key: format!("sharding-stores/{}/{kind}/{range}", config.name),
         })
     }
+}
+
+async fn read_entry(key: &StoredKey) -> Result<Known, AuthorityError> {
+    let stored = key.read().await?;
+    let entry = stored
+        .as_ref()
+        .map(|stored| take_from_bytes(&stored.value).map(|(entry, _)| entry));
+    let entry = entry.transpose().map_err(|_| {
+        AuthorityError::Failed(format!("the key {:?} holds no catalog entry", key.key))
+    })?;
+    let revision = stored.map(|stored| stored.revision);
+    Ok(Known { entry, revision })
 }

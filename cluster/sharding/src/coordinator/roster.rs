@@ -67,7 +67,9 @@ impl Roster {
         let now = Instant::now();
         let mut deadlines = BTreeMap::new();
         for node in self.due(state, now) {
-            let wait = if was_silent.contains(&node.name) {
+            let wait = if state.has_closed(&node) {
+                Duration::ZERO
+            } else if was_silent.contains(&node.name) {
                 SILENT_TIMEOUT
             } else {
                 ROUND_TIMEOUT

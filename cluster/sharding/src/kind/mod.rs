@@ -122,6 +122,8 @@ pub(crate) trait AnyKind: Send + Sync {
     fn message_type(&self) -> MessageType;
     /// Applies a change of the assignment or the session.
     fn follow(&self);
+    /// Makes the next message of each range read the assignment. It takes no lock.
+    fn invalidate_routes(&self);
     /// Returns the open ranges with their fencing tokens.
     fn open(&self) -> Vec<(Range, u64)>;
     /// Returns whether this node is taking over or closing a range.
@@ -249,6 +251,10 @@ impl<K: RemoteKey, M: RemoteMessage> AnyKind for ShardedKind<K, M> {
 
     fn follow(&self) {
         self.follow_table();
+    }
+
+    fn invalidate_routes(&self) {
+        self.outbound.invalidate();
     }
 
     fn open(&self) -> Vec<(Range, u64)> {

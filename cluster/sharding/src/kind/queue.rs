@@ -74,6 +74,11 @@ impl<K: RemoteKey, M: RemoteMessage> Outbound<K, M> {
         &self.queues[range.index()]
     }
 
+    /// Invalidates the cached targets of all ranges.
+    pub(super) fn invalidate(&self) {
+        self.changes.fetch_add(1, Ordering::Release);
+    }
+
     /// The fast path: sends a message to the owner if that needs no waiting.
     #[inline]
     pub(super) fn send_at_once(

@@ -119,7 +119,7 @@ impl<K: RemoteKey, M: RemoteMessage> RemoteShards<K, M> for Router<K, M> {
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// Invalidates the cached routes, and wakes the tasks that wait for a change.
     pub(super) fn changed(&self) {
-        self.outbound.changes.fetch_add(1, Ordering::Release);
+        self.outbound.invalidate();
         self.news.send_replace(());
     }
 

@@ -239,7 +239,7 @@ fn guard_reply(send: ReplySource) -> ReplySource {
     let guard = Some(DECODING.take()).filter(ReplyGuard::is_armed);
     let guard = guard.unwrap_or_else(ReplyGuard::armed);
     DECODING.set(guard.clone());
-    Box::new(move |reply| send(guard.release(reply)))
+    Box::new(move |reply| guard.release_to(reply, send))
 }
 
 /// [`Head`] with a borrowed key, for encoding.

@@ -1,9 +1,19 @@
 //! Decides when a session is requested and when it has ended. Sans-I/O. The times come from a clock
 //! that keeps counting while the machine is suspended.
 
+#[cfg(test)]
+mod exhaustive;
+
 use std::time::Duration;
 
 use treewarden_base::lease::{LeaseError, Token};
+use treewarden_persistence::storage::cluster_table::EVICTION_SILENCE;
+
+/// The time between two renewals of a session that can be evicted.
+const EVICTABLE_INTERVAL: Duration = Duration::from_millis(100);
+/// How long after a successful request was sent its session cannot be evicted. The margin allows
+/// for a clock that is 3% slower than that of the database.
+const CONFIRMED_FOR: Duration = EVICTION_SILENCE.saturating_sub(Duration::from_millis(10));
 
 /// The next step of the driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,8 +35,12 @@ pub(crate) enum Change {
 }
 
 #[derive(Debug)]
+#[cfg_attr(test, derive(Clone, PartialEq, Eq, Hash))]
 pub(crate) struct Machine {
     ttl: Duration,
+    /// The time between two successful renewals.
+    interval: Duration,
+    is_evictable: bool,
     /// The time after which a renewal without a response is repeated.
     renewal_timeout: Duration,
     /// The token, and when the last request that succeeded was sent.
@@ -39,6 +53,8 @@ impl Machine {
     pub(crate) fn new(ttl: Duration) -> Self {
         Self {
             ttl,
+            interval: ttl / 8,
+            is_evictable: false,
             renewal_timeout: ttl / 3,
             has: None,
             asked_at: Duration::ZERO,
@@ -50,6 +66,21 @@ impl Machine {
     /// order on one connection, where a repeated request would only wait behind the slow one.
     pub(crate) fn wait_for_slow_renewals(&mut self) {
         self.renewal_timeout = self.ttl;
+    }
+
+    /// Follows the rules for a session that the provider may end after a short silence.
+    pub(crate) fn allow_eviction(&mut self) {
+        self.is_evictable = true;
+        self.interval = self.interval.min(EVICTABLE_INTERVAL);
+    }
+
+    /// Returns the time before which the session was certainly not evicted, or `None` if it cannot
+    /// be. A handler that has started earlier may reply, even if that time has passed.
+    pub(crate) fn confirmed_until(&self) -> Option<Duration> {
+        let until = self
+            .has
+            .map_or(Duration::ZERO, |(_, since)| since + CONFIRMED_FOR);
+        self.is_evictable.then_some(until)
     }
 
     pub(crate) fn next(&mut self, now: Duration) -> Next {
@@ -91,7 +122,7 @@ impl Machine {
                 Change::Ended
             }
             _ => {
-                self.ask_at = self.asked_at + self.ttl / 24;
+                self.ask_at = self.asked_at + self.interval / 3;
                 Change::None
             }
         }
@@ -117,7 +148,7 @@ impl Machine {
 
     fn keep(&mut self, token: Token) {
         self.has = Some((token, self.asked_at));
-        self.ask_at = self.asked_at + self.ttl / 8;
+        self.ask_at = self.asked_at + self.interval;
     }
 }
 

@@ -12,7 +12,10 @@
 //! | 98% of the TTL | Entities receive no more messages, and their replies are withheld. |
 //!
 //! The last 2% allow for a clock that is slower than that of the lease provider.
+//!
+//! A database can also end a session early, by [eviction].
 
+mod eviction;
 mod expiry;
 pub(crate) mod machine;
 
@@ -21,13 +24,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::clock::Clock;
+use treewarden_base::clock::{Clock, unbroken};
 use treewarden_base::env::PerProcess;
 use treewarden_base::lease::{Lease, LeaseError, Token};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 
 pub(crate) use self::expiry::Expiry;
+use self::expiry::Renewed;
 use self::machine::{Change, Machine, Next};
 use crate::state::NodeState;
 use crate::table::Owner;
@@ -81,7 +85,9 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
     emptied: impl Fn(Instant) -> F,
 ) {
     let node = &state.node;
-    let leases = &*state.config.leases;
+    let assignment = state.config.assignment.as_ref();
+    let evictable = assignment.and_then(|key| key.authority.evictable_leases());
+    let leases = &**evictable.as_ref().unwrap_or(&state.config.leases);
     let space = state.config.name.as_str();
     let ttl = state.config.session;
     let mut stands_aside = state.stands_aside.subscribe();
@@ -100,10 +106,18 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
         if state.config.is_on_database() {
             machine.wait_for_slow_renewals();
         }
+        if evictable.is_some() {
+            machine.allow_eviction();
+        }
 
-        let mut expiry: Option<Arc<Expiry>> = None;
+        let mut expiry: Option<Renewed> = None;
         loop {
-            let mut change = match machine.next(clock.now()) {
+            // In this order, a pause between the two readings only shortens a confirmation.
+            let unbroken_now = unbroken();
+            let now = clock.now();
+            let confirmed_before = machine.confirmed_until();
+
+            let mut change = match machine.next(now) {
                 Next::Ask(within) => {
                     let asked = timeout(within, leases.acquire(&name, &owner, ttl)).await;
                     let answer = asked.ok();
@@ -128,7 +142,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
 
             // An expired session never becomes valid again, even if a late renewal succeeds.
             let left = || machine.lapses_at().saturating_sub(clock.now());
-            if expiry.as_ref().is_some_and(|expiry| !expiry.renew(left)) {
+            if expiry.as_ref().is_some_and(|expiry| !expiry.0.renew(left)) {
                 change = Change::Ended;
             }
 
@@ -151,7 +165,9 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
 
                     // The expiry is set first, because publishing the session lets ranges open.
                     unreleased = None;
-                    *state.expiry.locked() = expiry.insert(Arc::new(Expiry::new(left))).clone();
+                    let begun = Arc::new(Expiry::new(left, evictable.is_some()));
+                    expiry = Some(Renewed(begun.clone()));
+                    *state.expiry.locked() = begun;
                     state.session.send_replace(Some(session));
                 }
                 Change::Ended => {
@@ -161,6 +177,13 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     );
                     break;
                 }
+            }
+
+            if let Some(Renewed(expiry)) = &expiry
+                && let Some(until) = machine.confirmed_until()
+                && Some(until) > confirmed_before
+            {
+                expiry.confirm_until(unbroken_now + until - now);
             }
 
             if *stands_aside.borrow() {
@@ -184,6 +207,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
             machine.lapses_at().saturating_sub(clock.now())
         };
         let ended = state.session.send_replace(None);
+        drop(expiry);
         emptied(Instant::now() + left).await;
 
         // A coordinator that acquires the lease assumes that the entities have stopped, so it is

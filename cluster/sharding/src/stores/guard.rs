@@ -7,11 +7,12 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use tokio::sync::OnceCell;
+use tokio::time::Instant;
 use treewarden_base::join::try_join_all;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::{Key, KeyTypeError};
-use treewarden_persistence::backup::{BackupError, StoreFiles};
+use treewarden_persistence::storage::{FileInfo, StorageErrorKind};
 use treewarden_persistence::{OpenError, Store};
 
 use super::keys::KeyType;
@@ -19,7 +20,8 @@ use super::refusal::{Found, Refusal};
 use super::registry::{Marker, Unverified};
 use super::users::Users;
 use super::{Stores, close, failed};
-use crate::catalog::{Catalog, Entry, Slot};
+use crate::authority::AuthorityError;
+use crate::catalog::{Catalog, Entry, Known, Slot};
 use crate::table::Range;
 
 /// How long other nodes have to respond about a store that this node finds.
@@ -53,11 +55,15 @@ impl Guard {
         Ok(self.name.get_or_init(name))
     }
 
-    async fn mark(&self, catalog: &Catalog, store: &Store) {
+    /// Writes the marker of this node, unless the store has it.
+    async fn mark(&self, catalog: &Catalog, store: &Store, stored: Option<Marker>) {
         if let Ok(layout) = catalog.layout().await {
             let keys = self.types.iter().map(KeyType::marked).collect();
             let layout = (*layout).clone();
-            Marker { keys, layout }.write(store).await;
+            let marker = Marker { keys, layout };
+            if stored.as_ref() != Some(&marker) {
+                marker.write(store).await;
+            }
         }
     }
 }
@@ -142,10 +148,26 @@ impl Stores {
         on_loss: OnLoss,
     ) -> Result<Store, OpenError> {
         let Some((guard, catalog)) = self.guard() else {
-            return self.open(range, token).await;
+            return self.open(range, token, Vec::new()).await;
         };
 
-        let mut found = self.find(&catalog, range).await?;
+        // These reads share one round trip. An error of the storage says the most, so it is first.
+        let unavailable = |error: AuthorityError| {
+            failed(
+                range,
+                format_args!("the catalog of stores is unavailable: {error}"),
+            )
+        };
+        let reading = async {
+            let slot = (guard.name()?.to_owned(), range);
+            Some(catalog.read(&slot).await)
+        };
+        let asking = async { Ok(tokio::join!(reading, catalog.evicted_for())) };
+        let (files, (known, evicted_for)) = tokio::try_join!(self.list(&catalog, range), asking)?;
+        let known = known.transpose().map_err(unavailable)?;
+        self.note_eviction(range, evicted_for.map_err(unavailable)?);
+
+        let mut found = Found::among(&files);
         let name = guard.resolve_name(&catalog).await;
         let slot = (name.map_err(|error| failed(range, error))?.clone(), range);
         let refuse = |refusal: Refusal| {
@@ -179,19 +201,15 @@ impl Stores {
             }),
             Some(_) => None,
         };
-        let entry = catalog.update(&slot, prepare).await;
-        let entry = entry.map_err(|error| {
-            failed(
-                range,
-                format_args!("the catalog of stores is unavailable: {error}"),
-            )
-        })?;
+        let known = catalog.update(&slot, known, prepare).await;
+        let known = known.map_err(unavailable)?;
+        let entry = known.entry;
         check_token(entry, token)?;
 
         // This check precedes the opening, which would create an empty store if there is none.
         let expected = entry.filter(|_| on_loss == OnLoss::Refuse);
         if Refusal::of(expected, found, None).is_some() {
-            // The storage was listed before the entry was read.
+            // The storage may have been listed before the entry was read.
             found = self.find(&catalog, range).await?;
             if let Some(refusal) = Refusal::of(expected, found, None) {
                 return Err(refuse(refusal));
@@ -199,32 +217,55 @@ impl Stores {
         }
 
         // The ID of a store is known only once it is open.
-        let store = self.open(range, token).await?;
+        let store = self.open(range, token, files).await?;
+        let was_served = entry.is_some_and(|entry| entry.store.is_some());
+        let restore = || async {
+            let restored = Box::pin(catalog.restore((self, range), &store, was_served)).await;
+            restored.map_err(|error| failed(range, format_args!("{error:#}")))
+        };
+        let record = || record(&catalog, &slot, known, token, &store);
         let recorded = match expected.and_then(|entry| entry.store) {
             Some(expected) if expected != store.id().0 => Err(refuse(Refusal::Foreign {
                 found: token.0,
                 expected,
             })),
-            _ => {
-                let was_served = entry.is_some_and(|entry| entry.store.is_some());
-                match Box::pin(catalog.restore((self, range), &store, was_served)).await {
-                    Ok(()) => record(&catalog, &slot, token, &store).await,
-                    Err(error) => Err(failed(range, format_args!("{error:#}"))),
+            // Nothing is restored into the store that the catalog has, so no step needs another.
+            Some(_) => {
+                let (restored, recorded, marker) =
+                    tokio::join!(restore(), record(), Marker::of(&store));
+                restored.and(recorded).map(|()| marker)
+            }
+            None => match restore().await {
+                Ok(()) => {
+                    let (recorded, marker) = tokio::join!(record(), Marker::of(&store));
+                    recorded.map(|()| marker)
                 }
+                Err(error) => Err(error),
+            },
+        };
+        let marker = match recorded {
+            Ok(marker) => marker,
+            Err(error) => {
+                close(range, &store).await;
+                return Err(error);
             }
         };
-        if let Err(error) = recorded {
-            close(range, &store).await;
-            return Err(error);
-        }
 
         if found == Found::Nothing {
             // The other nodes must know of the store before it holds acknowledged writes.
             catalog.exchange(&slot, CREATION_TIMEOUT).await;
         }
-        guard.mark(&catalog, &store).await;
+        guard.mark(&catalog, &store, marker).await;
         self.set_refusal(&catalog, &slot, None);
         Ok(store)
+    }
+
+    /// Records how long an evicted owner of a range may still be working.
+    fn note_eviction(&self, range: Range, left: Duration) {
+        if !left.is_zero() {
+            // This clock may be 2% faster than that of the database.
+            *self.local(range).exclusive_at.locked() = Some(Instant::now() + left + left / 50);
+        }
     }
 
     /// Compares the storage with the catalog for the ranges that are unchecked, refused or newly
@@ -244,7 +285,8 @@ impl Stores {
             return;
         }
 
-        let is_checked_by_owners = self.is_of_app() && self.is_replicated();
+        let is_common = self.is_replicated() || catalog.state.config.is_on_database();
+        let is_checked_by_owners = self.is_of_app() && is_common;
         let mut slot = (name.clone(), Range(0));
         for range in Range::all() {
             slot.1 = range;
@@ -281,7 +323,7 @@ impl Stores {
         slot: &Slot,
         earlier: Option<Refusal>,
     ) -> Option<()> {
-        let entry = catalog.read(slot).await.ok()?;
+        let entry = catalog.read(slot).await.ok()?.entry;
         let found = self.find(catalog, slot.1).await.ok()?;
 
         // A store that an earlier release has opened is not in the catalog. An entry with a store
@@ -300,7 +342,7 @@ impl Stores {
             })
         };
         if adopt(entry).is_some() {
-            catalog.update(slot, adopt).await.ok()?;
+            catalog.update(slot, None, adopt).await.ok()?;
         }
 
         // An attempt to open the store in the meantime has the more recent result.
@@ -340,15 +382,25 @@ impl Stores {
     }
 
     async fn find(&self, catalog: &Catalog, range: Range) -> Result<Found, OpenError> {
-        let mut files = StoreFiles::on((self.0.probe)(range.0));
-        let probes = &catalog.registry.probes;
-        match probes.run(move || files.last_token()).await {
-            Ok(Ok(Some(token))) => Ok(Found::Opened(token.0)),
-            Ok(Ok(None)) => Ok(Found::Restored),
-            Ok(Err(BackupError::NoStore)) => Ok(Found::Nothing),
-            Ok(Err(BackupError::Store(error))) => Err(error.into()),
-            Ok(Err(error)) => Err(failed(range, error)),
-            Err(error) => Err(failed(range, error)),
+        Ok(Found::among(&self.list(catalog, range).await?))
+    }
+
+    async fn list(&self, catalog: &Catalog, range: Range) -> Result<Vec<FileInfo>, OpenError> {
+        let mut storage = (self.0.probe)(range.0);
+
+        // A database lists all ranges in one statement, and needs no thread for that.
+        let is_database = storage.row_backend().is_some();
+        let listed = match storage.as_async().filter(|_| is_database) {
+            Some(database) => database.list().await,
+            None => {
+                let listing = catalog.registry.probes.run(move || storage.list());
+                listing.await.map_err(|error| failed(range, error))?
+            }
+        };
+
+        match listed {
+            Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
+            listed => Ok(listed?),
         }
     }
 
@@ -380,6 +432,7 @@ impl Stores {
 async fn record(
     catalog: &Catalog,
     slot: &Slot,
+    known: Known,
     token: Token,
     store: &Store,
 ) -> Result<(), OpenError> {
@@ -389,14 +442,14 @@ async fn record(
         ..Entry::default()
     };
     let replace = |old: Option<Entry>| old.is_none_or(|old| old.token <= token.0).then_some(new);
-    let entry = catalog.update(slot, replace).await;
-    let entry = entry.map_err(|error| {
+    let known = catalog.update(slot, Some(known), replace).await;
+    let known = known.map_err(|error| {
         failed(
             slot.1,
             format_args!("it cannot be recorded in the catalog of stores: {error}"),
         )
     })?;
-    check_token(entry, token)
+    check_token(known.entry, token)
 }
 
 fn check_token(entry: Option<Entry>, token: Token) -> Result<(), OpenError> {

@@ -28,7 +28,9 @@ use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_entities::ShardId;
-use treewarden_persistence::storage::{Replicas, Storage, StorageError, StorageErrorKind};
+use treewarden_persistence::storage::{
+    FileInfo, Replicas, Storage, StorageError, StorageErrorKind,
+};
 use treewarden_persistence::{CompactionBudget, IndexCache, OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
@@ -107,6 +109,8 @@ struct RangeStore {
     /// Whether the storage has been compared with the catalog.
     is_audited: AtomicBool,
     refusal: std::sync::Mutex<Option<Refusal>>,
+    /// When the session of an evicted owner would have expired.
+    exclusive_at: std::sync::Mutex<Option<Instant>>,
     /// Signals that the store was closed in order to be reopened.
     replaced: watch::Sender<()>,
     working: std::sync::Mutex<Working>,
@@ -197,6 +201,10 @@ impl Stores {
     #[doc(hidden)]
     pub fn are_open(&self, mut ranges: impl Iterator<Item = u16>) -> bool {
         ranges.all(|range| self.was_opened(Range(range)))
+    }
+
+    pub(crate) fn exclusive_at(&self, range: Range) -> Option<Instant> {
+        *self.local(range).exclusive_at.locked()
     }
 
     pub(crate) fn is_replicated(&self) -> bool {
@@ -459,7 +467,13 @@ impl Stores {
         }
     }
 
-    async fn open(&self, range: Range, token: Token) -> Result<Store, OpenError> {
+    /// `listed` has the files of the store, if the caller has just listed them.
+    async fn open(
+        &self,
+        range: Range,
+        token: Token,
+        mut listed: Vec<FileInfo>,
+    ) -> Result<Store, OpenError> {
         let until = Instant::now() + LOCKED_MAX;
         loop {
             // Claiming the storage now would fence the next owner.
@@ -469,6 +483,7 @@ impl Stores {
 
             let mut options = StoreOptions::new()
                 .token(token)
+                .listed(std::mem::take(&mut listed))
                 .seal_after(SEAL_AFTER)
                 .scrub_rate(SCRUB_RATE);
             // Other programs may have unnamed followers, which rely on the current file to resume.

@@ -3,6 +3,8 @@
 use std::fmt;
 
 use treewarden_entities::KeyTypeError;
+use treewarden_persistence::backup::StoreFiles;
+use treewarden_persistence::storage::FileInfo;
 
 use super::layout::LayoutError;
 use crate::catalog::Entry;
@@ -15,6 +17,16 @@ pub(super) enum Found {
     Restored,
     /// A store that was last opened with this fencing token.
     Opened(u64),
+}
+
+impl Found {
+    pub(super) fn among(files: &[FileInfo]) -> Self {
+        match StoreFiles::last_token_in(files) {
+            Ok(Some(token)) => Self::Opened(token.0),
+            Ok(None) => Self::Restored,
+            Err(_) => Self::Nothing,
+        }
+    }
 }
 
 /// Why a node does not open the store of a range.

@@ -49,14 +49,14 @@ impl Marker {
         decoded.filter(|_| is_known).map(|(marker, _)| marker)
     }
 
-    /// Writes the marker unless the store has it. A store on a full disk must still open for
-    /// reading, so a failure is left to the next owner.
+    pub(super) async fn of(store: &Store) -> Option<Self> {
+        let stored = store.journal(MARKER_JOURNAL).snapshot(u64::MAX).await;
+        Self::decode(&stored.ok()??)
+    }
+
+    /// A store on a full disk must still open for reading, so a failure is left to the next owner.
     pub(super) async fn write(&self, store: &Store) {
         let journal = store.journal(MARKER_JOURNAL);
-        let stored = journal.snapshot(u64::MAX).await.ok().flatten();
-        if stored.as_ref().and_then(Self::decode).as_ref() == Some(self) {
-            return;
-        }
         let payload = postcard::to_allocvec(self).expect("encoding into memory cannot fail");
         let state = NewEvent::new(MARKER_NAME, MARKER_VERSION, &payload);
         if let Err(error) = journal.put(Expected::Any, state).await {

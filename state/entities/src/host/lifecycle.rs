@@ -365,7 +365,7 @@ where
             guard,
         } = envelope;
         if let Some(session) = &self.session {
-            guard.bind(session);
+            guard.bind(session, travelling.get());
         }
 
         let Stage::Idle(entity) = mem::replace(&mut resident.stage, Stage::Waiting) else {

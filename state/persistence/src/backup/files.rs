@@ -114,12 +114,18 @@ impl StoreFiles {
     /// [`NoStore`](BackupError::NoStore) if there is no log file, or the storage cannot be listed.
     pub fn last_token(&mut self) -> Result<Option<Token>, BackupError> {
         let files = list(&mut *self.storage).map_err(BackupError::Store)?;
+        Self::last_token_in(&files)
+    }
+
+    /// Like [`last_token`](Self::last_token), for a listing. Not part of the public API.
+    #[doc(hidden)]
+    pub fn last_token_in(files: &[crate::storage::FileInfo]) -> Result<Option<Token>, BackupError> {
         let is_data = |file: &crate::storage::FileInfo| {
             crate::common::files::segment_of(&file.name).is_some()
                 || file.name.as_str() == crate::common::files::MARKER
         };
         if files.iter().any(is_data) {
-            Ok(crate::common::token::seen(&files).max())
+            Ok(crate::common::token::seen(files).max())
         } else {
             Err(BackupError::NoStore)
         }

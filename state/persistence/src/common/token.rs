@@ -27,20 +27,32 @@ pub(crate) async fn leave(
     files: &[FileInfo],
     token: Token,
 ) -> Result<(), StorageError> {
-    if seen(files).eq([token]) {
-        return Ok(());
+    record(storage, files, token).await?;
+    for lower in below(files, token) {
+        storage.io().remove(&lower).await?;
     }
+    Ok(())
+}
+
+/// Like [`leave`], but the caller removes the files [`below`] the token. Only the highest counts.
+pub(crate) async fn record(
+    storage: &mut dyn Storage,
+    files: &[FileInfo],
+    token: Token,
+) -> Result<(), StorageError> {
     if !seen(files).any(|seen| seen == token) {
         storage.io().create(&file_of(token)).await?;
         storage.io().truncate(&file_of(token), 0).await?;
         // Make the new token durable before removing the others, so that one always exists.
         storage.io().barrier().await?;
     }
-    let lower: Vec<Token> = seen(files).filter(|seen| *seen < token).collect();
-    for lower in lower {
-        storage.io().remove(&file_of(lower)).await?;
-    }
     Ok(())
+}
+
+/// Returns the files of the lower tokens.
+pub(crate) fn below(files: &[FileInfo], token: Token) -> Vec<FileName> {
+    let lower = seen(files).filter(|seen| *seen < token);
+    lower.map(file_of).collect()
 }
 
 /// Returns the tokens that `files` record.

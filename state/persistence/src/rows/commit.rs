@@ -153,6 +153,13 @@ impl RowWriter {
         self.ended.is_none() && !self.old_log.is_empty()
     }
 
+    /// Removes the fencing tokens of earlier owners. The opening does not wait for that.
+    pub(crate) async fn remove_old_tokens(&mut self) {
+        if let Err(error) = Box::pin(self.old_log.remove_tokens()).await {
+            self.ended = Some(Ended::new(error));
+        }
+    }
+
     /// Removes at least this many bytes of a converted log.
     pub(crate) async fn remove_old_log(&mut self, bytes: u64) {
         if self.has_old_log()

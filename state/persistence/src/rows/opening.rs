@@ -1,6 +1,9 @@
 //! Opens a store that has rows, or creates one. It reads the header and the resident journals.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
 
 use treewarden_base::lease::Token;
 
@@ -38,7 +41,14 @@ impl RowWriter {
         storage: &mut dyn Storage,
         backend: &dyn RowBackend,
         token: Option<Token>,
+        listed: &[FileInfo],
     ) -> Result<bool, OpenError> {
+        // A store never goes back from rows to a log, so the caller's listing is enough.
+        if has_marker(listed) {
+            token.map_or(Ok(()), |token| token::check(listed, token))?;
+            return Ok(true);
+        }
+
         let files = match storage.io().list().await {
             Err(error) if error.kind == NotFound => Vec::new(),
             files => files?,
@@ -71,24 +81,39 @@ impl RowWriter {
         new_state: fn(&Header, Arc<dyn Reader>, Arc<Table>) -> S,
     ) -> Result<(Self, S), OpenError> {
         let epoch = claim_unless(cancellation, &mut *storage, epoch_floor(token)).await?;
-        let files = storage.io().list().await?;
-        if let Some(token) = token {
-            token::check(&files, token)?;
-            token::leave(&mut *storage, &files, token).await?;
-        }
+        let (files, stored) = both(storage.io().list(), Header::read(&*backend)).await;
+        let files = files?;
+        token.map_or(Ok(()), |token| token::check(&files, token))?;
         let is_new = !has_marker(&files);
         if is_new && files.iter().any(is_of_log) {
             let attempt = "create the store, because another process has created it; retry";
             return Err(StorageError::new(InUse, attempt).into());
         }
+
+        // The heads are read after the header, so the opening commit proves that both are current.
+        let mut header = header_to_open(stored?, is_new)?;
+        let recording = async {
+            match token {
+                Some(token) => token::record(&mut *storage, &files, token).await,
+                None => Ok(()),
+            }
+        };
+        let (recorded, heads) = both(recording, resident(&*backend, &header)).await;
+        recorded?;
+        let mut heads = heads?;
+
         let is_copy = storage.is_copy();
-        let (header, heads) = match record_opening(&*backend, is_new, is_copy).await {
+        let opening = record_opening(&*backend, &mut header, is_new, is_copy);
+        let (recorded, ()) = both(opening, heads.fetch_settings(&*backend)).await;
+        match recorded {
             // The previous owner had begun a commit before the claim. It can make no other one.
             Err(OpenError::Storage(error)) if error.kind == InUse => {
-                record_opening(&*backend, is_new, is_copy).await?
+                header = header_to_open(Header::read(&*backend).await?, is_new)?;
+                heads = resident(&*backend, &header).await?;
+                record_opening(&*backend, &mut header, is_new, is_copy).await?;
             }
             recorded => recorded?,
-        };
+        }
         if is_new {
             // A release that ignores the marker then reports a lost log instead of starting one.
             storage
@@ -112,7 +137,9 @@ impl RowWriter {
 
         // The conversion has verified the rows before it created the marker. A small log goes at
         // once.
-        let mut old_log = OldLog::new(storage, files.into_iter().filter(is_of_log).collect());
+        let tokens = token.map_or_else(Vec::new, |token| token::below(&files, token));
+        let log = files.into_iter().filter(is_of_log).collect();
+        let mut old_log = OldLog::new(storage, log, tokens);
         old_log
             .remove(4 * table.backend.options().segment_bytes)
             .await?;
@@ -121,24 +148,47 @@ impl RowWriter {
     }
 }
 
-/// Reads the store, and commits its opening. That commit fails if the previous owner has made one
-/// since the read, and otherwise prevents that.
-async fn record_opening(
-    backend: &dyn RowBackend,
-    is_new: bool,
-    is_copy: bool,
-) -> Result<(Header, Heads), OpenError> {
-    let mut header = match Header::read(backend).await? {
-        Some(_) if is_new => return Err(incomplete("file")),
-        Some(header) if !header.segments.is_empty() => header,
-        None if is_new => Header {
+/// Runs two requests at the same time. Without its features, this crate has no library for that.
+async fn both<A, B>(first: impl Future<Output = A>, second: impl Future<Output = B>) -> (A, B) {
+    let mut first = pin!(first);
+    let mut second = pin!(second);
+    let mut early = Poll::Pending;
+    let polling = poll_fn(|cx| {
+        if early.is_pending() {
+            early = second.as_mut().poll(cx);
+        }
+        first.as_mut().poll(cx)
+    });
+
+    let first = polling.await;
+    match early {
+        Poll::Ready(second) => (first, second),
+        Poll::Pending => (first, second.await),
+    }
+}
+
+/// Returns the stored header, or that of a new store.
+fn header_to_open(stored: Option<Header>, is_new: bool) -> Result<Header, OpenError> {
+    match stored {
+        Some(_) if is_new => Err(incomplete("file")),
+        Some(header) if !header.segments.is_empty() => Ok(header),
+        None if is_new => Ok(Header {
             segments: vec![Segment::new(1, 1)],
             totals: Some(Default::default()),
             ..Header::new(new_store_id()?, 1)?
-        },
-        _ => return Err(incomplete("store_head")),
-    };
-    let heads = resident(backend, &header).await?;
+        }),
+        _ => Err(incomplete("store_head")),
+    }
+}
+
+/// Commits the opening. That fails if the previous owner has made a commit since the header was
+/// read, and otherwise prevents that.
+async fn record_opening(
+    backend: &dyn RowBackend,
+    header: &mut Header,
+    is_new: bool,
+    is_copy: bool,
+) -> Result<(), OpenError> {
     let start = (header.position, is_new || is_copy);
     history::open(&mut header.histories, start, history::ROW_OPENINGS)?;
     let commit = Commit {
@@ -150,7 +200,7 @@ async fn record_opening(
         Err(error) if error.kind == Full && !start.1 => header.version -= 1,
         written => written?,
     }
-    Ok((header, heads))
+    Ok(())
 }
 
 async fn resident(backend: &dyn RowBackend, header: &Header) -> Result<Heads, OpenError> {

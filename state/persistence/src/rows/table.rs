@@ -34,6 +34,10 @@ const LOADED_MAX: usize = 1024;
 #[cfg(feature = "actors")]
 const FETCHED_MAX: usize = 256;
 
+/// The journals whose small states each owner reads before it serves.
+const SETTINGS: [&str; 3] = ["$follower/", "$restore", "$sharding/"];
+const SETTINGS_BYTES: usize = 16 << 10;
+
 pub(crate) struct Table {
     pub(crate) backend: Arc<dyn RowBackend>,
     pub(super) key: u64,
@@ -56,6 +60,8 @@ pub(super) struct Heads {
     pub(super) gathered: Gathered,
     /// The entries that were read with the heads of the journals that are being recovered.
     fetched: HashMap<u64, Vec<Entry>>,
+    /// The states of the [`SETTINGS`] at the opening. A later state has another position.
+    settings: Vec<Entry>,
     /// How many actors have ended with writes in progress, and of how many those have ended too.
     #[cfg(feature = "actors")]
     abandoned: (u64, u64),
@@ -73,6 +79,25 @@ impl Heads {
         Self {
             names: Names::new(options.segment_bytes as usize, is_empty),
             ..Self::default()
+        }
+    }
+
+    /// Reads the states of the [`SETTINGS`] in one query. Their readers report a failure or damage.
+    pub(super) async fn fetch_settings(&mut self, backend: &dyn RowBackend) {
+        let mut spans = Vec::new();
+        for (name, head) in &self.resident {
+            if SETTINGS.iter().any(|prefix| name.starts_with(prefix)) {
+                spans.extend(head.state());
+            }
+        }
+
+        if !spans.is_empty()
+            && let Ok(found) = backend
+                .read(Query(Request::Entries(spans, SETTINGS_BYTES)))
+                .await
+        {
+            self.settings = found.entries;
+            self.settings.retain(Entry::is_intact);
         }
     }
 
@@ -189,6 +214,7 @@ impl Table {
     pub(super) fn fetched(&self, span: Span) -> Vec<Entry> {
         let heads = self.heads.locked();
         let fetched = heads.fetched.get(&span.journal).into_iter().flatten();
+        let fetched = fetched.chain(&heads.settings);
         let included = fetched.filter(|entry| span.includes(entry));
         included.cloned().collect()
     }

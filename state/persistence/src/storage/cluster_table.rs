@@ -10,6 +10,34 @@ use std::time::Duration;
 /// The key of the cluster's certificate authority and gossip key.
 pub const SECRETS: &str = "secrets";
 
+/// The lease that lasts until all evicted sessions would have expired. Reading it returns the
+/// remaining milliseconds as text.
+pub const EVICTION: &str = "eviction";
+
+/// How long a session must have gone without a renewal before it can be evicted.
+pub const EVICTION_SILENCE: Duration = Duration::from_millis(300);
+
+const EVICTABLE: &str = " evictable:";
+
+/// Returns the value of a lease. It states how much of the lease an eviction may cut off.
+#[must_use]
+pub fn lease_value(holder: &str, ttl: Duration, is_evictable: bool) -> Vec<u8> {
+    let part = if is_evictable {
+        ttl.saturating_sub(EVICTION_SILENCE)
+    } else {
+        Duration::ZERO
+    };
+    format!("{holder}{EVICTABLE}{}", part.as_millis()).into()
+}
+
+/// Returns how much of a lease an eviction may cut off, or `None` if its holder runs a release that
+/// does not wait for [`EVICTION`].
+#[must_use]
+pub fn evictable_part(value: &[u8]) -> Option<Duration> {
+    let (_, millis) = str::from_utf8(value).ok()?.rsplit_once(EVICTABLE)?;
+    millis.parse().ok().map(Duration::from_millis)
+}
+
 /// What a [`Request`] does. A change returns its entry without the value, or nothing if it is
 /// refused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,6 +57,12 @@ pub enum Verb {
     /// Returns the leases of the current timeline whose names start with the request's name, until
     /// 250 ms after their expiry at most. It removes those that expired more than its TTL ago.
     List,
+    /// Ends the named row of a replica, with the session and the coordinator's lease whose values
+    /// start with the request's value, and extends [`EVICTION`]. The request has no revision.
+    ///
+    /// The session must be of the current timeline, and have only its [`evictable_part`] left. No
+    /// replica of an earlier release may have a session, and none gets one during `EVICTION`.
+    Evict,
 }
 
 /// One request of a batch.

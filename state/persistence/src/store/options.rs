@@ -25,7 +25,7 @@ use crate::log::{Log, OnDamage, Opening};
 use crate::pool::{Lane, Task, block_on};
 use crate::rows::RowWriter;
 use crate::storage::closing::{self, CancelOnDrop, Cancellation};
-use crate::storage::{BlockingOnly, Storage, StorageError, StorageErrorKind};
+use crate::storage::{BlockingOnly, FileInfo, Storage, StorageError, StorageErrorKind};
 
 const SEAL_AFTER: Duration = Duration::from_millis(10);
 /// On a network, an early seal would nearly double the round trips of a lightly loaded store.
@@ -47,6 +47,7 @@ pub struct StoreOptions {
     token: Option<Token>,
     budget: Option<CompactionBudget>,
     index_cache: Option<IndexCache>,
+    listed: Vec<FileInfo>,
 }
 
 impl Default for StoreOptions {
@@ -64,6 +65,7 @@ impl Default for StoreOptions {
             token: None,
             budget: None,
             index_cache: None,
+            listed: Vec::new(),
         }
     }
 }
@@ -238,6 +240,14 @@ impl StoreOptions {
         block_on(self.open_unless(Cancellation::default(), Box::new(storage), None))
     }
 
+    /// Passes the files that the caller has just listed, which saves a store with rows one request.
+    /// Not part of the public API.
+    #[doc(hidden)]
+    pub fn listed(mut self, files: Vec<FileInfo>) -> Self {
+        self.listed = files;
+        self
+    }
+
     fn lane(&self, usual: Lane) -> Lane {
         if self.is_internal {
             Lane::Internal
@@ -282,7 +292,9 @@ impl StoreOptions {
         };
         let backend = storage.row_backend();
         let has_rows = match &backend {
-            Some(backend) => RowWriter::is_chosen(&mut *storage, &**backend, self.token).await?,
+            Some(backend) => {
+                RowWriter::is_chosen(&mut *storage, &**backend, self.token, &self.listed).await?
+            }
             None => false,
         };
         let (log, shared, scanned) = match backend.clone().filter(|_| has_rows) {

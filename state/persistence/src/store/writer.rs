@@ -107,6 +107,10 @@ impl Writer {
         gather: Gather,
     ) -> Result<(), StorageError> {
         let mut gathering = Gathering::default();
+        if let Engine::Rows(rows) = &mut self.log {
+            rows.remove_old_tokens().await;
+        }
+
         let mut alarm = Alarm::default();
         let mut requests = Vec::new();
         let mut wrote_at = env::now();

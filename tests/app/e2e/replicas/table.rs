@@ -42,6 +42,32 @@ impl Table {
         self.revision(&self.call(1, "Acquire", &name, &format!("'{holder}'"), millis))
     }
 
+    /// Registers a replica whose session lasts for two hours, and can be evicted after one.
+    fn join(&self, name: &str) -> Option<u64> {
+        self.revision(&self.call(1, "Announce", &format!("'replica/{name}'"), "''", 2 * HOUR));
+        let holder = format!("{name}#1/1 evictable:{HOUR}");
+        self.acquire(&format!("sharding/shop/node/{name}"), &holder, 2 * HOUR)
+    }
+
+    fn evict(&self, timeline: u32, name: &str) -> Option<u64> {
+        let row = format!("'replica/{name}'");
+        self.revision(&self.call(timeline, "Release", &row, &format!("'{name}#1/'"), 0))
+    }
+
+    /// Returns the milliseconds until all evicted sessions would have expired.
+    fn evicted_for(&self, timeline: u32) -> Option<u32> {
+        let read = self.call(timeline, "Read", "'eviction'", "''", 0);
+        let select = format!("SELECT encode(entry_value, 'escape') FROM {read} WHERE request = 1");
+        self.sql(&select).lines().last()?.parse().ok()
+    }
+
+    fn pass_an_hour(&self) {
+        self.sql(
+            "UPDATE cluster_entry SET ends = ends - interval '1 hour';
+             UPDATE cluster_renewal SET ends = ends - interval '1 hour'",
+        );
+    }
+
     /// Has the effect of setting the server's clock back, or of a standby whose clock is behind.
     fn step_back(&self, by: &str) {
         self.sql(&format!(
@@ -200,4 +226,87 @@ async fn unfinished_statement_of_a_dead_replica_loses_its_locks() {
 
     assert!(table.acquire("lease", "survivor", HOUR).is_some());
     operator.batch_execute("COMMIT").await.unwrap();
+}
+
+#[test]
+fn only_a_silent_session_that_allows_it_is_evicted() {
+    let Some(table) = Table::create("evictions") else {
+        return;
+    };
+    let coordinate = |holder| table.acquire("sharding/shop/planner", holder, 3 * HOUR);
+    let token = table.join("a");
+    coordinate("a#1/2 evictable:0").unwrap();
+    table
+        .acquire("sharding/shop/node/b", "b#1/1 evictable:0", 3 * HOUR)
+        .unwrap();
+    assert_eq!(table.evict(1, "a"), None);
+    table.pass_an_hour();
+    assert_eq!(table.join("a"), token);
+    assert_eq!(table.evict(1, "a"), None);
+
+    table.join("c").unwrap();
+    table.pass_an_hour();
+    assert_eq!(table.evict(1, "b"), None);
+    assert_eq!(table.evict(2, "a"), None, "a standby can lack renewals");
+    assert_eq!(table.evicted_for(1), None);
+    assert!(table.evict(1, "c").is_some());
+    assert_eq!(coordinate("b#1/2 evictable:0"), None);
+    assert_eq!(table.evict(1, "a"), token);
+
+    assert!(coordinate("b#1/2 evictable:0").is_some());
+    assert_eq!(
+        table.revision(&table.call(1, "List", "'replica/'", "''", HOUR)),
+        None
+    );
+    assert!(table.join("a") > token);
+    for timeline in [1, 2] {
+        assert!((HOUR / 2..=HOUR).contains(&table.evicted_for(timeline).unwrap()));
+    }
+}
+
+#[test]
+fn evictions_and_sessions_of_earlier_releases_exclude_each_other() {
+    let Some(table) = Table::create("mixed_evictions") else {
+        return;
+    };
+    let join_earlier = || table.acquire("sharding/shop/node/old", "old#1/1", 2 * HOUR);
+    join_earlier().unwrap();
+    table.join("a").unwrap();
+    table.pass_an_hour();
+    assert_eq!(table.evict(1, "a"), None);
+
+    table.join("a").unwrap();
+    table.pass_an_hour();
+    until_blocking("the earlier session is over", || {
+        table.evict(1, "a").is_some()
+    });
+    assert_eq!(join_earlier(), None);
+    table.pass_an_hour();
+    assert!(join_earlier().is_some());
+
+    // The function of an earlier release ignores the request.
+    table.sql(RELEASED);
+    let token = table.join("b");
+    table.pass_an_hour();
+    assert_eq!(table.evict(1, "b"), None);
+    assert_eq!(table.join("b"), token);
+}
+
+#[tokio::test]
+async fn renewal_that_has_not_committed_yet_prevents_an_eviction() {
+    let Some(table) = Table::create("racing_eviction") else {
+        return;
+    };
+    let token = table.join("a");
+    table.pass_an_hour();
+    let address = treewarden_postgres::Address::parse(&table.0.url()).unwrap();
+    let owner = address.connect().await.unwrap();
+    let holder = format!("'a#1/1 evictable:{HOUR}'");
+    let renew = table.call(1, "Acquire", "'sharding/shop/node/a'", &holder, 2 * HOUR);
+    let renew = format!("BEGIN; SELECT FROM racing_eviction.{renew}");
+
+    owner.batch_execute(&renew).await.unwrap();
+    assert_eq!(table.evict(1, "a"), None);
+    owner.batch_execute("COMMIT").await.unwrap();
+    assert_eq!(table.join("a"), token);
 }

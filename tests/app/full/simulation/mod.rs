@@ -1,6 +1,7 @@
 //! `TestCluster` in a simulation.
 
 mod availability;
+mod eviction;
 mod faults;
 mod late_calls;
 mod ledger;

@@ -408,7 +408,10 @@ fn replicas_serve_under_harsh_faults() {
         .seeds(soak(1, 16))
         .ranges(&[8])
         .run(async || {
-            let mut cluster = start(Simulation::random(1..6) as usize).await;
+            let builder = TestClusterBuilder::new(Simulation::random(1..6) as usize)
+                .cluster_on_postgres(URL)
+                .configure(|config| config.fast_failover(Simulation::random(0..3) > 0));
+            let mut cluster = builder.start(build).await.unwrap();
             let totals: [RefCell<BTreeSet<u64>>; 16] = Default::default();
             let serves = async |tallies: &Entities<Tally>| {
                 let count = async |key: u32| {
@@ -514,6 +517,7 @@ fn contradictory_settings_name_their_remedy() {
             "DATABASE_URL CLUSTER=postgres CLUSTER_SECRETS=missing",
             "ca.pem",
         ),
+        ("DATABASE_URL FAST_FAILOVER=true", "only identical replicas"),
         ("DATABASE_URL DATABASE_CONNECTIONS=0", "from 1 to 1000"),
     ] {
         let variables = settings.split(' ').map(|setting| {

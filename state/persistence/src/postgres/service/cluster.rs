@@ -25,7 +25,7 @@ use crate::postgres::schema::Schema;
 use crate::postgres::server::Server;
 use crate::storage::StorageError;
 use crate::storage::StorageErrorKind::Failed;
-use crate::storage::cluster_table::{Entry, Request, SECRETS};
+use crate::storage::cluster_table::{Entry, Request, SECRETS, Verb};
 
 /// Adds the tables to the first schema of the search path, or updates them while replicas run.
 pub(in super::super) const CLUSTER_TABLE: &str = include_str!("cluster.sql");
@@ -155,7 +155,12 @@ async fn call(
     );
     let each = || requests.iter();
     let verbs: Vec<_> = each()
-        .map(|request| format!("{:?}", request.verb))
+        .map(|request| match request.verb {
+            // The functions of earlier releases ignore a release without a revision. For an unknown
+            // verb, they would fail the batch or give the lease away.
+            Verb::Evict => "Release".into(),
+            verb => format!("{verb:?}"),
+        })
         .collect();
     let names: Vec<_> = each().map(|request| &*request.name).collect();
     let contents: Vec<_> = each().map(|request| &*request.value).collect();
@@ -195,7 +200,7 @@ async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
 /// Returns whether the schema has both tables, and a newer function than that of release 0.1.5.
 async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     let select = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
-                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<unfinished>>'";
+                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<eviction>>'";
     let name = [(&schema.name() as _, Type::TEXT)];
     Ok(client.execute_typed(select, &name).await? > 0
         && has_all(client, schema, &["cluster_entry", "cluster_renewal"]).await?)

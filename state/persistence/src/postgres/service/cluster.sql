@@ -37,6 +37,9 @@ $$;
 -- Leases expire by a clock that never steps back. The revision of the entry `$clock` is its lead on
 -- the server's clock in milliseconds, and the renewal of that entry is its latest tick. The statement
 -- that ticks also marks the expired leases, so the others need not read each lease's renewal.
+--
+-- A `Release` without a revision asks to evict a replica. The value of a lease ends with the
+-- milliseconds that an eviction may cut off, unless its holder runs release 0.1.5 or an earlier one.
 CREATE OR REPLACE FUNCTION cluster_exchange(
     schema_name text, is_verified boolean, own_timeline bigint, highest bigint,
     verbs text[], names text[], contents bytea[], revisions bigint[], millis bigint[]
@@ -56,6 +59,8 @@ DECLARE
     retention interval;
     is_ticking boolean := false;
     is_valid boolean;
+    evictable constant text := ' evictable:([0-9]+)$';
+    eviction_lock constant bigint := hashtextextended(schema_name || '.eviction', 0);
 BEGIN
     IF is_verified IS NOT TRUE THEN
         RETURN;
@@ -120,6 +125,13 @@ BEGIN
         IF r.verb = 'List' THEN
             retention := r.ttl * interval '1 ms';
             CONTINUE;
+        ELSIF r.verb = 'Release' AND r.revision IS NULL THEN
+            CONTINUE;
+        ELSIF r.verb = 'Read' AND r.name = 'eviction' THEN
+            RETURN QUERY SELECT r.nth, name, revision,
+                convert_to(ceil(date_part('epoch', ends - moment) * 1000)::bigint::text, 'UTF8')
+            FROM cluster_entry WHERE name = r.name AND ends > moment;
+            CONTINUE;
         ELSIF r.verb = 'Read' THEN
             RETURN QUERY SELECT r.nth, name, revision, CASE WHEN revision = r.revision THEN '' ELSE value END
             FROM cluster_entry WHERE name = r.name;
@@ -163,6 +175,13 @@ BEGIN
         ELSE
             CONTINUE WHEN CASE r.verb WHEN 'Write' THEN held.revision IS DISTINCT FROM r.revision
                 ELSE r.revision IS NOT NULL END;
+
+            -- An earlier release would repeat outside calls that an evicted replica may be making.
+            IF r.verb = 'Acquire' AND starts_with(r.name, 'sharding/') AND encode(r.value, 'escape') !~ evictable THEN
+                CONTINUE WHEN NOT pg_try_advisory_xact_lock_shared(eviction_lock);
+                CONTINUE WHEN EXISTS (SELECT FROM cluster_entry WHERE name = 'eviction' AND ends > moment);
+            END IF;
+
             SELECT 1 + greatest(highest, max(revision), (date_part('epoch', moment) * 1000)::bigint)
             INTO highest FROM cluster_entry WHERE name > '$clock';
             IF held.revision IS NULL THEN
@@ -177,6 +196,54 @@ BEGIN
         IF entry_revision IS NOT NULL THEN
             RETURN NEXT;
         END IF;
+    END LOOP;
+
+    -- An eviction locks rows out of order, so it comes last, and gives up if one of them is locked.
+    FOR r IN
+        SELECT u.nth, u.name, u.holder, e.name AS session, e.revision AS token, e.part
+        FROM unnest(verbs, names, contents, revisions) WITH ORDINALITY u (verb, name, holder, revision, nth), LATERAL (
+            SELECT name, revision, substring(encode(value, 'escape') FROM evictable)::bigint * interval '1 ms' AS part
+            FROM cluster_entry WHERE name > 'sharding/' AND name < 'sharding0' AND position(u.holder IN value) = 1
+                AND ends IS NOT NULL OFFSET 0
+        ) e WHERE u.verb = 'Release' AND u.revision IS NULL AND e.part > interval '0'
+    LOOP
+        <<eviction>>
+        BEGIN
+            -- The first pass takes no lock, so a replica that keeps renewing is never delayed. A
+            -- standby may lack the latest renewals, so silence in another timeline proves nothing.
+            FOR pass IN 1 .. 2 LOOP
+                SELECT coalesce((
+                    SELECT n.ends FROM cluster_renewal n WHERE n.name = e.name AND n.ends > e.ends ORDER BY n.ends DESC LIMIT 1
+                ), ends) INTO expiry
+                FROM cluster_entry e WHERE name = r.session AND revision = r.token AND timeline = own_timeline;
+                EXIT eviction WHEN (expiry <= moment + r.part) IS NOT TRUE;
+                EXIT eviction WHEN NOT pg_try_advisory_xact_lock(eviction_lock);
+                PERFORM FROM cluster_entry WHERE name = r.session FOR UPDATE NOWAIT;
+            END LOOP;
+            EXIT eviction WHEN EXISTS (
+                SELECT FROM cluster_entry WHERE name > 'sharding/' AND name < 'sharding0'
+                    AND ends IS NOT NULL AND timeline <> 0 AND encode(value, 'escape') !~ evictable
+            );
+
+            PERFORM FROM cluster_entry WHERE name = 'eviction' FOR UPDATE NOWAIT;
+            INSERT INTO cluster_entry AS e VALUES ('eviction', 0, '0', expiry, own_timeline)
+            ON CONFLICT (name) DO UPDATE SET ends = greatest(e.ends, expiry), timeline = own_timeline;
+
+            FOR held IN
+                SELECT name FROM cluster_entry
+                WHERE name IN (r.name, r.session, regexp_replace(r.session, '/node/[^/]*$', '/planner'))
+                    AND (name = r.name OR position(r.holder IN value) = 1)
+                FOR UPDATE NOWAIT
+            LOOP
+                DELETE FROM cluster_renewal WHERE name = held.name AND ends = (
+                    SELECT n.ends FROM cluster_renewal n WHERE n.name = held.name ORDER BY n.ends DESC LIMIT 1
+                );
+                UPDATE cluster_entry SET ends = least(moment, tick), timeline = 0 WHERE name = held.name;
+            END LOOP;
+            RETURN QUERY SELECT r.nth, r.name, r.token, ''::bytea;
+        EXCEPTION WHEN lock_not_available OR disk_full THEN
+            -- Nothing has changed. The caller asks again, or the session expires.
+        END;
     END LOOP;
 
     IF is_ticking THEN

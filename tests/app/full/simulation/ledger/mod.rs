@@ -131,7 +131,9 @@ async fn start(
             .format_level(level)
             .index_cache_kib(cache);
         match storage {
-            Storage::Disks | Storage::Replicas => config,
+            Storage::Disks => config,
+            // Each start of a replica decides anew, so most clusters are mixed.
+            Storage::Replicas => config.fast_failover(Simulation::random(0..3) > 0),
             Storage::Database => config.database_url("postgres://simulated"),
         }
     });

@@ -1,0 +1,306 @@
+//! Replicas with the setting `fast_failover`.
+
+use std::cell::Cell;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+use treewarden::app::{ActivityContext, ActivityError, App, Context, Entities, Outcome, Stored};
+use treewarden::runtime::Failure;
+use treewarden::sharding::Sharding;
+use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
+use treewarden_test_support::soak;
+
+const SECOND: Duration = Duration::from_secs(1);
+const KEYS: u32 = 32;
+
+/// An outside system, which records when each call starts and ends.
+#[derive(Clone, Default)]
+struct Outside(Arc<Mutex<Vec<String>>>);
+
+impl Outside {
+    fn record(&self, event: String) {
+        self.0.lock().unwrap().push(event);
+    }
+
+    fn events(&self, caller: &str) -> Vec<String> {
+        let events = self.0.lock().unwrap();
+        let own = events.iter().filter_map(|event| event.strip_prefix(caller));
+        own.map(|event| event.trim().to_owned()).collect()
+    }
+
+    async fn call(&self, caller: &'static str) {
+        struct Running<'a>(&'a Outside, &'static str);
+
+        impl Drop for Running<'_> {
+            fn drop(&mut self) {
+                self.0.record(format!("{} ends", self.1));
+            }
+        }
+
+        self.record(format!("{caller} starts"));
+        let _running = Running(self, caller);
+        sleep(20 * SECOND).await;
+    }
+}
+
+async fn work(cx: ActivityContext, (): ()) -> Result<(), ActivityError> {
+    cx.resource::<Outside>().call("activity").await;
+    Ok(())
+}
+
+#[derive(Default, Clone, Serialize, Deserialize, Stored)]
+#[stored(name = "meter", version = 1)]
+struct Meter(u64);
+
+#[treewarden::entity(name = "meters", key = u32)]
+impl Meter {
+    pub fn count(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+
+    pub fn total(&self) -> u64 {
+        self.0
+    }
+
+    pub fn call_outside(&mut self, cx: &mut Context<Self>) {
+        self.0 = u64::MAX;
+        cx.activity("work", work, (), MeterClient::worked);
+        cx.deliver_in_order(self.clone());
+    }
+
+    pub fn cancel(&self, cx: &mut Context<Self>) {
+        cx.cancel_activity("work");
+    }
+
+    pub fn worked(&self, cx: &mut Context<Self>, outcome: Outcome<()>) {
+        cx.resource::<Outside>()
+            .record(format!("activity {outcome:?}"));
+    }
+}
+
+struct Replica {
+    meters: Entities<Meter>,
+    sharding: Sharding,
+    outside: Outside,
+}
+
+type Cluster = TestCluster<Replica>;
+
+fn build(app: &mut App, outside: Outside) -> Result<Replica, Failure> {
+    app.provide(outside.clone());
+    app.activity("work", work)?;
+    let meters = app.entities::<Meter>()?;
+
+    let system = outside.clone();
+    app.outbox::<Meter>("readings", async move |_| {
+        system.call("outbox").await;
+        Ok(())
+    })?;
+    let system = outside.clone();
+    app.feed(&meters, "search", async move |changes| {
+        if matches!(changes[0].event, Some(Meter(u64::MAX))) {
+            system.call("feed").await;
+        }
+        Ok(())
+    })?;
+
+    let sharding = app.sharding().unwrap().clone();
+    Ok(Replica {
+        meters,
+        sharding,
+        outside,
+    })
+}
+
+fn seeds() -> Simulation {
+    Simulation::new().seeds(soak(1, 16)).ranges(&[8])
+}
+
+/// Starts one replica for each value of the setting. The first one is the coordinator.
+async fn start(settings: &'static [bool]) -> Cluster {
+    let starts = AtomicUsize::new(0);
+    let setting = move || settings[starts.fetch_add(1, Relaxed) % settings.len()];
+    let builder = TestClusterBuilder::new(1)
+        .cluster_on_postgres("postgres://simulated")
+        .configure(move |config| config.fast_failover(setting()));
+    let outside = Outside::default();
+    let starting = builder.start(move |app| build(app, outside.clone()));
+    let mut cluster = starting.await.unwrap();
+
+    for _ in 1..settings.len() {
+        cluster.add().await.unwrap();
+    }
+    cluster.ready().await;
+    sleep(Duration::from_millis(Simulation::random(2000..3000))).await;
+    cluster
+}
+
+/// Counts once for each key, and returns how long that has taken.
+async fn count_all(replica: &Replica, round: u64) -> Duration {
+    let started = Instant::now();
+    let count = async |key: u32| assert_eq!(replica.meters.of(key).count().await, Ok(round));
+    join_all((0..KEYS).map(count)).await;
+    started.elapsed()
+}
+
+fn key_of(cluster: &Cluster, node: usize) -> u32 {
+    (0..1000)
+        .find(|key| cluster.owner(key) == Some(node))
+        .unwrap()
+}
+
+/// The replica keeps running, and its own callers still reach it.
+fn make_look_dead(cluster: &mut Cluster, node: usize) {
+    cluster.inject(node, NodeFault::RejectsTcp);
+    cluster.inject(node, NodeFault::NoDatabase);
+}
+
+#[test]
+fn crash_costs_under_a_second_only_with_the_setting() {
+    seeds().run(async || {
+        let mut cluster = start(&[true, true, false, false]).await;
+        count_all(cluster.node(3), 1).await;
+        for (round, victim) in (2..).zip([1, 0, 2]) {
+            cluster.kill(victim);
+            let waited = count_all(cluster.node(3), round).await;
+            println!("replica {victim}: {waited:?}");
+            assert_eq!(waited < SECOND, victim != 2, "{victim}: {waited:?}");
+        }
+    });
+}
+
+#[test]
+fn restarted_replica_evicts_its_predecessor() {
+    seeds().run(async || {
+        let mut cluster = start(&[true]).await;
+        count_all(cluster.node(0), 1).await;
+        cluster.kill(0);
+        cluster.restart(0).await.unwrap();
+        assert!(count_all(cluster.node(0), 2).await < SECOND);
+
+        cluster.kill(0);
+        let at_another_address = cluster.add().await.unwrap();
+        assert!(count_all(cluster.node(at_another_address), 3).await < SECOND);
+    });
+}
+
+#[test]
+fn evicted_replica_that_still_runs_serves_no_stale_read() {
+    for is_paused in [false, true] {
+        seeds().run(async || {
+            let mut cluster = start(&[true; 3]).await;
+            let key = key_of(&cluster, 2);
+            count_all(cluster.node(0), 1).await;
+            make_look_dead(&mut cluster, 2);
+            if is_paused {
+                cluster.inject(2, NodeFault::Pause);
+            }
+            assert!(count_all(cluster.node(0), 2).await < SECOND);
+
+            if is_paused {
+                cluster.repair(2).await.unwrap();
+                make_look_dead(&mut cluster, 2);
+            }
+            let meter = cluster.node(2).meters.of(key);
+            let started = Instant::now();
+            assert_ne!(meter.total().timeout(SECOND / 2).await, Ok(1));
+            assert!(
+                started.elapsed() < SECOND,
+                "the read has missed its timeout"
+            );
+
+            cluster.repair(2).await.unwrap();
+            assert_eq!(meter.total().await, Ok(2));
+        });
+    }
+}
+
+#[test]
+fn neither_a_refused_port_nor_a_stall_alone_evicts() {
+    seeds().run(async || {
+        let mut cluster = start(&[true; 3]).await;
+        let sharding = cluster.node(0).sharding.clone();
+        let key = key_of(&cluster, 2).to_string();
+        let before = sharding.locate(&key);
+
+        for fault in [
+            NodeFault::Pause,
+            NodeFault::NoDatabase,
+            NodeFault::RejectsTcp,
+        ] {
+            cluster.inject(2, fault);
+            sleep(SECOND).await;
+            cluster.repair(2).await.unwrap();
+            sleep(2 * SECOND).await;
+            assert_eq!(sharding.locate(&key), before, "{fault:?}");
+        }
+    });
+}
+
+#[test]
+fn local_and_remote_reads_wait_for_a_renewal() {
+    seeds().run(async || {
+        let mut cluster = start(&[true; 2]).await;
+        let key = key_of(&cluster, 1);
+        let meters = [0, 1].map(|node| cluster.node(node).meters.of(key));
+        meters[0].count().await.unwrap();
+        cluster.inject(1, NodeFault::NoDatabase);
+        sleep(SECOND / 3).await;
+
+        let is_repaired = Cell::new(false);
+        let reads = meters.iter().map(async |meter| {
+            assert_eq!(meter.total().await, Ok(1));
+            assert!(is_repaired.get());
+        });
+        let repair = async {
+            sleep(SECOND / 3).await;
+            is_repaired.set(true);
+            cluster.repair(1).await.unwrap();
+        };
+        tokio::join!(join_all(reads), repair);
+    });
+}
+
+#[test]
+fn replicas_serve_while_renewals_take_longer_than_they_confirm() {
+    seeds().run(async || {
+        let cluster = start(&[true; 2]).await;
+        let database = cluster.database().unwrap();
+        for (round, millis) in (1..).zip([150, 400, 900]) {
+            database.set_latency(Duration::from_millis(millis));
+            sleep(4 * SECOND).await;
+            assert!(count_all(cluster.node(0), round).await < 4 * SECOND);
+        }
+    });
+}
+
+#[test]
+fn outside_calls_never_overlap_with_those_of_an_evicted_replica() {
+    for is_cancelled in [false, true] {
+        seeds().run(async || {
+            // The next owner waits although it does not have the setting.
+            let mut cluster = start(&[false, true]).await;
+            let meter = cluster.node(0).meters.of(key_of(&cluster, 1));
+            meter.call_outside().await.unwrap();
+            sleep(SECOND).await;
+
+            make_look_dead(&mut cluster, 1);
+            meter.total().timeout(SECOND).await.unwrap();
+            if is_cancelled {
+                meter.cancel().await.unwrap();
+            }
+            sleep(5 * SECOND).await;
+
+            let outside = &cluster.node(0).outside;
+            let last = if is_cancelled { "Cancelled" } else { "starts" };
+            assert_eq!(outside.events("activity"), ["starts", "ends", last]);
+            assert_eq!(outside.events("outbox"), ["starts", "ends", "starts"]);
+            assert_eq!(outside.events("feed"), ["starts", "ends", "starts"]);
+        });
+    }
+}
