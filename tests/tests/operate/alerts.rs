@@ -194,6 +194,7 @@ fn random_history(seed: u64) -> History {
         ("app_queue_oldest_seconds{queue=\"messages\"}", 0.1, 900.0),
         ("app_queue_stuck{queue=\"messages\"}", 0.0, 2.0),
         ("app_quarantined{app=\"shop\"}", 0.0, 1.0),
+        ("app_activity_outcomes_total{outcome=\"failed\"}", 0.0, 2.0),
         ("app_queue_dead_letters{queue=\"outbox/mail\"}", 0.0, 2.0),
         ("regions_lag_seconds{to=\"us\"}", 0.1, 90.0),
     ] {

@@ -90,6 +90,9 @@ async fn figures() -> BTreeSet<String> {
     let durable = App::open(&system, config.backup_dir(dir.path().join("backups"))).await;
     let mut durable = durable.expect("the directory is empty");
     let carts = build(&mut durable, Arc::default()).expect("its names are valid");
+    durable
+        .activity("charge", |_, _: u64| async { Ok::<u64, String>(0) })
+        .expect("its name is valid");
     let app = Supervisor::one_for_one("app")
         .child(durable.child())
         .child(pool.child())
