@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use treewarden_base::env::net::TcpStream;
 use treewarden_base::task;
 use treewarden_cluster::membership::{BootUid, NodeId, NodeName};
@@ -37,6 +37,8 @@ pub(super) struct Watchers {
     evictor: Arc<Evictor>,
     /// Dropping a sender stops its task.
     running: BTreeMap<NodeId, oneshot::Sender<()>>,
+    /// Whether this replica has seen no rows yet. Only the first ones can have its predecessor.
+    is_starting: bool,
 }
 
 impl Watchers {
@@ -44,6 +46,7 @@ impl Watchers {
         Self {
             evictor: Arc::new(evictor),
             running: BTreeMap::new(),
+            is_starting: true,
         }
     }
 
@@ -69,16 +72,18 @@ impl Watchers {
                 self.running.insert(peer, task);
             }
         }
+        self.is_starting = false;
     }
 
     fn start(&self, peer: NodeId, address: SocketAddr) -> oneshot::Sender<()> {
         let (stop, stopped) = oneshot::channel();
         let evictor = self.evictor.clone();
+        let is_starting = self.is_starting;
         task::spawn(async move {
             // The reply to a granted request can arrive together with the rows that lack the peer.
             tokio::select! {
                 biased;
-                () = evictor.watch(&peer, address) => {}
+                () = evictor.watch(&peer, address, is_starting) => {}
                 _ = stopped => {}
             }
         });
@@ -99,9 +104,10 @@ impl Evictor {
         address == self.node.agent().addr()
     }
 
-    async fn watch(&self, peer: &NodeId, address: SocketAddr) {
+    async fn watch(&self, peer: &NodeId, address: SocketAddr, is_starting: bool) {
         // A replica that has restarted never had a link to its predecessor.
-        if self.is_own(address) || self.refuses_first_contact(peer, address).await {
+        if is_starting && (self.is_own(address) || self.refuses_first_contact(peer, address).await)
+        {
             self.ask_to_evict(peer).await;
         }
         while !self.links.has_reached(peer) {
@@ -110,7 +116,11 @@ impl Evictor {
 
         loop {
             self.sharding.until_closed(peer).await;
-            self.ask_to_evict(peer).await;
+
+            // A replica without a session is probably the one that is cut off.
+            if self.sharding.report().has_session {
+                self.ask_to_evict(peer).await;
+            }
 
             // A link that stays broken must not turn each stall of the database into an eviction.
             while !self.sharding.reaches(peer).await {
@@ -138,19 +148,21 @@ impl Evictor {
             ..request(Verb::Evict, &format!("{PREFIX}{}", peer.name), None)
         };
 
-        let started = Instant::now();
-        while started.elapsed() < REQUEST_FOR {
-            // The registry reports the errors of the table.
-            if let Ok(Some(session)) = self.batches.send(evict.clone()).await {
-                tracing::warn!(
-                    target: "treewarden::app",
-                    replica = %peer.name, session = session.revision,
-                    "evicted a replica that accepts no connection and has stopped renewing its session"
-                );
-                self.trust.news.notify_one();
-                return;
+        // The registry reports the errors of the table.
+        let asking = async {
+            while !matches!(self.batches.send(evict.clone()).await, Ok(Some(_))) {
+                sleep(REQUEST_PAUSE).await;
             }
-            sleep(REQUEST_PAUSE).await;
+        };
+
+        // The timeout also withdraws a queued request, which must not be sent after an outage.
+        if timeout(REQUEST_FOR, asking).await.is_ok() {
+            tracing::warn!(
+                target: "treewarden::app",
+                replica = %peer.name,
+                "evicted a replica that this one cannot connect to, and whose renewals have stopped"
+            );
+            self.trust.news.notify_one();
         }
     }
 }

@@ -42,6 +42,8 @@ const DOUBLINGS_MAX: u32 = 4;
 /// The number of concurrent planned moves at first, which keeps each move short. It doubles every
 /// second, so that a drain finishes in time.
 const MOVES_FIRST: usize = 2;
+/// How long a slow move delays the next wave.
+const WAVE_MAX: Duration = Duration::from_secs(1);
 
 /// The limits of an [`Allocator`].
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -77,6 +79,7 @@ pub(crate) struct Allocator {
     primaries: Primaries,
     /// The start of the current series of planned moves.
     moving_since: Option<Duration>,
+    has_waves: bool,
 }
 
 impl Allocator {
@@ -91,7 +94,14 @@ impl Allocator {
             weights: Weights::default(),
             primaries: Primaries::default(),
             moving_since: None,
+            has_waves: false,
         }
+    }
+
+    /// Makes planned moves start together, after the previous ones have finished. On a database,
+    /// the stores of a wave share each statement, instead of competing for connections.
+    pub(crate) fn in_waves(self, has_waves: bool) -> Self {
+        Self { has_waves, ..self }
     }
 
     /// Returns the changes to the assignment, at most one for each range.
@@ -165,7 +175,12 @@ impl Allocator {
 
         let since = self.moving_since.unwrap_or(now);
         let allowed = self.moves_allowed(view, now.saturating_sub(since));
-        let room = allowed.saturating_sub(moving);
+        let is_recent = |step: &Step| now < step.started + WAVE_MAX;
+        let room = if self.has_waves && self.steps.values().any(is_recent) {
+            0
+        } else {
+            allowed.saturating_sub(moving)
+        };
         let moves = self.planned_moves(now, table, view, &mut loads, room);
         self.moving_since = (moving > 0 || !moves.is_empty()).then_some(since);
         changes.extend(moves);

@@ -137,6 +137,23 @@ fn joining_node_gets_its_share_with_few_concurrent_moves() {
 }
 
 #[test]
+fn wave_waits_for_the_previous_one_but_not_for_a_slow_move() {
+    let mut cluster = Cluster::of(&["a", "b"]);
+    cluster.rest();
+    cluster.allocator = Allocator::new(LIMITS).in_waves(true);
+    cluster.member("a").availability = Availability::Draining;
+    assert_eq!(cluster.step(), [Why::Drain; 2]);
+
+    cluster.obey();
+    let is_moving = |range: &Range| !cluster.table.place(*range).from.is_empty();
+    let slow = Range::all().find(is_moving).unwrap();
+    cluster.member("b").open.remove(&slow);
+    assert_eq!(cluster.step(), [Why::Done]);
+    cluster.now += WAVE_MAX;
+    assert_eq!(cluster.step(), [Why::Drain; 3]);
+}
+
+#[test]
 fn only_the_ranges_of_a_lost_node_move_and_all_at_once() {
     let mut cluster = Cluster::new();
     for name in ["a", "b", "c", "d"] {

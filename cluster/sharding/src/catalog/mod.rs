@@ -28,8 +28,9 @@ use crate::table::Range;
 /// The most concurrent calls of one node to the Raft store. When all ranges open at once, more
 /// calls would delay the renewals of the sessions, and an expired session opens all ranges again.
 const RAFT_CALLS_MAX: usize = 4;
-/// The same for a database, where concurrent calls share a statement. A renewal still fits into it.
-const DATABASE_CALLS_MAX: usize = 192;
+/// The most stores that a node opens at a time if a database is the authority. They share each
+/// statement. On a slow CPU, the work of all ranges at once would delay the renewals.
+const DATABASE_OPENINGS_MAX: usize = 48;
 
 /// The name of a `Stores`, which is that of its first entity type, and one of its ranges.
 pub(crate) type Slot = (String, Range);
@@ -60,6 +61,7 @@ pub(crate) struct Catalog {
     pub(crate) registry: Registry,
     pub(crate) backups: Arc<crate::backups::State>,
     calls: Semaphore,
+    pub(crate) openings: Semaphore,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
@@ -70,16 +72,18 @@ pub(crate) struct Catalog {
 
 impl Catalog {
     pub(crate) fn new(state: Arc<NodeState>) -> Self {
-        let calls_max = if state.config.is_on_database() {
-            DATABASE_CALLS_MAX
+        // An opening makes two calls at a time. Without a database, its steps have their own limits.
+        let (calls_max, openings_max) = if state.config.is_on_database() {
+            (2 * DATABASE_OPENINGS_MAX, DATABASE_OPENINGS_MAX)
         } else {
-            RAFT_CALLS_MAX
+            (RAFT_CALLS_MAX, Semaphore::MAX_PERMITS)
         };
         Self {
             state,
             registry: Registry::default(),
             backups: Arc::default(),
             calls: Semaphore::new(calls_max),
+            openings: Semaphore::new(openings_max),
             entries: Mutex::default(),
             learned: Mutex::default(),
             synced: Mutex::default(),

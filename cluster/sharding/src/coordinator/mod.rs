@@ -80,7 +80,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
 
         let mut term = Term {
             shared: &shared,
-            allocator: Allocator::new(config.limits()),
+            allocator: Allocator::new(config.limits()).in_waves(config.is_on_database()),
             links: BrokenLinks::new(config.calm.saturating_mul(10).min(LINK_HOLD_MAX)),
             probation: Probation::new(config.calm.saturating_mul(2), config.is_on_database()),
             roster: Roster::default(),

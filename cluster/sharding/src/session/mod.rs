@@ -173,7 +173,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                 Change::Ended => {
                     tracing::warn!(
                         space,
-                        "the session of this node has expired; closing all ranges and requesting a new session"
+                        "the session of this node has expired or was evicted; closing all ranges and requesting a new session"
                     );
                     break;
                 }

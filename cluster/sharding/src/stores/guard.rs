@@ -151,6 +151,9 @@ impl Stores {
             return self.open(range, token, Vec::new()).await;
         };
 
+        // The semaphore is never closed.
+        let _permit = catalog.openings.acquire().await;
+
         // These reads share one round trip. An error of the storage says the most, so it is first.
         let unavailable = |error: AuthorityError| {
             failed(

@@ -9,9 +9,11 @@
 
 use std::borrow::Cow;
 use std::fmt::Write;
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, join_all};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit, mpsc, oneshot};
@@ -187,6 +189,14 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
     let slots = Arc::new(Semaphore::new(concurrency));
     while let Some(first) = calls.recv().await {
         let slot = slots.clone().acquire_owned().await;
+
+        // The functions take turns on a small pool. A call that arrives while its function waits
+        // for a connection joins this batch, instead of waiting for a whole further turn.
+        let connection = match concurrency {
+            1 => Some(pool.get().await),
+            _ => None,
+        };
+
         // Requests that have reached this runtime join the queue first.
         tokio::task::yield_now().await;
         let mut bytes = first.call.bytes;
@@ -204,9 +214,16 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
             batch.push(next);
         }
         batch.sort_by(|a, b| a.call.schema.cmp(&b.call.schema));
+
+        if connection.is_some() {
+            // A panic must fail only this batch, as it does in a task.
+            let executing = AssertUnwindSafe(execute(&pool, connection, batch));
+            let _ = executing.catch_unwind().await;
+            continue;
+        }
         let pool = pool.clone();
         let running = tokio::spawn(erased(async move {
-            execute(&pool, batch).await;
+            execute(&pool, None, batch).await;
             drop(slot);
         }));
         let _ = timeout(OVERLAP, running).await;
@@ -214,10 +231,18 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
 }
 
 /// Executes calls that are sorted by schema, and replies to each of them.
-fn execute(pool: &Pool, batch: Vec<Waiting>) -> BoxFuture<'_, ()> {
+fn execute<'p>(
+    pool: &'p Pool,
+    connection: Option<Result<Connection<'p>, Failure>>,
+    batch: Vec<Waiting>,
+) -> BoxFuture<'p, ()> {
     Box::pin(async move {
         let calls: Vec<&Call> = batch.iter().map(|waiting| &waiting.call).collect();
-        let result = query(pool, &calls).await;
+        let result = match connection {
+            Some(Ok(connection)) => connection.watch(send(&connection, &calls)).await,
+            Some(Err(failure)) => Err(failure),
+            None => query(pool, &calls).await,
+        };
         let failure = match result.and_then(|rows| by_request(rows, calls.len())) {
             Ok(replies) => {
                 for (waiting, rows) in batch.into_iter().zip(replies) {
@@ -231,7 +256,7 @@ fn execute(pool: &Pool, batch: Vec<Waiting>) -> BoxFuture<'_, ()> {
         let mut batch = batch.into_iter();
         let parts = lengths.iter().map(|&length| {
             let part = batch.by_ref().take(length).collect();
-            execute(pool, part)
+            execute(pool, None, part)
         });
         let parts: Vec<_> = parts.collect();
         for waiting in batch {

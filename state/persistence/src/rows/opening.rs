@@ -58,12 +58,14 @@ impl RowWriter {
             return Ok(true);
         }
         check(&files)?;
-        // A store with a recorded end has lost its files, which the log reports.
-        if !backend.options().is_default
-            || files.iter().any(is_of_log)
-            || storage.io().recorded_end().await?.is_some()
-        {
+        if !backend.options().is_default || files.iter().any(is_of_log) {
             return Ok(false);
+        }
+
+        // A store with a recorded end has lost its files, which the log reports, unless its
+        // previous owner has created it since the listing.
+        if storage.io().recorded_end().await?.is_some() {
+            return Ok(has_marker(&storage.io().list().await?));
         }
         let created = backend.create_tables().await?;
         if let Err(reason) = &created {

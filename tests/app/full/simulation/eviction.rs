@@ -1,4 +1,4 @@
-//! Replicas with the setting `fast_failover`.
+//! How soon the ranges of a replica serve again, mostly with the setting `fast_failover`.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -303,4 +303,51 @@ fn outside_calls_never_overlap_with_those_of_an_evicted_replica() {
             assert_eq!(outside.events("feed"), ["starts", "ends", "starts"]);
         });
     }
+}
+
+#[test]
+fn replica_that_was_cut_off_evicts_no_peer_when_it_returns() {
+    seeds().run(async || {
+        let mut cluster = start(&[true; 3]).await;
+        let key = key_of(&cluster, 1);
+        cluster.inject(2, NodeFault::NoDatabase);
+        sleep(3 * SECOND).await;
+
+        // Its links close while it has no session, and the renewals of a peer are late.
+        cluster.inject(2, NodeFault::RejectsTcp);
+        cluster.inject(1, NodeFault::NoDatabase);
+        sleep(SECOND / 2).await;
+        cluster.repair(2).await.unwrap();
+        sleep(SECOND / 2).await;
+        cluster.repair(1).await.unwrap();
+        sleep(SECOND).await;
+        assert_eq!(cluster.owner(key), Some(1));
+    });
+}
+
+#[test]
+fn write_to_a_moving_range_waits_for_few_round_trips() {
+    const LATENCY: Duration = Duration::from_millis(50);
+    seeds().run(async || {
+        let mut cluster = start(&[false; 2]).await;
+        let meter = cluster.node(0).meters.of(key_of(&cluster, 1));
+        meter.count().await.unwrap();
+        cluster.database().unwrap().set_latency(LATENCY);
+
+        let writes = async {
+            let mut longest = Duration::ZERO;
+            for _ in 0..60 {
+                let started = Instant::now();
+                meter.count().await.unwrap();
+                longest = longest.max(started.elapsed());
+            }
+            longest
+        };
+        let (longest, ()) = tokio::join!(writes, cluster.stop(1));
+
+        // The simulated storage blocks, so it takes a few more round trips than PostgreSQL.
+        let trips = longest.as_millis() / LATENCY.as_millis();
+        println!("{trips} round trips");
+        assert!((6..=16).contains(&trips), "{trips}");
+    });
 }

@@ -234,8 +234,8 @@ async fn create(link: &Link) -> Result<(), Failure> {
             }
             // The functions of earlier releases have the same arguments and results.
             tracing::warn!(
-                "failed to update the table for replicas, which therefore lacks the fixes of this \
-                 release: {reason}"
+                "failed to update the table for replicas, which therefore lacks evictions and the \
+                 fixes of this release: {reason}"
             );
             Ok(())
         }
