@@ -67,6 +67,8 @@ impl<M: Member> Group<M> {
         let existing = groups.get(&key).and_then(Weak::upgrade);
         let existing = existing.and_then(|group| group.downcast::<Self>().ok());
         let joined = existing.filter(|group| group.add(&member));
+
+        // A closed group has unregistered itself and accepts no member, so a new one replaces it.
         let is_new = joined.is_none();
         let group = joined.unwrap_or_else(|| {
             let state = Mutex::new(State {
@@ -81,12 +83,14 @@ impl<M: Member> Group<M> {
             group
         });
         drop(groups);
+
         let membership = Membership {
             group: Arc::downgrade(&group),
             key,
             member,
             log: group.log.clone(),
         };
+        // `GROUPS` is unlocked by now, because `register` calls into the system.
         if is_new {
             register(system, group);
         }

@@ -348,13 +348,35 @@ async fn dead_letters_are_listed_and_can_be_resent_or_discarded() {
     sleep(Duration::from_secs(1)).await;
     assert!(receiver.numbers().is_empty(), "it stays where it is");
     assert_eq!(outbox.discard(&dead[..1]).await.expect("discarded"), 1);
-    assert_eq!(outbox.send_again(&dead[..3]).await.expect("sent"), 2);
+    let each_twice = [&dead[..3], &dead[..3]].concat();
+    assert_eq!(outbox.send_again(&each_twice).await.expect("sent"), 2);
     assert_eq!(outbox.send_again(&dead[..3]).await.expect("sent"), 0);
     sleep(Duration::from_secs(1)).await;
     assert_eq!(receiver.numbers(), [2, 3]);
     assert_eq!(receiver.keys(), [dead[1].key, dead[2].key]);
     assert_eq!(outbox.dead_letters(9).await.expect("a list"), dead[3..]);
     tree.shutdown().await;
+}
+
+/// Virtual time advances only while all tasks are idle, so a sender that spins never stops.
+#[tokio::test(start_paused = true)]
+async fn stopping_sender_is_idle_although_a_retry_is_due() {
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let outbox = Outbox::<Number>::new(&store, "numbers");
+    send(&outbox, [1, 2]).await;
+    let sender = outbox.sender("sender", |delivery| async move {
+        if delivery.message.0 == 1 {
+            return Err(NotDelivered::transient("the receiver is busy"));
+        }
+        sleep(Duration::from_secs(3)).await;
+        Ok(())
+    });
+    let tree = start(vec![sender]).await;
+    sleep(Duration::from_millis(1)).await;
+
+    let stopping_since = Instant::now();
+    tree.shutdown().await;
+    assert_eq!(stopping_since.elapsed(), Duration::from_millis(2999));
 }
 
 #[tokio::test(start_paused = true)]

@@ -54,6 +54,8 @@ impl Claim {
         if self.is_reserved {
             return Ok(());
         }
+
+        // The check and the reservation share one lock, so that two types cannot both pass.
         let name = self.journal.name();
         let actor_type = TypeId::of::<A>();
         let mut in_use = IN_USE.locked();
@@ -65,6 +67,7 @@ impl Claim {
                 by: users.type_name,
             });
         }
+
         let own = types
             .iter()
             .position(|users| users.actor_type == actor_type);
@@ -76,6 +79,8 @@ impl Claim {
             });
             types.len() - 1
         });
+
+        // Another user of this type may be a predecessor, whose writes the recovery must await.
         let users = types[own].journals.entry(name.clone()).or_default();
         *users += 1;
         self.overlaps = *users > 1;

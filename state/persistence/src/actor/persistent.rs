@@ -16,7 +16,7 @@ use super::held::{Effect, Held, HeldBack, happen};
 use super::host::Host;
 use super::recovery;
 use super::rejection::Rejection;
-use super::snapshots::Since;
+use super::snapshots::SinceSnapshot;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::common::transaction::Series;
@@ -40,7 +40,7 @@ pub struct Persistent<A: EventSourced> {
     applied_bytes: usize,
     /// An entity has this only while it has writes or effects in progress.
     pipeline: Option<Pipeline>,
-    since_snapshot: Since,
+    since_snapshot: SinceSnapshot,
     options: Arc<PersistentOptions<A>>,
 }
 
@@ -69,7 +69,7 @@ impl<A: EventSourced> Persistent<A> {
             last: 0,
             applied_bytes: 0,
             pipeline: None,
-            since_snapshot: Since::new(0),
+            since_snapshot: SinceSnapshot::new(0),
             options,
         }
     }
@@ -129,30 +129,22 @@ impl<A: EventSourced> Persistent<A> {
         if let Some(event) = transient {
             A::apply_owned(&mut self.state, *event);
         }
+
         let is_writing = prepared.is_some();
         let bytes = prepared.as_ref().map_or(0, |prepared| prepared.bytes);
         let count = events.len();
+
         // Apply the events before writing them. An event whose `apply` panics must not be stored,
         // or it would fail every recovery.
         for event in events {
             A::apply_owned(&mut self.state, event);
         }
-        self.last += if self.options.is_whole {
-            u64::from(count > 0)
-        } else {
-            count as u64
-        };
-        if self.options.is_whole && bytes.min(self.applied_bytes) > LARGE_STATE_BYTES {
-            log_large_state(self.journal.name(), bytes, &self.options.logged_bytes);
-        }
-        self.applied_bytes = if self.options.is_whole && count > 0 {
-            bytes
-        } else {
-            self.applied_bytes.saturating_add(bytes)
-        };
+        self.count_applied(count, bytes);
         if !is_writing && effects.is_empty() {
             return;
         }
+
+        // The effects get the state before a deletion resets it.
         let effects = effects.into_iter().map(|effect| match effect {
             Later::Ready(effect) => effect,
             Later::WithState(with_state) => with_state(&self.state),
@@ -161,18 +153,31 @@ impl<A: EventSourced> Persistent<A> {
         if deletes {
             // A snapshot of the deleted state must not be written to the next journal.
             Box::pin(self.since_snapshot.restart()).await;
-            (self.state, self.last, self.applied_bytes) = (A::State::default(), 0, 0);
+            self.state = A::State::default();
+            self.last = 0;
+            self.applied_bytes = 0;
         } else {
-            let now = (&self.state, self.last, &*self.journal);
             let snapshots = &self.options.snapshots;
-            let snapshot = self.since_snapshot.note(snapshots, count, bytes, now);
+            let snapshot = self.since_snapshot.count_events(
+                snapshots,
+                count,
+                bytes,
+                &self.state,
+                self.last,
+                &self.journal,
+            );
             self.journal.has_saved_snapshot |= snapshot.is_some();
             effects.extend(snapshot.map(Effect::then));
         }
+
+        // Even a message that writes nothing may have seen events that are not durable yet. Its
+        // effects run at once only if no earlier ones are held.
         let is_clear = |pipeline: &Pipeline| matches!(pipeline.held.is_clear(), Ok(true));
         if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {
             return happen(effects).await;
         }
+
+        // The write enters the queue before the next message is handled, which keeps their order.
         self.journal.is_writing = true;
         let was_full = self.journal.store().was_full();
         let Pipeline { series, held } = self.pipeline();
@@ -180,12 +185,33 @@ impl<A: EventSourced> Persistent<A> {
         if let Some(appending) = &mut appending {
             appending.queued().await;
         }
+
         match held.push(Held::new(appending, effects)) {
             // This write will probably fail, and the reads behind it would fail with it.
             Some(release) if was_full => release.await,
             Some(release) => host.run(release),
             None => held.room().await,
         }
+    }
+
+    /// Advances the sequence number and the size by `count` events that have `bytes` in total.
+    ///
+    /// A stored state gets one revision for all events of a message, and replaces the previous one.
+    fn count_applied(&mut self, count: usize, bytes: usize) {
+        self.last += if self.options.is_whole {
+            u64::from(count > 0)
+        } else {
+            count as u64
+        };
+
+        if self.options.is_whole && bytes.min(self.applied_bytes) > LARGE_STATE_BYTES {
+            log_large_state(self.journal.name(), bytes, &self.options.logged_bytes);
+        }
+        self.applied_bytes = if self.options.is_whole && count > 0 {
+            bytes
+        } else {
+            self.applied_bytes.saturating_add(bytes)
+        };
     }
 
     fn pipeline(&mut self) -> &mut Pipeline {
@@ -209,12 +235,15 @@ impl<A: EventSourced> Persistent<A> {
             }
             ends.push((format, payloads.len()));
         }
+
+        // The payloads can be borrowed only now that their buffer has stopped growing.
         let mut start = 0;
         let encoded = ends.into_iter().map(|((name, version), end)| {
             let payload = &payloads[std::mem::replace(&mut start, end)..end];
             NewEvent::new(name, version, payload)
         });
         let encoded: SmallVec<[_; 2]> = encoded.collect();
+
         let mut transaction = self.journal.store().transaction();
         let expected = Expected::At(self.last);
         transaction = match encoded.last() {
@@ -227,6 +256,8 @@ impl<A: EventSourced> Persistent<A> {
         if self.deletes(wanted) {
             transaction = transaction.delete(&self.journal, expected);
         }
+
+        // The other journals share the transaction, so they change only if the events are stored.
         for other in &wanted.deleted_beside {
             transaction = transaction.delete(other, Expected::Any);
         }
@@ -237,6 +268,7 @@ impl<A: EventSourced> Persistent<A> {
                 transaction = transaction.delete_to(&other.journal, other.deletes_to);
             }
         }
+
         Ok(Prepared {
             transaction,
             bytes: payloads.len(),
@@ -283,8 +315,9 @@ impl<A: EventSourced> Persistent<A> {
             recovered => recovered?,
         };
         self.applied_bytes = recovered.bytes;
-        self.since_snapshot = Since::new(recovered.replayed);
-        (self.state, self.last) = (recovered.state, recovered.last);
+        self.since_snapshot = SinceSnapshot::new(recovered.replayed);
+        self.state = recovered.state;
+        self.last = recovered.last;
         let mut effects = Effects::new(host, self.journal.store());
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;

@@ -153,12 +153,14 @@ async fn check_model<A: EventSourced>(
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<(), Failure> {
+    // A journal that has lost all its rows has no data from which to tell its model.
     if journal.is_lost() {
         return Err(failed(
             journal,
             crate::rows::read::missing(journal.name(), 1),
         ));
     }
+
     let actor = if options.is_whole {
         Model::StateStored
     } else {
@@ -169,6 +171,8 @@ async fn check_model<A: EventSourced>(
     {
         unless_stopped(cx, migrate(journal.clone())).await??;
     }
+
+    // A migration that has succeeded may still have left data of the other model.
     match actor.conflict_in(journal) {
         None => Ok(()),
         Some(stored) => Err(Failure::permanent(RecoveryError::OtherModel {
@@ -210,7 +214,7 @@ async fn replay<A: EventSourced>(
     let mut state = from.state;
     let mut last = from.last;
     let mut bytes = from.bytes;
-    let snapshot = last;
+
     let mut replay = journal.replay(last + 1..);
     let mut progress = Progress::new(journal);
     loop {
@@ -219,19 +223,22 @@ async fn replay<A: EventSourced>(
         let Some(events) = next else {
             break;
         };
+
         for event in events.iter() {
             apply::<A>(&mut state, &event).map_err(|cause| unreadable(journal, &event, cause))?;
             last = event.sequence;
             bytes = bytes.saturating_add(event.payload.len());
         }
         progress.report(last);
+
         // A replay can take long, so let other tasks run.
         tokio::task::yield_now().await;
     }
+
     Ok(Recovered {
         state,
         last,
-        replayed: last - snapshot,
+        replayed: last - from.last,
         bytes,
     })
 }
@@ -251,7 +258,8 @@ async fn read_state<A: EventSourced>(journal: &Journal) -> Result<Recovered<A::S
         };
         apply::<A>(&mut recovered.state, &written)
             .map_err(|cause| unreadable(journal, &written, cause))?;
-        (recovered.last, recovered.bytes) = (found.sequence, found.payload.len());
+        recovered.last = found.sequence;
+        recovered.bytes = found.payload.len();
     }
     Ok(recovered)
 }

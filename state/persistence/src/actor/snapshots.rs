@@ -151,6 +151,7 @@ impl<S: Default> Snapshots<S> {
     /// Returns the state and the sequence number of the newest usable snapshot, or the initial
     /// state. The last part is a field of the state that the snapshot lacks.
     pub(super) async fn load(&self, journal: &Journal) -> (Recovered<S>, Option<String>) {
+        // Each snapshot that is unusable lowers this bound, so the next read finds an older one.
         let mut up_to = u64::MAX;
         while let Some(codec) = &self.codec {
             let error: CodecError = match journal.snapshot(up_to).await {
@@ -160,6 +161,7 @@ impl<S: Default> Snapshots<S> {
                     if snapshot.version < self.version_min {
                         continue;
                     }
+
                     match (codec.decode)(&snapshot.name, snapshot.version, &snapshot.payload) {
                         Ok(state) => {
                             let missing =
@@ -180,33 +182,36 @@ impl<S: Default> Snapshots<S> {
                     error.into()
                 }
             };
+
+            // A fallback loses nothing: the replay fails if the events that it needs are deleted.
             tracing::warn!(
                 journal = %Abbreviated(journal.name()), sequence = up_to + 1, %error,
                 "failed to read a snapshot; recovering from an older one or from the events"
             );
         }
+
         (Recovered::default(), None)
     }
 }
 
 /// Tracks the events, bytes and time since an actor's last snapshot.
-pub(super) struct Since {
+pub(super) struct SinceSnapshot {
     events: u64,
     bytes: u64,
     begun: Instant,
     /// Whether a snapshot is being saved. The flag is allocated for the first snapshot.
-    is_saving: Option<Arc<Flag>>,
+    is_saving: Option<Arc<SaveStatus>>,
 }
 
 #[derive(Default)]
-struct Flag {
+struct SaveStatus {
     is_set: AtomicBool,
     cleared: Notify,
     /// The size of the last snapshot that was saved, or 0.
     saved_bytes: AtomicUsize,
 }
 
-impl Since {
+impl SinceSnapshot {
     /// Creates the counters for an actor that has replayed `events` events.
     pub(super) fn new(events: u64) -> Self {
         Self {
@@ -231,17 +236,21 @@ impl Since {
             flag.cleared.notified().await;
         }
         self.is_saving = None;
-        (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
+        self.events = 0;
+        self.bytes = 0;
+        self.begun = Instant::now();
     }
 
     /// Counts events that were just applied to `state`. If a snapshot is due, returns a function
     /// that starts saving it. Call that function once the events are durable.
-    pub(super) fn note<S>(
+    pub(super) fn count_events<S>(
         &mut self,
         snapshots: &Snapshots<S>,
         events: usize,
         bytes: usize,
-        (state, sequence, journal): (&S, u64, &Journal),
+        state: &S,
+        sequence: u64,
+        journal: &Journal,
     ) -> Option<Box<dyn FnOnce() + Send>> {
         let codec = snapshots.codec.as_ref()?;
         self.events += events as u64;
@@ -252,20 +261,29 @@ impl Since {
         if !is_due {
             return None;
         }
+
+        // Only one snapshot is saved at a time. The counters are not reset until the next one
+        // starts, so it stays due.
         let is_saving = self.is_saving.get_or_insert_default();
         if is_saving.is_set.swap(true, Ordering::AcqRel) {
             return None;
         }
-        (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
+        self.events = 0;
+        self.bytes = 0;
+        self.begun = Instant::now();
+
+        // The state is cloned now, because later messages can change it before the events are
+        // durable.
         let encode = (codec.encode)(state);
         let saving = Saving {
             journal: journal.store().journal(journal.name().clone()),
             sequence,
             deletes_events: snapshots.deletes_events,
-            is_saving: IsSaving(is_saving.clone()),
+            is_saving: SavingGuard(is_saving.clone()),
         };
         // This succeeds while the actor's handle exists, so the later calls need no I/O.
         saving.journal.try_load();
+
         Some(Box::new(move || {
             // This ties the handle to the current journal, in case a later incarnation deletes it.
             let _ = saving.journal.last_sequence();
@@ -274,7 +292,7 @@ impl Since {
     }
 }
 
-impl Drop for Since {
+impl Drop for SinceSnapshot {
     /// A snapshot that is being saved keeps the store open after its actor has stopped.
     fn drop(&mut self) {
         if let Some(is_saving) = self.is_saving.take() {
@@ -288,13 +306,13 @@ struct Saving {
     journal: Journal,
     sequence: u64,
     deletes_events: bool,
-    is_saving: IsSaving,
+    is_saving: SavingGuard,
 }
 
 /// A guard that allows the next snapshot when it is dropped.
-struct IsSaving(Arc<Flag>);
+struct SavingGuard(Arc<SaveStatus>);
 
-impl Drop for IsSaving {
+impl Drop for SavingGuard {
     fn drop(&mut self) {
         self.0.is_set.store(false, Ordering::Release);
         self.0.cleared.notify_one();

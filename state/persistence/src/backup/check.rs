@@ -32,6 +32,8 @@ impl Backup {
             let what = "it was never finished, or is damaged; the previous backup is used, and the next run repairs this";
             Damage::in_file(file, 0, what)
         }));
+
+        // Damage does not end the loop, so that the result lists every damaged file.
         let reading = Reading {
             reader: self.storage.reader(),
             manifest: &manifest,
@@ -51,6 +53,7 @@ impl Backup {
                 Err(BackupError::Damaged(damage)) => checked.damages.push(damage),
                 Err(error) => return Err(error),
             }
+
             checked.files += 1;
             (self.progress)(Progress {
                 file: file_of(kept.segment),
@@ -60,6 +63,8 @@ impl Backup {
         if is_internal {
             return Err(BackupError::Internal);
         }
+
+        // This reads headers again, so it could fail on damage that is already recorded.
         if checked.damages.is_empty()
             && let Some(segment) = reading.first_missing()?
         {
@@ -70,6 +75,7 @@ impl Backup {
             );
             checked.damages.push(damage.of_kind(DamageKind::Missing));
         }
+
         checked.opens = checked.damages.is_empty();
         Ok(checked)
     }

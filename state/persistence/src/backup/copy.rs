@@ -25,7 +25,7 @@ use crate::storage::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, S
 
 /// The maximum number of attempts while the log keeps changing. Each attempt copies some data, so
 /// this limit is never reached in practice.
-const LOOKS_MAX: usize = 1000;
+const ATTEMPTS_MAX: usize = 1000;
 
 /// The log that is copied.
 pub(crate) struct Source<'s> {
@@ -60,12 +60,12 @@ pub(crate) struct Copied {
 enum Stopped {
     /// A file was removed, or appeared damaged while it was being written.
     Changed(BackupError),
-    For(BackupError),
+    Failed(BackupError),
 }
 
 impl From<BackupError> for Stopped {
     fn from(error: BackupError) -> Self {
-        Self::For(error)
+        Self::Failed(error)
     }
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn run(
     storage: &mut dyn Storage,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Copied, BackupError> {
-    let headers = look(source)?;
+    let headers = read_headers(source)?;
     let newest = headers.last().ok_or(BackupError::NoStore)?;
     // Run the checks before changing anything in the backup's storage.
     let found = place::find(storage)?;
@@ -101,7 +101,7 @@ pub(crate) fn run(
 }
 
 fn check(found: &Found, newest: &Header, headers: &[Header]) -> Result<(), BackupError> {
-    if let Some(file) = found.stranger() {
+    if let Some(file) = found.foreign_file() {
         return Err(BackupError::NotEmpty { file: file.clone() });
     }
     let Some(manifest) = &found.manifest else {
@@ -124,9 +124,9 @@ fn check(found: &Found, newest: &Header, headers: &[Header]) -> Result<(), Backu
 }
 
 /// Returns the headers of the log's segments in order. Retries if the segments change.
-fn look(source: &mut Source<'_>) -> Result<Vec<Header>, BackupError> {
+fn read_headers(source: &mut Source<'_>) -> Result<Vec<Header>, BackupError> {
     let mut before = None;
-    for _ in 0..LOOKS_MAX {
+    for _ in 0..ATTEMPTS_MAX {
         let files = (source.list)().map_err(BackupError::Store)?;
         let mut survey = Survey::new(source.reader.clone(), OnDamage::Refuse);
         survey.is_replicated = source.is_replicated;
@@ -172,11 +172,11 @@ impl Copying<'_, '_> {
         begun.map_err(BackupError::Backup)?;
         let mut manifest = self.found.manifest.clone().expect("it was started");
         let mut before = None;
-        for _ in 0..LOOKS_MAX {
-            let headers = look(self.source)?;
+        for _ in 0..ATTEMPTS_MAX {
+            let headers = read_headers(self.source)?;
             match self.copy(&mut manifest, &headers) {
                 Ok(()) => return self.finish(manifest, &headers),
-                Err(Stopped::For(error)) => return Err(error),
+                Err(Stopped::Failed(error)) => return Err(error),
                 Err(Stopped::Changed(error)) => {
                     let text = error.to_string();
                     if before.as_ref() == Some(&text) {
@@ -212,6 +212,15 @@ impl Copying<'_, '_> {
                 }
             });
         }
+
+        self.check_reaches_durable_end(&copied)?;
+        manifest.segments = plan::merge(manifest, &copied);
+        Ok(())
+    }
+
+    /// Fails if the copy lacks entries that were durable. The caller lists the segments again, and
+    /// gives up if the same error repeats.
+    fn check_reaches_durable_end(&self, copied: &[Kept]) -> Result<(), Stopped> {
         let reached = copied.last().map_or(0, |last| last.end.position);
         if let SourceEnd::AtLeast(durable) = self.source.end
             && reached < durable
@@ -228,10 +237,10 @@ impl Copying<'_, '_> {
             };
             return Err(Stopped::Changed(error));
         }
-        manifest.segments = plan::merge(manifest, &copied);
         Ok(())
     }
 
+    /// Copies the frames of a segment from `from` on. `known` is the part that the backup has.
     fn copy_segment(
         &mut self,
         header: &Header,
@@ -250,6 +259,7 @@ impl Copying<'_, '_> {
                 out.put(0, &header.encode());
             }
         }
+
         let mut latest_ms = known.map_or(0, |known| known.latest_ms);
         let mut take = |found: &scan::Found| {
             latest_ms = latest_ms.max(found.head.time_ms);
@@ -266,23 +276,25 @@ impl Copying<'_, '_> {
         }
         let end = scanned.map(|end| end.expected);
         let end = end.map_err(|error| stopped(&file, self.source.is_replicated, error));
+
+        // After a failed read, the file keeps none of the frames of this attempt.
         out.flush();
         let written = out.result.and_then(|()| {
             let length = end.as_ref().map_or(from.offset, |end| end.offset);
             self.storage.truncate(&file, length)
         });
-        if let Err(error) = end {
-            return match known {
-                Some(_) => Err(error),
-                // If the log has only changed, the next attempt creates the file again.
-                None => {
+        let end = match end {
+            Ok(end) => end,
+            Err(error) => {
+                if known.is_none() {
+                    // If the log has only changed, the next attempt creates the file again.
                     self.storage.remove(&file).map_err(BackupError::Backup)?;
-                    Err(error)
                 }
-            };
-        }
+                return Err(error);
+            }
+        };
         written.map_err(BackupError::Backup)?;
-        let end = end.unwrap_or(from);
+
         self.bytes += end.offset - known.map_or(0, |known| known.end.offset);
         (self.progress)(Progress {
             file: file.clone(),
@@ -317,6 +329,8 @@ impl Copying<'_, '_> {
             bytes_all: manifest.bytes(),
             files: manifest.segments.len(),
         };
+
+        // A manifest may list only durable files, and its newest point must be restorable.
         self.storage.sync().map_err(BackupError::Backup)?;
         let reading = Reading {
             reader: self.storage.reader(),
@@ -329,6 +343,7 @@ impl Copying<'_, '_> {
             );
             return Err(BackupError::SourceLostData { what });
         }
+
         let published = self.found.publish(self.storage, manifest);
         published.map_err(BackupError::Backup)?;
         Ok(copied)
@@ -340,7 +355,7 @@ fn stopped(file: &FileName, is_replicated: bool, error: ScanError) -> Stopped {
         ScanError::Storage(error) if error.kind == StorageErrorKind::NotFound => {
             Stopped::Changed(BackupError::Store(error))
         }
-        ScanError::Storage(error) => Stopped::For(BackupError::Store(error)),
+        ScanError::Storage(error) => Stopped::Failed(BackupError::Store(error)),
         ScanError::Damaged { expected, .. } => {
             tracing::debug!(%file, offset = expected.offset, "looks damaged; reading it again");
             let what = "a frame that was already durable is invalid";

@@ -138,19 +138,13 @@ impl Backup {
                 return Err(BackupError::OtherStore { backup, store });
             }
         }
-        let (restored, first) = self.restore_from(scratch(), Moment::Newest)?;
-        if let Some(file) = restored.broken.clone() {
-            let what =
-                "it was never finished, or is damaged; the backup before it could be restored";
-            return Err(BackupError::Damaged(Damage::in_file(file, 0, what)));
-        }
-        // Earlier restore points need the segments that this restore has not read.
-        if let Some(damage) = self.check_before(first)?.damages.into_iter().next() {
-            return Err(BackupError::Damaged(damage));
-        }
+
+        let restored = self.restore_and_check(scratch())?;
+
         let begun = Instant::now();
         let store = StoreOptions::new().open_blocking(scratch())?;
         let open = begun.elapsed();
+
         let begun = Instant::now();
         let copy = store.inner.shared.clone();
         let journals = journals_of(&copy);
@@ -160,6 +154,7 @@ impl Backup {
             events += all.map_err(|error| unread(journal, &error))?.events;
         }
         let replay = begun.elapsed();
+
         let position = *store.durable().borrow();
         if position != restored.position {
             let what = format!("it ends at position {position}, not {}", restored.position);
@@ -169,6 +164,7 @@ impl Backup {
             Some(live) => Some(compare(&restored, &copy, &journals, live)?),
             None => None,
         };
+
         store.close_blocking().map_err(BackupError::Store)?;
         Ok(Drill {
             restored,
@@ -178,6 +174,23 @@ impl Backup {
             events,
             live,
         })
+    }
+
+    /// Restores the newest point. Unlike a plain restore, it also fails for a broken last run and
+    /// for damage that affects only earlier points.
+    fn restore_and_check(&mut self, scratch: impl Storage) -> Result<Restored, BackupError> {
+        let (restored, first) = self.restore_from(scratch, Moment::Newest)?;
+        if let Some(file) = restored.broken.clone() {
+            let what =
+                "it was never finished, or is damaged; the backup before it could be restored";
+            return Err(BackupError::Damaged(Damage::in_file(file, 0, what)));
+        }
+
+        // Earlier restore points need the segments that this restore has not read.
+        if let Some(damage) = self.check_before(first)?.damages.into_iter().next() {
+            return Err(BackupError::Damaged(damage));
+        }
+        Ok(restored)
     }
 }
 
@@ -237,10 +250,10 @@ fn compare(
     journals: &[JournalInfo],
     live: &mut StoreFiles,
 ) -> Result<Live, BackupError> {
-    let mut look = live.view()?;
+    let mut view = live.view()?;
     for journal in journals {
         let mut before = None;
-        while let Err(error) = compare_journal(copy, look.shared(), journal) {
+        while let Err(error) = compare_journal(copy, view.shared(), journal) {
             // The store may have moved or deleted the data in the meantime. Only an error that
             // occurs twice in a row is real.
             let text = error.to_string();
@@ -248,13 +261,13 @@ fn compare(
                 return Err(error);
             }
             before = Some(text);
-            look = live.view()?;
+            view = live.view()?;
         }
     }
-    let behind_ms = look.written_ms().unwrap_or_default();
+    let behind_ms = view.written_ms().unwrap_or_default();
     Ok(Live {
-        position: look.position(),
-        missing: look.position().saturating_sub(restored.position),
+        position: view.position(),
+        missing: view.position().saturating_sub(restored.position),
         behind: Duration::from_millis(behind_ms.saturating_sub(restored.written_ms)),
     })
 }
@@ -264,6 +277,7 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
         let what = format!("journal {:?} {what}", journal.name);
         Err(BackupError::Different { what })
     };
+
     // A restore keeps the numbers of the journals.
     let restored = copy.index().find(&journal.name);
     let (last, deleted) = {
@@ -282,15 +296,20 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
             journal.last
         ));
     }
+
+    // The store may have appended and deleted events since, so only those that both have are
+    // compared.
     let common = deleted.max(journal.deleted) + 1..=journal.last;
     let ours = Digest::of(copy, journal, common.clone());
     let theirs = Digest::of(live, journal, common.clone());
     let mut ours = ours.map_err(|error| unread(journal, &error))?;
     let mut theirs = theirs.map_err(|error| unread(journal, &error))?;
+
     let sequence = |digest: &Digest| digest.whole.as_ref().map(|whole| whole.sequence);
     if sequence(&ours) != sequence(&theirs) {
         // The store has a newer snapshot or state.
-        (ours.whole, theirs.whole) = (None, None);
+        ours.whole = None;
+        theirs.whole = None;
     }
     if ours != theirs {
         let (first, last) = common.into_inner();

@@ -139,22 +139,25 @@ impl StoreFiles {
     /// unfinished restore, or an [internal](BackupError::Internal) store.
     pub fn check(&mut self, tell: &mut dyn FnMut(Progress)) -> Result<Checked, BackupError> {
         self.refuse_unfinished()?;
-        let mut look = self.view()?;
+        let mut current = self.view()?;
         let mut checked = Checked {
-            opens: look.view.damages.is_empty(),
-            damages: std::mem::take(&mut look.view.damages),
-            torn: look.view.torn,
+            opens: current.view.damages.is_empty(),
+            damages: std::mem::take(&mut current.view.damages),
+            torn: current.view.torn,
             ..Checked::default()
         };
+
+        // The view has read mostly index tables, so it has not seen all damage.
         let reader = self.storage.reader();
-        for (at, header) in look.view.headers.iter().enumerate() {
+        for (at, header) in current.view.headers.iter().enumerate() {
             let file = file_of(header.segment);
-            let read = || block_on(verify(&reader, header, look.view.bound(at), None));
+            let read = || block_on(verify(&reader, header, current.view.bound(at), None));
             // A frame that is being written can appear damaged, but not in two consecutive reads.
             let verified = read().or_else(|_| read());
             match verified {
                 Ok(verified) => checked.bytes += verified.bytes,
                 Err(VerifyError::Damaged(damage)) => {
+                    // The view may have reported the same damage.
                     let known =
                         |other: &Damage| other.file == damage.file && other.offset == damage.offset;
                     if !checked.damages.iter().any(known) {
@@ -172,14 +175,16 @@ impl StoreFiles {
                     checked.damages.push(Damage::new(header.segment, 0, &what));
                 }
             }
+
             checked.files += 1;
             tell(Progress {
                 file,
                 bytes: checked.bytes,
             });
         }
+
         if checked.damages.is_empty() {
-            guard::refuse_internal(look.shared())?;
+            guard::refuse_internal(current.shared())?;
         }
         Ok(checked)
     }
@@ -207,11 +212,11 @@ impl StoreFiles {
     /// See [`BackupError`].
     pub fn backup(&mut self, to: impl Into<Backup>) -> Result<BackupReport, BackupError> {
         self.refuse_unfinished()?;
-        let look = self.view()?;
-        guard::refuse_internal(look.shared())?;
+        let current = self.view()?;
+        guard::refuse_internal(current.shared())?;
         let is_replicated = self.storage.is_replicated();
-        let end = match look.damages().first() {
-            None => copy::SourceEnd::Exactly(look.position()),
+        let end = match current.damages().first() {
+            None => copy::SourceEnd::Exactly(current.position()),
             Some(damage) if is_replicated => {
                 return Err(OpenError::Damaged(damage.clone()).into());
             }
@@ -222,7 +227,7 @@ impl StoreFiles {
                 return Err(BackupError::SourceLostData { what });
             }
         };
-        drop(look);
+        drop(current);
         let reader = self.storage.reader();
         to.into().take(&mut copy::Source {
             reader,
@@ -333,6 +338,7 @@ pub(super) fn read(
         let deleted = index.journal(number).map_or(0, |journal| journal.deleted);
         (number, from.max(deleted + 1))
     };
+
     let mut cursor = Cursor::new(number, first);
     let mut batch = Batch::default();
     loop {
@@ -351,6 +357,8 @@ pub(super) fn read(
                 return Ok(());
             }
         }
+
+        // A failed read can leave events in the batch, which `visit` gets before the error.
         read?;
         if batch.len() == 0 {
             return Ok(());

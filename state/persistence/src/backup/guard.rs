@@ -41,6 +41,9 @@ pub(super) fn check_continues(
     {
         return lost(format!("{file} is not the file that was backed up"));
     }
+
+    // A later segment shows where the store has continued. Without one, the store must still have
+    // the backup's last segment, and must not end before the backup does.
     match (store.iter().find(|next| next.segment > last.segment), end) {
         (Some(next), _) if frames_from(backup, next.position)? > REPLACEABLE_FRAMES => {
             lost(format!(

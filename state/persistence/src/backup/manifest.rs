@@ -112,6 +112,7 @@ impl Manifest {
         for History { id, first } in &self.histories {
             let _ = writeln!(text, "history {id:016x} from {first}");
         }
+
         for kept in &self.segments {
             let Expected {
                 offset,
@@ -126,6 +127,7 @@ impl Manifest {
                 "file {file} positions {first} {position} bytes {offset} checksum {previous:08x} latest {latest}"
             );
         }
+
         let older = self.cuts.len().saturating_sub(CUTS_MAX);
         for cut in &self.cuts[older..] {
             let position = cut.position;
@@ -133,6 +135,8 @@ impl Manifest {
             let written = cut.written_ms;
             let _ = writeln!(text, "cut {position} at {at} written {written}");
         }
+
+        // The checksum comes last, so it also reveals a manifest that was written only in part.
         let checksum = crc32c::crc32c(text.as_bytes());
         let _ = writeln!(text, "end {checksum:08x}");
         text
@@ -170,6 +174,8 @@ fn parse(text: &str) -> Option<Manifest> {
         segments: Vec::new(),
         cuts: Vec::new(),
     };
+
+    // The first line has the format, which the caller has checked.
     for line in text.lines().skip(1) {
         let words: Vec<&str> = line.split(' ').collect();
         match words[..] {
@@ -178,28 +184,7 @@ fn parse(text: &str) -> Option<Manifest> {
                 id: u64::from_str_radix(id, 16).ok()?,
                 first: first.parse().ok()?,
             }),
-            [
-                "file",
-                file,
-                "positions",
-                first,
-                position,
-                "bytes",
-                offset,
-                "checksum",
-                checksum,
-                "latest",
-                latest,
-            ] => manifest.segments.push(Kept {
-                segment: segment_of(&FileName::new(file)?)?,
-                first: first.parse().ok()?,
-                end: Expected {
-                    offset: offset.parse().ok()?,
-                    position: position.parse().ok()?,
-                    previous: u32::from_str_radix(checksum, 16).ok()?,
-                },
-                latest_ms: latest.parse().ok()?,
-            }),
+            ["file", ..] => manifest.segments.push(parse_file(&words)?),
             ["cut", position, "at", at, "written", written] => manifest.cuts.push(Cut {
                 position: position.parse().ok()?,
                 at_ms: at.parse().ok()?,
@@ -209,6 +194,37 @@ fn parse(text: &str) -> Option<Manifest> {
         }
     }
     Some(manifest)
+}
+
+/// Parses the words of a line that describes a segment.
+fn parse_file(words: &[&str]) -> Option<Kept> {
+    let [
+        "file",
+        file,
+        "positions",
+        first,
+        position,
+        "bytes",
+        offset,
+        "checksum",
+        checksum,
+        "latest",
+        latest,
+    ] = words[..]
+    else {
+        return None;
+    };
+
+    Some(Kept {
+        segment: segment_of(&FileName::new(file)?)?,
+        first: first.parse().ok()?,
+        end: Expected {
+            offset: offset.parse().ok()?,
+            position: position.parse().ok()?,
+            previous: u32::from_str_radix(checksum, 16).ok()?,
+        },
+        latest_ms: latest.parse().ok()?,
+    })
 }
 
 #[cfg(test)]

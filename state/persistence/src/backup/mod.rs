@@ -12,7 +12,7 @@
 //! # }
 //! ```
 //!
-//! The command `treewarden store` offers the same operations. See `docs/operations/backup.md`
+//! The command `treewarden store` offers the same operations. See [Backup and restore](https://github.com/treewarden/treewarden/blob/main/docs/operations/backup.md)
 //! for the recovery procedure. The module `service` backs up all stores of an app or a sharding.
 //!
 //! All functions in this module block, except [`Store::backup`]. In an async program, call them in

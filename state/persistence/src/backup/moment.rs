@@ -47,7 +47,7 @@ impl FromStr for Moment {
             return Ok(Self::Newest);
         }
         let position = text.parse().map(Self::Position).ok();
-        let moment = position.or_else(|| time(text).map(Self::Time));
+        let moment = position.or_else(|| parse_time(text).map(Self::Time));
         moment.ok_or_else(|| MomentError(text.to_owned()))
     }
 }
@@ -71,30 +71,41 @@ impl fmt::Display for Utc {
 }
 
 /// Parses `YYYY-MM-DDThh:mm[:ss[.fff]]` followed by a zone, which is `Z` or `+hh:mm`.
-fn time(text: &str) -> Option<u64> {
+fn parse_time(text: &str) -> Option<u64> {
     let (date, rest) = text.split_once(['T', 't', ' '])?;
-    let (clock, offset) = match rest.strip_suffix(['Z', 'z']) {
-        Some(clock) => (clock, 0),
-        None => {
-            let (clock, zone) = rest.split_at(rest.rfind(['+', '-'])?);
-            let sign = if zone.starts_with('-') { -1 } else { 1 };
-            let (hours, minutes) = zone[1..].split_once(':')?;
-            (
-                clock,
-                sign * (number(hours, 23)? * 60 + number(minutes, 59)?),
-            )
-        }
-    };
+    let (clock, offset_minutes) = split_zone(rest)?;
+    let midnight_s = parse_date(date)? * DAY_S - offset_minutes * 60;
+    u64::try_from(midnight_s * 1000 + parse_clock(clock)?).ok()
+}
+
+/// Returns the text before the zone, and the zone's offset from UTC in minutes.
+fn split_zone(text: &str) -> Option<(&str, i64)> {
+    if let Some(clock) = text.strip_suffix(['Z', 'z']) {
+        return Some((clock, 0));
+    }
+
+    let (clock, zone) = text.split_at(text.rfind(['+', '-'])?);
+    let sign = if zone.starts_with('-') { -1 } else { 1 };
+    let (hours, minutes) = zone[1..].split_once(':')?;
+    let offset = number(hours, 23)? * 60 + number(minutes, 59)?;
+    Some((clock, sign * offset))
+}
+
+/// Parses `YYYY-MM-DD` into the number of days since 1970.
+fn parse_date(date: &str) -> Option<i64> {
     let mut date = date.splitn(3, '-');
     let year = date.next().filter(|year| year.len() == 4)?;
     let year = number(year, 9999)?;
     let month = number(date.next()?, 12)?;
     let day = number(date.next()?, 31)?;
     let days = days_to(year, month, day);
+
     // An invalid date, such as February 30, converts back to another date.
-    if date_of(days) != (year, month, day) {
-        return None;
-    }
+    (date_of(days) == (year, month, day)).then_some(days)
+}
+
+/// Parses `hh:mm[:ss[.fff]]` into the milliseconds since midnight.
+fn parse_clock(clock: &str) -> Option<i64> {
     let mut clock = clock.splitn(3, ':');
     let hour = number(clock.next()?, 23)?;
     let minute = number(clock.next()?, 59)?;
@@ -102,12 +113,11 @@ fn time(text: &str) -> Option<u64> {
         None => ("00", "0"),
         Some(seconds) => seconds.split_once('.').unwrap_or((seconds, "0")),
     };
+
     let is_fraction = !fraction.is_empty() && fraction.bytes().all(|c| c.is_ascii_digit());
     let ms: i64 = format!("{fraction:0<3}").get(..3)?.parse().ok()?;
-    let seconds = days * DAY_S + (hour * 60 + minute - offset) * 60 + number(seconds, 60)?;
-    u64::try_from(seconds * 1000 + ms)
-        .ok()
-        .filter(|_| is_fraction)
+    let seconds = (hour * 60 + minute) * 60 + number(seconds, 60)?;
+    is_fraction.then_some(seconds * 1000 + ms)
 }
 
 fn number(text: &str, max: i64) -> Option<i64> {

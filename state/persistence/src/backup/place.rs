@@ -44,19 +44,25 @@ pub(super) fn find(storage: &mut dyn Storage) -> Result<Found, BackupError> {
         broken: None,
         files,
     };
+
+    // The newest manifest comes first. The search ends at the second intact one, because a backup
+    // keeps only two.
     let manifests = found.files.iter().rev();
     for (file, number) in manifests.filter_map(|info| Some((info, manifest_of(&info.name)?))) {
         let mut bytes = vec![0; file.length.min(MANIFEST_MAX) as usize];
         let read = storage.reader().read(&file.name, 0, &mut bytes);
         bytes.truncate(read.map_err(BackupError::Backup)?);
+
         match Manifest::decode(&bytes) {
             Ok(manifest) if found.manifest.is_none() => {
-                (found.manifest, found.number) = (Some(manifest), number);
+                found.manifest = Some(manifest);
+                found.number = number;
             }
             Ok(manifest) => {
                 found.older = Some((number, manifest));
                 break;
             }
+            // It must not be skipped like a damaged one, which the next run would remove.
             Err(Unreadable::Newer { needs }) => {
                 return Err(BackupError::Newer {
                     file: file.name.clone(),
@@ -81,7 +87,7 @@ impl Found {
     }
 
     /// Returns a file of a store or a standby, if this place has no backup yet.
-    pub(super) fn stranger(&self) -> Option<&FileName> {
+    pub(super) fn foreign_file(&self) -> Option<&FileName> {
         let mut names = self.files.iter().map(|file| &file.name);
         let found = names.find(|name| is_own(name) && manifest_of(name).is_none());
         found.filter(|_| self.manifest.is_none())

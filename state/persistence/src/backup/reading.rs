@@ -79,20 +79,25 @@ impl Reading<'_> {
             oldest: header.oldest,
             written_ms: 0,
         };
-        let mut is_over = false;
+
+        // The flag stays set, because the restored log must be a prefix even if the clock has gone
+        // back.
+        let mut is_past_moment = false;
         self.scan(&last, &header, |found| {
-            is_over |= matches!(moment, Moment::Time(time) if found.head.time_ms > time);
-            if is_over {
+            is_past_moment |= matches!(moment, Moment::Time(time) if found.head.time_ms > time);
+            if is_past_moment {
                 return Some(());
             }
+
             let mut body = found.body();
             let mut position = found.head.position;
             while let Some((entry, _)) = Entry::take(&mut body) {
                 position += 1;
                 if matches!(moment, Moment::Position(limit) if position > limit) {
-                    is_over = true;
+                    is_past_moment = true;
                     break;
                 }
+                // The log may end only after the last entry of a transaction.
                 if !entry.is_more {
                     end.position = position;
                     end.written_ms = found.head.time_ms;
@@ -103,6 +108,7 @@ impl Reading<'_> {
             }
             Some(())
         })?;
+
         let begin = self.manifest.segments[0].first;
         if end.position == begin && moment != Moment::Newest {
             let what = format!("it begins at position {begin}, and has no older data");
@@ -183,7 +189,7 @@ impl Reading<'_> {
         mut visit: impl FnMut(&Found) -> Option<()>,
     ) -> Result<(), BackupError> {
         let mut source = Buffered::new(self.reader.clone(), file_of(kept.segment), PIECE);
-        let mut nonsense = None;
+        let mut malformed_at = None;
         let bound = Some(self.end_of(kept));
         let scanned = block_on(scan(
             header.place(),
@@ -192,12 +198,15 @@ impl Reading<'_> {
             bound,
             |found| {
                 if visit(found).is_none() {
-                    nonsense.get_or_insert(found.offset);
+                    malformed_at.get_or_insert(found.offset);
                 }
             },
         ));
+
         let wrong = |offset, what| BackupError::Damaged(Damage::new(kept.segment, offset, what));
-        match (scanned, nonsense) {
+        match (scanned, malformed_at) {
+            // No entry is void, so the end must equal that in the manifest, whose checksum covers
+            // all frames.
             (Ok(end), None) if bound == Some(kept.end.position) => {
                 let end = seals(header.place(), &mut source, end.expected, kept.end);
                 let end = end.map_err(|error| missing(kept.segment, error))?;
@@ -207,6 +216,7 @@ impl Reading<'_> {
                     Err(wrong(end.offset, "this is not what was written"))
                 }
             }
+            // The scan has stopped before the void entries, so it cannot reach that end.
             (Ok(_), None) => Ok(()),
             (Ok(_), Some(offset)) => Err(wrong(offset, "a frame is complete but malformed")),
             (Err(ScanError::Storage(error)), _) => Err(missing(kept.segment, error)),

@@ -75,7 +75,7 @@ pub(crate) fn run(
         bytes: 0,
     };
     for (kept, header) in &members {
-        writing.segment(&reading, kept, header)?;
+        writing.restore_segment(&reading, kept, header)?;
         progress(Progress {
             file: file_of(kept.segment),
             bytes: writing.bytes,
@@ -133,7 +133,7 @@ struct Writing<'w> {
 }
 
 impl Writing<'_> {
-    fn segment(
+    fn restore_segment(
         &mut self,
         backup: &Reading<'_>,
         kept: &Kept,
@@ -146,22 +146,54 @@ impl Writing<'_> {
             ..header.clone()
         };
         self.shared.index().format = new.format;
+
+        let end = self.rewrite_frames(backup, kept, header, &new)?;
+        self.bytes += end.offset;
+
+        // The table describes the restored entries, which can be fewer than the original ones.
+        let shared = &self.shared;
+        let touched = shared.index().take_touched();
+        let finished = Finished {
+            number: kept.segment,
+            place: new.place(),
+            end,
+            touched: &touched,
+        };
+        let written = block_on(write_table(self.storage, shared, &finished, header.epoch));
+        use_table(shared, written.map_err(BackupError::Store)?);
+        Ok(())
+    }
+
+    /// Writes the header `new` and the segment's frames up to the restore point, and adds their
+    /// entries to the index. Returns the end of the last frame.
+    fn rewrite_frames(
+        &mut self,
+        backup: &Reading<'_>,
+        kept: &Kept,
+        header: &Header,
+        new: &Header,
+    ) -> Result<Expected, BackupError> {
+        let file = file_of(kept.segment);
         let place = new.place();
         let limit = self.end.position;
         let shared = &self.shared;
         let frame = &mut self.frame;
         let mut out = Out::new(self.storage, &file, 0, &mut self.buffer);
         out.put(0, &new.encode());
-        let mut expected = start_of(&new);
+
+        let mut expected = start_of(new);
         let mut is_internal = false;
         backup.scan(kept, header, |found| {
             is_internal |= guard::names_internal_journal(found);
+
+            // The restore point can be inside a frame, which then keeps only its first entries.
             let left = limit.saturating_sub(expected.position);
             let left = left.min(found.head.count.into());
-            let is_over = left == 0 && found.head.count > 0;
-            if is_over || found.head.position != expected.position {
+            let is_past_end = left == 0 && found.head.count > 0;
+            if is_past_end || found.head.position != expected.position {
                 return Some(());
             }
+
             // Entries keep their offsets. Only the checksums change.
             let offset = expected.offset;
             frame.begin(place, offset);
@@ -173,6 +205,8 @@ impl Writing<'_> {
                 let mut types = shared.types_mut();
                 take_over(&mut index, &mut types, &entry, kept.segment as u32, offset)?;
             }
+
+            // Each frame contains the checksum of its predecessor, which has changed too.
             let head = FrameHead {
                 previous: expected.previous,
                 ..found.head
@@ -189,18 +223,9 @@ impl Writing<'_> {
         if is_internal {
             return Err(BackupError::Internal);
         }
+
         out.flush();
         out.result.map_err(BackupError::Store)?;
-        self.bytes += expected.offset;
-        let touched = shared.index().take_touched();
-        let finished = Finished {
-            number: kept.segment,
-            place,
-            end: expected,
-            touched: &touched,
-        };
-        let written = block_on(write_table(self.storage, shared, &finished, header.epoch));
-        use_table(shared, written.map_err(BackupError::Store)?);
-        Ok(())
+        Ok(expected)
     }
 }

@@ -159,25 +159,30 @@ pub(crate) fn check_expected(
     binding: &Binding,
     write: &Write,
 ) -> Result<(), AppendError> {
-    let is_relative = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
+    // A snapshot or a deletion refers to existing events, and does not advance the journal.
+    let covers_events = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
     let expected = write.expected.unwrap_or(write.sequence);
+
     let mut tail = found.map_or(0, |(_, tail)| tail);
     if let Some((number, _)) = found {
         // The sequence refers to a deleted journal, even if its successor has the same one.
         if expected > 0 && binding.seen().is_some_and(|seen| seen < number) {
             tail = 0;
         }
+
         // A caller that ignores a rejected snapshot must still get the conflict of its append.
-        if !is_relative {
+        if !covers_events {
             binding.see(number);
         }
     }
-    let is_as_expected = if is_relative {
+
+    let is_as_expected = if covers_events {
         // A snapshot or a deletion cannot cover events that were never written.
         write.sequence <= tail
     } else {
         write.expected.is_none_or(|expected| expected == tail)
     };
+
     if is_as_expected {
         Ok(())
     } else {

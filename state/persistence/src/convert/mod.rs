@@ -23,6 +23,7 @@ use crate::common::record::Kind;
 use crate::common::varint;
 use crate::follow::FollowError;
 use crate::follow::tail::{Frame, Tail, Visit};
+use crate::log::format::entry::Entry as LogEntry;
 use crate::log::index::pinned::Pinned;
 use crate::pool::{race, sleep};
 use crate::rows::commit::NewEntries;
@@ -103,35 +104,43 @@ impl Store {
     /// Converts the store while it serves, and then revokes this opening. The appends that are
     /// pending at that moment fail with `Closed`. The future may be dropped at any time.
     pub async fn convert_to_rows(&self) -> Result<(), ConvertError> {
-        let (store, Some(backend)) = (self.clone(), self.inner.convertible.clone()) else {
+        let store = self.clone();
+        let Some(backend) = self.inner.convertible.clone() else {
             return Ok(());
         };
+
         self.run_compaction(async move {
             backend
                 .create_tables()
                 .await?
                 .map_err(ConvertError::Interrupted)?;
+
             let shared = &store.inner.shared;
             // The key of the rows that step 2 has verified. A purge discards those rows.
             let mut verified = None;
             loop {
+                // Compaction must not retire a segment that is still to be copied.
                 let compacting = shared.compacting.lock().await;
                 let mut conversion = Conversion::resume(&store, &*backend).await?;
                 let key = conversion.header.key;
                 let is_verified = verified.replace(key) == Some(key);
                 let has_switched = conversion.run(is_verified).await;
+
+                // A retry would otherwise continue from the rejected rows.
                 if let Err(ConvertError::Rejected(_)) = has_switched {
                     discard(&*backend).await?;
                 }
                 if has_switched? {
                     return Ok(());
                 }
+
                 // The backup may hang, so compaction and purges must not wait for it.
                 let copied = conversion.header.position;
                 drop((conversion, compacting));
                 if !is_verified {
                     tracing::info!(store = %shared.store, "the switch to rows waits for a running backup");
                 }
+
                 // The next backup can follow at once, so the copy must not fall behind.
                 while shared.is_pinned() && store.position() <= copied + LAST_POSITIONS {
                     race(shared.unpinned.notified(), sleep(CATCH_UP_EVERY)).await;
@@ -172,11 +181,15 @@ enum Phase {
 }
 
 /// Ends the opening also if the outcome of the last commit is unknown.
-struct RevokeOnDrop<'a>(&'a dyn RowBackend, StorageErrorKind);
+struct RevokeOnDrop<'a> {
+    backend: &'a dyn RowBackend,
+    kind: StorageErrorKind,
+}
 
 impl Drop for RevokeOnDrop<'_> {
     fn drop(&mut self) {
-        self.0.revoke(self.1, "the store is switching to rows");
+        self.backend
+            .revoke(self.kind, "the store is switching to rows");
     }
 }
 
@@ -231,8 +244,11 @@ impl<'a> Conversion<'a> {
             ));
         }
         self.copy(store.position(), Phase::Paused).await?;
-        self.describe(shared);
-        let mut revoke = RevokeOnDrop(self.backend, StorageErrorKind::Failed);
+        self.complete_header(shared);
+        let mut revoke = RevokeOnDrop {
+            backend: self.backend,
+            kind: StorageErrorKind::Failed,
+        };
         store.stop_writing();
         let commit = Commit {
             creates_marker: true,
@@ -242,7 +258,7 @@ impl<'a> Conversion<'a> {
         let written = self.backend.write(commit).await;
         // A process opens a failed store again, which would take it back from its new owner.
         if matches!(&written, Err(error) if error.kind == StorageErrorKind::Fenced) {
-            revoke.1 = StorageErrorKind::Fenced;
+            revoke.kind = StorageErrorKind::Fenced;
         }
         drop(revoke);
         written?;
@@ -275,8 +291,8 @@ impl<'a> Conversion<'a> {
         Ok(())
     }
 
-    /// Completes the header.
-    fn describe(&mut self, shared: &Shared) {
+    /// Adds the log's segments, histories and journal counts to the header.
+    fn complete_header(&mut self, shared: &Shared) {
         let index = shared.index();
         let header = &mut self.header;
         header.segments = index
@@ -286,7 +302,8 @@ impl<'a> Conversion<'a> {
             .collect::<Vec<_>>();
         header.histories.clone_from(&shared.histories);
         header.next_journal = header.next_journal.max(index.next_number);
-        (header.journals, header.position) = (index.len() as u64, header.position.max(1));
+        header.journals = index.len() as u64;
+        header.position = header.position.max(1);
     }
 
     async fn copy(&mut self, end: u64, phase: Phase) -> Result<(), ConvertError> {
@@ -295,7 +312,10 @@ impl<'a> Conversion<'a> {
         while self.header.position < end {
             let Translated { journals, new, .. } = self.read(end).await?;
             let entries = self.without_duplicates(new.entries).await?;
+
+            // `verify` checks the bulk copy afterwards. Later rows are read back here instead.
             let expected = (phase != Phase::Bulk).then(|| entries.clone());
+
             let next_journal = journals.keys().next_back().map_or(0, |last| last + 1);
             self.header.next_journal = self.header.next_journal.max(next_journal);
             let commit = Commit {
@@ -303,6 +323,7 @@ impl<'a> Conversion<'a> {
                 entries,
                 ..self.header.next_commit()
             };
+
             // The log's commits lock the same row, and would otherwise poll for it.
             let turn = match phase {
                 Phase::Paused => None,
@@ -310,6 +331,7 @@ impl<'a> Conversion<'a> {
             };
             self.backend.write(commit).await?;
             drop(turn);
+
             if let Some(expected) = expected
                 && self.find(&expected).await? != expected
             {
@@ -317,6 +339,7 @@ impl<'a> Conversion<'a> {
                     "new rows differ from the log".into(),
                 ));
             }
+
             let Header {
                 swept: start,
                 position,
@@ -325,6 +348,7 @@ impl<'a> Conversion<'a> {
             self.progress
                 .report(shared, "copying", position - start, end - start);
         }
+
         Ok(())
     }
 
@@ -399,59 +423,74 @@ struct Translated {
 }
 
 impl Translated {
+    /// Adds the rows for a frame. Returns `None` if an entry is malformed.
     fn add(&mut self, shared: &Shared, frame: &Frame<'_>) -> Option<()> {
-        let new = &mut self.new;
-        let mut open = None;
         self.bytes += frame.head.length;
+
+        let mut open_transaction = None;
         for (position, entry) in frame.entries() {
-            let transaction = open.unwrap_or(position);
-            open = entry.is_more.then_some(transaction);
-            (new.position, new.written_ms) = if entry.is_copy {
-                (0, 0)
+            // All rows of a transaction have the position of its first entry.
+            let transaction = open_transaction.unwrap_or(position);
+            open_transaction = entry.is_more.then_some(transaction);
+
+            // A compaction copy has lost its original position and time. Position 0 marks such a
+            // row, so no other row may have it.
+            if entry.is_copy {
+                self.new.position = 0;
+                self.new.written_ms = 0;
             } else {
-                (transaction.max(1), frame.head.time_ms)
-            };
-            let number = entry.subject;
-            let sequence = entry.sequence;
-            let mut records = entry.records;
-            let mut name = |name, erased| {
-                let name = str::from_utf8(name).ok()?.into();
-                self.journals.insert(
-                    number,
-                    JournalRow {
-                        number,
-                        name,
-                        created: 0,
-                        erased,
-                    },
-                );
-                Some(())
-            };
-            match entry.kind {
-                Kind::Events if entry.count == 0 => new.mark(number, EntryKind::Reached, 0),
-                Kind::Events => new.add(shared, (number, EntryKind::Event, sequence), records)?,
-                Kind::State => new.add(shared, (number, EntryKind::State, sequence), records)?,
-                Kind::Snapshot => {
-                    new.add(shared, (number, EntryKind::Snapshot, sequence), records)?
-                }
-                Kind::Deleted => new.mark(number, EntryKind::Trimmed, sequence),
-                Kind::Erased => {
-                    name(records, Some(new.position))?;
-                    new.mark(number, EntryKind::Erased, sequence);
-                }
-                Kind::Journal => {
-                    let deleted = varint::take(&mut records)?;
-                    name(records, None)?;
-                    if deleted > 0 {
-                        new.mark(number, EntryKind::Trimmed, deleted);
-                    }
-                    if sequence > 0 || !entry.is_more {
-                        new.mark(number, EntryKind::Reached, sequence);
-                    }
-                }
-                Kind::Type | Kind::Retired => {}
+                self.new.position = transaction.max(1);
+                self.new.written_ms = frame.head.time_ms;
             }
+
+            self.add_entry(shared, entry)?;
         }
+        Some(())
+    }
+
+    fn add_entry(&mut self, shared: &Shared, entry: &LogEntry<'_>) -> Option<()> {
+        let new = &mut self.new;
+        let number = entry.subject;
+        let sequence = entry.sequence;
+        let mut records = entry.records;
+        let mut add_journal = |name, erased| {
+            let name = str::from_utf8(name).ok()?.into();
+            self.journals.insert(
+                number,
+                JournalRow {
+                    number,
+                    name,
+                    created: 0,
+                    erased,
+                },
+            );
+            Some(())
+        };
+
+        match entry.kind {
+            Kind::Events if entry.count == 0 => new.mark(number, EntryKind::Reached, 0),
+            Kind::Events => new.add(shared, (number, EntryKind::Event, sequence), records)?,
+            Kind::State => new.add(shared, (number, EntryKind::State, sequence), records)?,
+            Kind::Snapshot => new.add(shared, (number, EntryKind::Snapshot, sequence), records)?,
+            Kind::Deleted => new.mark(number, EntryKind::Trimmed, sequence),
+            Kind::Erased => {
+                add_journal(records, Some(new.position))?;
+                new.mark(number, EntryKind::Erased, sequence);
+            }
+            Kind::Journal => {
+                let deleted = varint::take(&mut records)?;
+                add_journal(records, None)?;
+                if deleted > 0 {
+                    new.mark(number, EntryKind::Trimmed, deleted);
+                }
+                if sequence > 0 || !entry.is_more {
+                    new.mark(number, EntryKind::Reached, sequence);
+                }
+            }
+            // These concern only the log. A row contains the name of its type.
+            Kind::Type | Kind::Retired => {}
+        }
+
         Some(())
     }
 }

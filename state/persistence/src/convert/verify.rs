@@ -27,6 +27,7 @@ pub(super) async fn verify(
     let total = live.index().len() as u64;
     let mut done = 0;
     let mut next = Some(0);
+
     while let Some(first) = next {
         let mut journals = Vec::new();
         next = pinned
@@ -34,36 +35,20 @@ pub(super) async fn verify(
                 journals.push((number, journal.clone()))
             })
             .await?;
+
+        // Both sides leave out journals without data. The lists must then be equal, because they
+        // are compared by index below.
         journals.retain(|(_, journal)| journal.last > 0);
         let rows = written(backend, first..next.unwrap_or(END)).await?;
-        if !rows
-            .iter()
-            .map(|(row, _)| (row.number, &row.name))
-            .eq(journals
-                .iter()
-                .map(|(number, journal)| (*number, &journal.name)))
-        {
+        if !have_same_journals(&journals, &rows) {
             return Err(ConvertError::Rejected(
                 "the rows have other journals than the log".into(),
             ));
         }
-        let upcoming: Vec<_> = journals
-            .iter()
-            .map(|(number, journal)| Upcoming {
-                journal: *number,
-                events: journal.deleted + 1..u64::MAX,
-                snapshots: journal.snapshots,
-            })
-            .collect();
-        let mut sides = Sides {
-            log: Shared::of_log(pinned.excerpt(journals.iter().cloned()).into()),
-            prefetched: Prefetched::default(),
-            backend,
-            rows: ReadAhead::new(rows.iter().flat_map(|(_, head)| {
-                let events = Span::events(head.number, head.deleted() + 1, head.last_event);
-                [events].into_iter().chain(head.values())
-            })),
-        };
+
+        let upcoming = upcoming_reads(&journals);
+        let mut sides = Sides::new(pinned, &journals, backend, &rows);
+
         let mut covered = 0;
         for (at, (_, head)) in rows.iter().enumerate() {
             if at == covered {
@@ -71,6 +56,7 @@ pub(super) async fn verify(
                 covered += prefetch.covered;
                 sides.prefetched = prefetch.run(&sides.log).await?;
             }
+
             let journal = &journals[at].1;
             if !sides.have_same_events(journal, head).await?
                 || !sides.have_same_values(journal, head).await?
@@ -80,11 +66,33 @@ pub(super) async fn verify(
                     "the rows of the journal {name:?} differ from the log"
                 )));
             }
+
             done += 1;
             progress.report(live, "verifying", done, total);
         }
     }
+
     Ok(())
+}
+
+fn have_same_journals(journals: &[(u64, Journal)], rows: &[(JournalRow, Head)]) -> bool {
+    let in_rows = rows.iter().map(|(row, _)| (row.number, &row.name));
+    let in_log = journals
+        .iter()
+        .map(|(number, journal)| (*number, &journal.name));
+    in_rows.eq(in_log)
+}
+
+/// Returns the reads for all live data of these journals.
+fn upcoming_reads(journals: &[(u64, Journal)]) -> Vec<Upcoming> {
+    journals
+        .iter()
+        .map(|(number, journal)| Upcoming {
+            journal: *number,
+            events: journal.deleted + 1..u64::MAX,
+            snapshots: journal.snapshots,
+        })
+        .collect()
 }
 
 /// Returns the journals with these numbers that have data.
@@ -110,6 +118,7 @@ async fn written(
     Ok(journals)
 }
 
+/// Reads one page of journals from both the log and the rows.
 struct Sides<'a> {
     log: Shared,
     prefetched: Prefetched,
@@ -117,7 +126,24 @@ struct Sides<'a> {
     rows: ReadAhead,
 }
 
-impl Sides<'_> {
+impl<'a> Sides<'a> {
+    fn new(
+        pinned: &Pinned,
+        journals: &[(u64, Journal)],
+        backend: &'a dyn RowBackend,
+        rows: &[(JournalRow, Head)],
+    ) -> Self {
+        Self {
+            log: Shared::of_log(pinned.excerpt(journals.iter().cloned()).into()),
+            prefetched: Prefetched::default(),
+            backend,
+            rows: ReadAhead::new(rows.iter().flat_map(|(_, head)| {
+                let events = Span::events(head.number, head.deleted() + 1, head.last_event);
+                [events].into_iter().chain(head.values())
+            })),
+        }
+    }
+
     async fn have_same_events(
         &mut self,
         journal: &Journal,
@@ -131,6 +157,8 @@ impl Sides<'_> {
                     .rows
                     .read(&self.log, self.backend, span, RESPONSE_BYTES)
                     .await?;
+
+                // A cursor reads whole entries, so it can return more events than there are rows.
                 let mut cursor = Cursor::new(head.number, span.first).with(&self.prefetched);
                 let mut events = Batch::default();
                 cursor
@@ -138,6 +166,8 @@ impl Sides<'_> {
                     .await?;
                 span.first += rows.len() as u64;
                 events.truncate_at(span.first);
+
+                // An empty response means that rows are missing, and the loop would not advance.
                 if rows.is_empty()
                     || !events
                         .events()
@@ -147,6 +177,7 @@ impl Sides<'_> {
                 }
             }
         }
+
         Ok((journal.last, journal.deleted) == (head.last, head.deleted()))
     }
 

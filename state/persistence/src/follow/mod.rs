@@ -35,7 +35,7 @@
 //! # Projections
 //!
 //! With the feature `actors`, a [`Projection`] runs as a child of a supervisor, receives typed
-//! events, and retries after failures. See `docs/concepts/projections.md` for an example.
+//! events, and retries after failures. See [Projections and event feeds](https://github.com/treewarden/treewarden/blob/main/docs/concepts/projections.md) for an example.
 //!
 //! # Guarantees
 //!

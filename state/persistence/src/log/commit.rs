@@ -84,20 +84,16 @@ impl Log {
     }
 
     async fn commit_writes<T: Borrow<Transaction>>(&mut self, transactions: &[T]) -> Vec<Outcome> {
-        let refuse_all = |error: AppendError| -> Vec<Outcome> {
-            transactions
-                .iter()
-                .map(|one| one.borrow().refuse(&error))
-                .collect()
-        };
         if let Some(ended) = &self.ended {
-            return refuse_all(ended.refusal());
+            return refuse_all(transactions, &ended.refusal());
         }
         let size: usize = transactions.iter().map(|one| one.borrow().size()).sum();
         if size == 0 {
             // Empty transactions only wait for earlier ones, and need no disk space.
             return vec![Ok(Committed::NOTHING); transactions.len()];
         }
+
+        // Failed removals of retired files are retried whenever these writes need a new segment.
         let next_segment = self.next_segment_for(transactions, size);
         let unremoved = match next_segment {
             Some(_) => self.remove_retired(Vec::new()).await.err(),
@@ -106,45 +102,37 @@ impl Log {
         if let Some(format) = next_segment
             && let Err(error) = self.roll(format).await
         {
+            // A full disk does not stop the log, which can continue once there is space.
             if error.kind == StorageErrorKind::Full {
-                let error = AppendError::Full(error);
-                let outcome = |one: &T| match one.borrow().writes() {
-                    [] => Ok(Committed::NOTHING),
-                    _ => one.borrow().refuse(&error),
-                };
-                return transactions.iter().map(outcome).collect();
+                return refuse_writes(transactions, &AppendError::Full(error));
             }
-            return refuse_all(self.end(error).await.refusal());
+            let refusal = self.end(error).await.refusal();
+            return refuse_all(transactions, &refusal);
         }
+
+        // Composing locks the index and cannot do I/O, so the journals are loaded first.
         if let Err(error) = self.prepare_index(transactions).await {
-            return refuse_all(self.end(error).await.refusal());
+            let refusal = self.end(error).await.refusal();
+            return refuse_all(transactions, &refusal);
         }
+
         let mut marks = std::mem::take(&mut self.marks);
         let mut kept = Vec::new();
         let mut outcomes = self.compose(transactions, &mut marks, &mut kept);
         if marks.is_empty() {
             return outcomes;
         }
+
         match self.write_frame((self.now_ms)()).await {
             Ok(()) => self.publish(&marks, kept).await,
             Err(error) => {
-                self.forget(&marks);
-                let error = match &self.ended {
-                    None => AppendError::Full(error),
-                    Some(Ended::Fenced(_)) => AppendError::Fenced(error),
-                    Some(_) => AppendError::Unknown(error),
-                };
-                let is_lost = |one: &Transaction| self.ended.is_some() || !one.writes().is_empty();
-                for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
-                    let transaction = transaction.borrow();
-                    if outcome.is_ok() && is_lost(transaction) {
-                        *outcome = transaction.refuse(&error);
-                    }
-                }
+                self.revert(&marks);
+                self.fail_accepted(transactions, &mut outcomes, error);
             }
         }
         marks.clear();
         self.marks = marks;
+
         if let Some(error) = unremoved {
             // A purge must not report success while an obsolete file exists.
             for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
@@ -153,7 +141,32 @@ impl Log {
                 }
             }
         }
+
         outcomes
+    }
+
+    /// Fails the accepted transactions after the write of their frame has failed.
+    fn fail_accepted<T: Borrow<Transaction>>(
+        &self,
+        transactions: &[T],
+        outcomes: &mut [Outcome],
+        error: StorageError,
+    ) {
+        // The log is still running only if the disk was full and the frame was removed again.
+        let error = match &self.ended {
+            None => AppendError::Full(error),
+            Some(Ended::Fenced(_)) => AppendError::Fenced(error),
+            Some(_) => AppendError::Unknown(error),
+        };
+
+        // An empty transaction needs no space, so it fails only if the log has stopped.
+        let is_lost = |one: &Transaction| self.ended.is_some() || !one.writes().is_empty();
+        for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
+            let transaction = transaction.borrow();
+            if outcome.is_ok() && is_lost(transaction) {
+                *outcome = transaction.refuse(&error);
+            }
+        }
     }
 
     /// Returns the format of a new segment, if these transactions need one.
@@ -220,6 +233,7 @@ impl Log {
         self.frame.begin(self.segment.place, self.segment.end);
         let segment = self.segment.number as u32;
         let mut composer = Composer::new(segment, self.position, &mut self.frame, marks);
+
         // A type is given its number before its first event is submitted, so it is listed here.
         for (number, name) in shared.types().unwritten() {
             composer.push(&Entry {
@@ -232,12 +246,14 @@ impl Log {
                 records: name.as_bytes(),
             });
         }
+
         let mut outcomes = Vec::with_capacity(transactions.len());
         for transaction in transactions {
             let transaction = transaction.borrow();
             let added = composer.add(&mut index, transaction, kept);
             outcomes.push(added.or_else(|error| transaction.refuse(&error)));
         }
+
         outcomes
     }
 
@@ -259,6 +275,7 @@ impl Log {
             time_ms,
         };
         let (bytes, checksum) = self.frame.finish(head);
+
         let file = &self.segment.file;
         let end = self.segment.end;
         if let Err(error) = self.storage.io().append(file, end, bytes).await {
@@ -275,12 +292,16 @@ impl Log {
             self.ended = Some(Ended::new(error.clone()));
             return Err(error);
         }
+
+        // The end is recorded only after the sync. Otherwise a crash could leave a mark beyond the
+        // durable frames, and the next open would report lost data.
         self.segment.end = end + bytes.len() as u64;
         let writer = (self.shared.store, self.epoch);
         let segment = &self.segment;
         self.recorder
             .record(&mut *self.storage, writer, &segment.file, segment.end)
             .await;
+
         self.segment.previous = checksum;
         self.segment.has_entries |= count > 0;
         self.position += u64::from(count);
@@ -300,7 +321,8 @@ impl Log {
             }
             index.advance(self.position, self.segment.end);
             if index.erased_bytes >= self.segment.length {
-                (index.erased_bytes, self.has_finished) = (0, true);
+                index.erased_bytes = 0;
+                self.has_finished = true;
             }
             index.take_retired()
         };
@@ -318,13 +340,14 @@ impl Log {
     }
 
     /// Reverts the index changes of the last frame, whose write has failed.
-    fn forget(&mut self, marks: &[Mark]) {
+    fn revert(&mut self, marks: &[Mark]) {
         let mut index = self.shared.index();
         for mark in marks.iter().filter(|mark| mark.kind.is_of_a_journal()) {
             let Some(journal) = index.journal_mut(mark.subject) else {
                 continue;
             };
-            (journal.tail, journal.is_erasing) = (journal.last, false);
+            journal.tail = journal.last;
+            journal.is_erasing = false;
             if mark.kind == Kind::Journal {
                 journal.home = 0;
                 let name = journal.name.clone();
@@ -344,4 +367,18 @@ impl Log {
         let fenced = fenced.filter(|other| other.kind == StorageErrorKind::Fenced);
         self.ended.insert(Ended::new(fenced.unwrap_or(error)))
     }
+}
+
+fn refuse_all<T: Borrow<Transaction>>(transactions: &[T], error: &AppendError) -> Vec<Outcome> {
+    let outcome = |one: &T| one.borrow().refuse(error);
+    transactions.iter().map(outcome).collect()
+}
+
+/// Refuses the transactions that have writes. The empty ones succeed.
+fn refuse_writes<T: Borrow<Transaction>>(transactions: &[T], error: &AppendError) -> Vec<Outcome> {
+    let outcome = |one: &T| match one.borrow().writes() {
+        [] => Ok(Committed::NOTHING),
+        _ => one.borrow().refuse(error),
+    };
+    transactions.iter().map(outcome).collect()
 }

@@ -52,17 +52,9 @@ impl<'l> Composer<'l> {
         transaction: &'t Transaction,
         kept: &mut Vec<Kept<'t>>,
     ) -> Outcome {
-        transaction.check()?;
-        // Check all writes before changing anything.
-        for write in transaction.writes() {
-            match &write.target {
-                Target::Named(binding) => {
-                    check_expected(self.find(index, binding), binding, write)?
-                }
-                Target::Log => check_retirement(index, write.sequence)?,
-                Target::Copy { .. } => {}
-            }
-        }
+        // A transaction is atomic, so all its writes are checked before the first one is added.
+        self.check(index, transaction)?;
+
         let mut committed = Committed::NOTHING;
         let last = transaction.writes().len().saturating_sub(1);
         for (at, write) in transaction.writes().iter().enumerate() {
@@ -74,13 +66,30 @@ impl<'l> Composer<'l> {
                     if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
                         kept.push((recent, write, committed.sequence));
                     }
+                    // An entry that names the journal can precede that of the write, which is the
+                    // last one so far.
                     if at == 0 {
                         committed.position = self.position + u64::from(self.frame.count()) - 1;
                     }
                 }
             }
         }
+
         Ok(committed)
+    }
+
+    fn check(&self, index: &Index, transaction: &Transaction) -> Result<(), AppendError> {
+        transaction.check()?;
+        for write in transaction.writes() {
+            match &write.target {
+                Target::Named(binding) => {
+                    check_expected(self.find(index, binding), binding, write)?
+                }
+                Target::Log => check_retirement(index, write.sequence)?,
+                Target::Copy { .. } => {}
+            }
+        }
+        Ok(())
     }
 
     /// Returns the number and the last sequence of the journal that has a name at this point of
@@ -107,29 +116,42 @@ impl<'l> Composer<'l> {
             }
         };
         let journal = index.mention(number, self.segment);
+
         // See `Journal::skip_to`. The entry that names a journal has both of these numbers.
         if write.kind == Kind::Journal {
-            (journal.last, journal.tail) = (write.sequence, write.sequence);
+            journal.last = write.sequence;
+            journal.tail = write.sequence;
             if write.count > 0 {
                 journal.deleted = write.sequence;
             }
-            self.name(number, journal, is_more);
+            self.push_name(number, journal, is_more);
             return write.sequence;
         }
+
+        // Other entries refer to the journal by its number, so the log needs one that names it.
         if journal.home == 0 {
-            self.name(number, journal, true);
+            self.push_name(number, journal, true);
         }
-        let (sequence, tail) = match write.kind {
-            Kind::Events => (journal.tail + 1, journal.tail + u64::from(write.count)),
-            Kind::State => (journal.tail + 1, journal.tail + 1),
-            Kind::Erased => (journal.tail, 0),
-            _ => (write.sequence, journal.tail),
+
+        // Later writes of this frame are checked against `tail`. Readers use `last`, which advances
+        // only when these entries are durable.
+        let sequence = match write.kind {
+            Kind::Events | Kind::State => journal.tail + 1,
+            Kind::Erased => journal.tail,
+            _ => write.sequence,
+        };
+        let tail = match write.kind {
+            Kind::Events => journal.tail + u64::from(write.count),
+            Kind::State => journal.tail + 1,
+            Kind::Erased => 0,
+            _ => journal.tail,
         };
         journal.tail = tail;
         journal.is_erasing = write.kind == Kind::Erased;
         if write.kind == Kind::Snapshot {
             self.snapshots.push((number, sequence));
         }
+
         self.push(&write.entry(number, sequence, is_more));
         tail
     }
@@ -142,7 +164,7 @@ impl<'l> Composer<'l> {
         };
         let is_needed = match write.kind {
             Kind::Journal if [segment, 0].contains(&journal.home) => {
-                return self.name(number, journal, false);
+                return self.push_name(number, journal, false);
             }
             Kind::Events => journal.runs.iter().any(|run| {
                 run.segment == segment && (run.first..run.end).contains(&write.sequence)
@@ -162,7 +184,7 @@ impl<'l> Composer<'l> {
         }
     }
 
-    fn name(&mut self, number: u64, journal: &mut Journal, is_more: bool) {
+    fn push_name(&mut self, number: u64, journal: &mut Journal, is_more: bool) {
         journal.home = self.segment;
         let mut records = Vec::with_capacity(journal.name.len() + 1);
         varint::put(&mut records, journal.deleted);

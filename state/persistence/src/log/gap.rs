@@ -14,35 +14,35 @@ use crate::common::error::OpenError;
 use crate::common::files::{file_of, segment_of};
 use crate::storage::{FileInfo, FileName, Storage, StorageError};
 
-/// Returns the name of the marker for a gap before the segment `behind`.
-pub(crate) fn marker(behind: u64) -> FileName {
-    FileName::new(&format!("gap-{behind}")).expect("only letters and digits")
+/// Returns the name of the marker for a gap before the segment `next`.
+pub(crate) fn marker(next: u64) -> FileName {
+    FileName::new(&format!("gap-{next}")).expect("only letters and digits")
 }
 
 /// Returns the segment after the gap, if `file` is a marker.
 pub(super) fn of_marker(file: &FileName) -> Option<u64> {
-    let behind = file.as_str().strip_prefix("gap-")?.parse().ok()?;
-    (marker(behind) == *file).then_some(behind)
+    let next = file.as_str().strip_prefix("gap-")?.parse().ok()?;
+    (marker(next) == *file).then_some(next)
 }
 
-/// Durably records that there is a gap before the segment `behind`.
-pub(crate) fn mark(storage: &mut dyn Storage, behind: u64) -> Result<(), StorageError> {
-    storage.create(&marker(behind))?;
-    storage.truncate(&marker(behind), 0)?;
+/// Durably records that there is a gap before the segment `next`.
+pub(crate) fn mark(storage: &mut dyn Storage, next: u64) -> Result<(), StorageError> {
+    storage.create(&marker(next))?;
+    storage.truncate(&marker(next), 0)?;
     storage.sync()
 }
 
 /// Removes the segments of one side, and then the marker.
 pub(crate) async fn close(
     storage: &mut dyn Storage,
-    behind: u64,
+    next: u64,
     segments: impl IntoIterator<Item = u64>,
 ) -> Result<(), StorageError> {
     for segment in segments {
         storage.io().remove(&file_of(segment)).await?;
     }
     storage.io().sync().await?;
-    storage.io().remove(&marker(behind)).await?;
+    storage.io().remove(&marker(next)).await?;
     storage.io().sync().await
 }
 
@@ -54,16 +54,19 @@ pub(crate) async fn close(
 /// Fails with [`OpenError::Incomplete`] if neither side is a complete log. Nothing was changed.
 pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenError> {
     let files = storage.io().list().await?;
-    let Some(behind) = files.iter().find_map(|file| of_marker(&file.name)) else {
+    let Some(next) = files.iter().find_map(|file| of_marker(&file.name)) else {
         return Ok(files);
     };
+
     let segments = files.into_iter();
     let (before, later): (Vec<_>, Vec<_>) = segments
         .filter(|file| segment_of(&file.name).is_some())
-        .partition(|file| segment_of(&file.name) < Some(behind));
-    // The segments may be only in the page cache.
+        .partition(|file| segment_of(&file.name) < Some(next));
+
+    // The later segments may be only in the page cache. They must be durable before they justify
+    // the removal of the earlier ones.
     storage.io().sync().await?;
-    let needless = match Survey::new(storage.reader(), OnDamage::Refuse)
+    let obsolete = match Survey::new(storage.reader(), OnDamage::Refuse)
         .run(&later)
         .await
     {
@@ -71,15 +74,16 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, O
         // The replica has not acknowledged any data after the gap.
         Ok(_) | Err(OpenError::Damaged(_)) if !before.is_empty() => later,
         Ok(_) | Err(OpenError::Damaged(_)) => {
-            let file = marker(behind);
+            let file = marker(next);
             return Err(OpenError::Incomplete { file });
         }
         Err(error) => return Err(error),
     };
-    let needless: Vec<_> = needless
+
+    let obsolete: Vec<_> = obsolete
         .iter()
         .filter_map(|file| segment_of(&file.name))
         .collect();
-    close(storage, behind, needless).await?;
+    close(storage, next, obsolete).await?;
     Ok(storage.io().list().await?)
 }

@@ -299,6 +299,7 @@ impl Log {
             if remove.contains(&segment.number) {
                 continue;
             }
+
             // Only the next open uses this table, and the index keeps its offsets until then. The
             // previous owner may still be running, and could overwrite the table before it notices
             // that it is fenced.
@@ -310,6 +311,7 @@ impl Log {
             };
             let epoch = self.epoch.0;
             segment::write_table(&mut *self.storage, &self.shared, &finished, epoch).await?;
+
             if let Some(indexer) = &mut self.indexer {
                 // The size of the frames locates the table.
                 let number = segment.number as u32;
@@ -318,6 +320,7 @@ impl Log {
                 indexer.scanned.push(number);
             }
         }
+
         self.remove(remove).await
     }
 }

@@ -96,8 +96,13 @@ impl Prefetch {
             plan.covered = upcoming.len();
             return Ok(plan);
         }
+
         for upcoming in upcoming {
+            // A read counts even if only a part of it fits, so that the caller always advances.
             plan.covered += 1;
+
+            // The range is limited before the lookup, which would otherwise load groups of runs
+            // that cannot fit.
             let Range { start, end } = upcoming.events;
             let events =
                 start..end.min(start.saturating_add(left.div_ceil(EVENT_BYTES_MIN) as u64));
@@ -108,19 +113,25 @@ impl Prefetch {
                     .with_journal(upcoming.journal, &|run| run.overlaps(&events), add)
                     .await?;
             }
-            for located in upcoming.snapshots.into_iter().flatten() {
-                if left > 0 {
-                    let length = located.length as usize + HEAD_MAX;
-                    plan.entries
-                        .push(((located.segment, located.offset), length));
-                    left = left.saturating_sub(length.max(EVENT_BYTES_MIN));
-                }
-            }
+
+            plan.add_snapshots(&upcoming.snapshots, &mut left);
             if left == 0 {
                 break;
             }
         }
+
         Ok(plan)
+    }
+
+    fn add_snapshots(&mut self, snapshots: &[Option<Located>], left: &mut usize) {
+        for located in snapshots.iter().flatten() {
+            if *left > 0 {
+                let length = located.length as usize + HEAD_MAX;
+                self.entries
+                    .push(((located.segment, located.offset), length));
+                *left = left.saturating_sub(length.max(EVENT_BYTES_MIN));
+            }
+        }
     }
 
     /// Plans about `bytes` of these entries, each of which has about `length` bytes.

@@ -61,6 +61,21 @@ struct FoundRun {
     entries: Entries,
 }
 
+impl FoundRun {
+    /// Returns the offset that is read first to get the event `next`: that of its likely entry, or
+    /// that of the run's offsets in the table.
+    fn first_read(&self, next: u64) -> Option<u32> {
+        match &self.entries {
+            Entries::Here(offsets) => {
+                let likely = likely_entry(self.first..self.end, offsets.len(), next);
+                offsets.get(likely).copied()
+            }
+            Entries::InTable(at) => Some(*at),
+            Entries::Group(_) => None,
+        }
+    }
+}
+
 /// A batch of consecutive events.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
@@ -256,8 +271,11 @@ impl Cursor {
                 first: journal.deleted + 1,
             });
         }
+
         let at = journal.runs.partition_point(|run| run.end <= self.next);
         let Some(run) = journal.runs.get(at).filter(|run| run.first <= self.next) else {
+            // A state advances the sequence number without adding events, so its journal is not
+            // missing any.
             let is_end =
                 self.next > journal.last || journal.snapshots[0].is_some_and(|s| s.is_state);
             return if is_end {
@@ -269,6 +287,7 @@ impl Cursor {
                 })
             };
         };
+
         let first = run.first;
         let segment = run.segment;
         // If the run has grown since the last lookup, only its new offsets are copied.
@@ -284,6 +303,7 @@ impl Cursor {
             }
             elsewhere => elsewhere.clone(),
         };
+
         Ok(Some(FoundRun {
             first,
             segment,
@@ -304,27 +324,18 @@ impl Cursor {
         bytes_max: usize,
         events_max: usize,
     ) -> Result<bool, ReadError> {
-        let Some(FoundRun {
-            first,
-            end,
-            bytes,
-            segment,
-            is_cut,
-            passed,
-            entries,
-        }) = self.look_up(shared).await?
-        else {
+        let Some(found) = self.look_up(shared).await? else {
             return Ok(false);
         };
-        self.segment = segment;
+        let segment = found.segment;
+        let passed = found.passed;
         let is_new = passed == 0;
-        let likely = |offsets: &[u32], next| likely_entry(first..end, offsets.len(), next);
-        let first_read = match &entries {
-            Entries::Here(offsets) => offsets.get(likely(offsets, self.next)),
-            Entries::InTable(at) => Some(at),
-            Entries::Group(_) => None,
-        };
-        if is_new && first_read.is_some_and(|&at| self.should_prefetch(shared, segment, at)) {
+
+        // This precedes the reads of the segment, because `read` uses it to handle their errors.
+        self.segment = segment;
+
+        let first_read = found.first_read(self.next);
+        if is_new && first_read.is_some_and(|at| self.should_prefetch(shared, segment, at)) {
             let upcoming = Upcoming {
                 journal: self.journal,
                 events: self.next..self.next.saturating_add(events_max as u64),
@@ -333,7 +344,8 @@ impl Cursor {
             let prefetch = Prefetch::new(shared, &[upcoming], bytes_max).await?;
             self.prefetched = prefetch.run(shared).await?;
         }
-        let offsets = match entries {
+
+        let offsets = match found.entries {
             Entries::Here(offsets) => offsets,
             Entries::Group(_) => unreachable!("the group of this event is resolved"),
             Entries::InTable(at) => {
@@ -348,25 +360,28 @@ impl Cursor {
         if offsets.is_empty() {
             return Err(damaged(segment, 0, "events are missing in its table"));
         }
-        let passed_bytes = self
-            .run
-            .as_ref()
-            .filter(|_| !is_new)
-            .map_or(0, |old| old.bytes);
+
+        // Only the unread entries count for the estimate of their length.
+        let passed_bytes = match &self.run {
+            Some(old) if !is_new => old.bytes,
+            _ => 0,
+        };
         let mut run = OpenRun {
-            bytes,
-            entry_length: likely_length(bytes.saturating_sub(passed_bytes), offsets.len()),
-            first,
+            bytes: found.bytes,
+            entry_length: likely_length(found.bytes.saturating_sub(passed_bytes), offsets.len()),
+            first: found.first,
             segment,
             passed,
             offsets,
             at: 0,
         };
-        if is_new && (self.next > first || is_cut) {
-            run.at = self
-                .search(shared, &run, likely(&run.offsets, self.next))
-                .await?;
+
+        // The entries of a cut run start before its first event, so even that event needs a search.
+        if is_new && (self.next > found.first || found.is_cut) {
+            let likely = likely_entry(found.first..found.end, run.offsets.len(), self.next);
+            run.at = self.search(shared, &run, likely).await?;
         }
+
         self.run = Some(run);
         Ok(true)
     }
@@ -409,20 +424,19 @@ impl Cursor {
         let segment = run.segment;
         let place = ChecksumSeed::new(shared.store, segment.into());
         let start = run.offsets[run.at];
-        let (piece, end) = match self.prefetched.at(segment, start) {
+        let (piece, last_offset) = match self.prefetched.at(segment, start) {
             Some(prefetched) => prefetched,
-            None => run.read_close(shared, &mut self.buffer).await?,
+            None => run.read_nearby(shared, &mut self.buffer).await?,
         };
+
         while let Some(&offset) = run.offsets.get(run.at) {
-            if offset > end || batch.size() >= bytes_max || batch.len() >= events_max {
+            if offset > last_offset || batch.size() >= bytes_max || batch.len() >= events_max {
                 return Ok(());
             }
+
+            // The size of the piece was an estimate, so it can end within an entry.
             let rest = piece.get((offset - start) as usize..).unwrap_or_default();
-            let length = if rest.len() >= PREFIX {
-                Entry::length(rest)
-            } else {
-                usize::MAX
-            };
+            let length = claimed_length(rest);
             let damaged = || damaged(segment, offset, "an event of a journal is corrupt");
             let long;
             let bytes = match rest.get(..length) {
@@ -433,6 +447,8 @@ impl Cursor {
                     &long[..]
                 }
             };
+
+            // A valid checksum does not prove that the offset has led to the requested event.
             let entry = Entry::check(place, offset.into(), bytes).ok_or_else(damaged)?;
             let end = entry.sequence + u64::from(entry.count);
             let fits = entry.kind == Kind::Events
@@ -441,6 +457,7 @@ impl Cursor {
             if !fits {
                 return Err(damaged());
             }
+
             let mut records = entry.records;
             for sequence in entry.sequence..end {
                 let record = Record::take(&mut records).ok_or_else(damaged)?;
@@ -451,13 +468,14 @@ impl Cursor {
             self.next = end;
             run.at += 1;
         }
+
         Ok(())
     }
 }
 
 impl OpenRun {
     /// Reads the next entries that are close together. Also returns the offset of the last one.
-    async fn read_close<'b>(
+    async fn read_nearby<'b>(
         &self,
         shared: &Shared,
         buffer: &'b mut Vec<u8>,
@@ -577,6 +595,16 @@ async fn entry_bytes(
     complete_entry(shared, segment, offset, bytes).await
 }
 
+/// Returns the unverified length of the entry that starts with `bytes`, or `usize::MAX` if they are
+/// too few to contain the length.
+fn claimed_length(bytes: &[u8]) -> usize {
+    if bytes.len() >= PREFIX {
+        Entry::length(bytes)
+    } else {
+        usize::MAX
+    }
+}
+
 /// Returns all bytes of the entry that starts with `bytes`.
 async fn complete_entry(
     shared: &Shared,
@@ -586,19 +614,19 @@ async fn complete_entry(
 ) -> Result<Vec<u8>, ReadError> {
     let file = file_of(segment.into());
     let read = bytes.len();
-    let too_long = crate::common::transaction::TRANSACTION_MAX + HEAD_MAX;
-    let length = if bytes.len() >= PREFIX {
-        Entry::length(&bytes)
-    } else {
-        usize::MAX
-    };
-    if length > too_long {
+
+    // The checksum has not been verified yet, and a damaged length must not cause a huge
+    // allocation.
+    let length_max = crate::common::transaction::TRANSACTION_MAX + HEAD_MAX;
+    let length = claimed_length(&bytes);
+    if length > length_max {
         return Err(damaged(
             segment,
             offset,
             "the length of an entry is invalid",
         ));
     }
+
     if length > bytes.len() {
         bytes.resize(length, 0);
         let rest = &mut bytes[read..];
@@ -608,6 +636,7 @@ async fn complete_entry(
             .await?;
         bytes.truncate(read + more);
     }
+
     bytes.truncate(length);
     Ok(bytes)
 }

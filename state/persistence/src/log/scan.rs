@@ -122,23 +122,29 @@ pub(crate) async fn scan(
     let mut expected = start;
     let mut last: Option<Found> = None;
     let mut has_frames = false;
+
     let torn = loop {
         if bound == Some(expected.position) {
             break 0;
         }
+
         let found = frame_at(place, source, expected.offset).await?;
         let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
-            let behind = next_frame(place, source, expected.offset).await?;
-            if bound.is_some() || behind.frame.is_some() {
+            let remainder = next_frame(place, source, expected.offset).await?;
+            if bound.is_some() || remainder.frame.is_some() {
                 // A later frame or the next segment proves the previous frame.
                 last.iter().for_each(&mut visit);
-                let next = behind.frame;
+                let next = remainder.frame;
                 return Err(ScanError::Damaged { expected, next });
             }
-            break behind
+
+            // Nothing proves that the remaining bytes were durable, so they are a torn tail.
+            break remainder
                 .last_byte
                 .map_or(0, |last| last + 1 - expected.offset);
         };
+
+        // This frame was written only after the previous one was synced.
         has_frames = true;
         if let Some(proven) = last.take() {
             visit(&proven);
@@ -147,6 +153,7 @@ pub(crate) async fn scan(
             // The table ends the segment. It is not counted, because another table may replace it.
             break 0;
         }
+
         expected = expected.behind(&found.head);
         match found.head.count {
             // A seal proves the previous frame, and has no entries that need proof.
@@ -154,11 +161,14 @@ pub(crate) async fn scan(
             _ => last = Some(found),
         }
     };
+
+    // The next segment proves the last frame of this one.
     if bound.is_some()
         && let Some(proven) = last.take()
     {
         visit(&proven);
     }
+
     Ok(End {
         expected,
         unproven: last,
@@ -230,8 +240,11 @@ async fn ends_in_a_prefix(
     ))
 }
 
-struct Behind {
+/// The result of searching the rest of a segment.
+struct Remainder {
+    /// The offset of the first valid frame.
     frame: Option<u64>,
+    /// The offset of the last nonzero byte that was read.
     last_byte: Option<u64>,
 }
 
@@ -240,10 +253,11 @@ async fn next_frame(
     place: ChecksumSeed,
     source: &mut impl Source,
     mut offset: u64,
-) -> Result<Behind, StorageError> {
+) -> Result<Remainder, StorageError> {
     const PIECE: usize = 64 << 10;
     // Most of the remainder is preallocated space, so blocks of zeros are skipped whole.
     const ZEROS: [u8; 512] = [0; 512];
+
     let mut last_byte = None;
     loop {
         let piece = source.at(offset, PIECE).await?;
@@ -258,14 +272,17 @@ async fn next_frame(
             let last = block.iter().rposition(|&byte| byte != 0);
             last_byte = last.map(|at| begin + at as u64);
         }
+
+        // A payload can look like the start of a frame, so the checksum decides.
         for start in starts {
             if frame_at(place, source, start).await?.is_some() {
                 let frame = Some(start);
-                return Ok(Behind { frame, last_byte });
+                return Ok(Remainder { frame, last_byte });
             }
         }
+
         if length < PIECE {
-            return Ok(Behind {
+            return Ok(Remainder {
                 frame: None,
                 last_byte,
             });

@@ -41,6 +41,7 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
         shared.report(damage);
         shared.keep(damage);
     };
+
     let (survey, members) = loop {
         let files = shared.files();
         let mut survey = Survey::new(shared.reader.clone(), OnDamage::EndThere);
@@ -56,24 +57,23 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
             }
         }
     };
+
     for damage in &survey.damages {
         shared.distrust_index();
         report(damage);
     }
+
     // The last segment is skipped. It is still being written, and later writes prove its frames.
     for pair in members.headers.windows(2) {
-        let verified = verify(
-            &shared.reader,
-            &pair[0],
-            Some(pair[1].position),
-            Some(pacer),
-        )
-        .await;
+        let header = &pair[0];
+        let bound = Some(pair[1].position);
+        let verified = verify(&shared.reader, header, bound, Some(pacer)).await;
         match verified {
-            Ok(_) => shared.found_whole(pair[0].segment),
+            Ok(_) => shared.found_whole(header.segment),
+            // Compaction may have retired the segment since the survey.
             Err(VerifyError::Storage(error)) if error.kind == StorageErrorKind::NotFound => {}
             Err(VerifyError::Storage(error)) => report(&Damage::new(
-                pair[0].segment,
+                header.segment,
                 0,
                 &format!("it cannot be read: {error}"),
             )),

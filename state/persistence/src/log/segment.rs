@@ -85,6 +85,9 @@ pub(crate) async fn write_table(
     let Finished { place, end, .. } = *finished;
     let mut frame = FrameBuilder::new(place);
     frame.begin(place, end.offset);
+
+    // The runs refer to their offsets by a place in the file, so the encoder needs the place at
+    // which the body starts.
     let start = end.offset + frame.len() as u64;
     let segment = finished.number as u32;
     let mut body = Vec::new();
@@ -93,6 +96,7 @@ pub(crate) async fn write_table(
         let types = shared.types();
         table::encode(&index, &types, segment, finished.touched, start, &mut body)
     };
+
     frame.body().append(&mut body);
     let (bytes, _) = frame.finish(FrameHead {
         checksum: 0,
@@ -104,15 +108,19 @@ pub(crate) async fn write_table(
         holds: Holds::Table,
         time_ms: 0,
     });
+
+    // The trailer ends the file, so that an open finds the table without a scan.
     let mut bytes = bytes.to_vec();
     let at = end.offset + bytes.len() as u64;
     bytes.extend_from_slice(&table::trailer(place, end.offset, at));
+
     let file = file_of(finished.number);
     // Truncate first, so that no bytes of a torn tail remain after the table.
     let written = match storage.io().truncate(&file, end.offset).await {
         Ok(()) => storage.io().append(&file, end.offset, &bytes).await,
         failed => failed,
     };
+
     match written {
         Ok(()) => Ok(runs),
         Err(error) if error.kind == StorageErrorKind::Full => {

@@ -51,7 +51,9 @@ impl Buffered {
 
     /// Frees the buffer.
     pub(super) fn release(&mut self) {
-        (self.memory, self.filled, self.is_end) = (Vec::new(), 0, false);
+        self.memory = Vec::new();
+        self.filled = 0;
+        self.is_end = false;
     }
 
     /// Returns whether these bytes are in the buffer.

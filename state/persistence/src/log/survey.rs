@@ -170,21 +170,27 @@ impl Survey {
             missing,
             highest,
         } = members;
-        let (end, used) = self.take_over(&headers, covered, spill).await?;
+
+        let (end, used) = self.index_segments(&headers, covered, spill).await?;
+        // The unproven frame is applied later, without I/O, so its journals must be loaded now.
         if let Some(unproven) = end.as_ref().and_then(|end| end.unproven.as_ref()) {
             self.prepare_frame(unproven.body()).await?;
         }
         let given_up = headers.split_off(used);
-        self.take_over_retired(end.as_ref().and_then(|end| end.unproven.as_ref()));
+
+        // The first segment's predecessor may be absent only if it was retired.
+        self.apply_retirements(end.as_ref().and_then(|end| end.unproven.as_ref()));
         let missing = missing.filter(|missing| *missing >= self.index.oldest);
         self.check_end(files, headers.last().zip(end.as_ref()), missing.is_none())?;
         if let Some(missing) = missing {
             let damage = Damage::new(missing, 0, "later log files build on it");
             self.note(damage.of_kind(DamageKind::Missing))?;
         }
+
         // The number of a lost segment is not used again.
         let marked = self.mark.as_ref().and_then(|mark| segment_of(&mark.file));
         let highest = highest.max(marked.filter(|_| self.has_given_up).unwrap_or(0));
+
         Ok(Segments {
             headers,
             given_up: given_up.iter().map(|header| header.segment).collect(),
@@ -293,6 +299,7 @@ impl Survey {
             let Some(number) = segment_of(&file.name) else {
                 continue;
             };
+
             self.lengths.insert(number, file.length);
             let mut source = Buffered::new(self.reader.clone(), file_of(number), FRONT);
             let header = Header::decode(source.at(0, header::LENGTH as usize).await?);
@@ -300,15 +307,16 @@ impl Survey {
                 Ok(header) => {
                     let first = frame_at(header.place(), &mut source, header::LENGTH).await?;
                     let is_used = first.is_some() || self.is_damaged_at_the_front(header).await?;
-                    let store = if is_used {
-                        *store.get_or_insert(header.store)
-                    } else {
-                        header.store
-                    };
-                    if is_used && (store != header.store || header.segment != number) {
-                        let damage = other_store(&file.name, store, header.store);
-                        self.note(damage)?;
-                        continue;
+
+                    // The first used segment determines the store. An unused one has no
+                    // acknowledged data, so its identity does not matter.
+                    if is_used {
+                        let store = *store.get_or_insert(header.store);
+                        if store != header.store || header.segment != number {
+                            let damage = other_store(&file.name, store, header.store);
+                            self.note(damage)?;
+                            continue;
+                        }
                     }
                     is_used
                 }
@@ -321,12 +329,14 @@ impl Survey {
                 }
                 Err(Unreadable::Damaged) => false,
             };
+
             let is_blank = if self.is_replicated {
                 // Nothing is preallocated, and a header of full length was not torn.
                 file.length < header::LENGTH
             } else {
                 !is_used && is_blank(&mut source).await?
             };
+
             let candidate = Candidate {
                 header,
                 is_used,
@@ -334,6 +344,7 @@ impl Survey {
             };
             found.insert(number, candidate);
         }
+
         Ok(found)
     }
 
@@ -348,7 +359,7 @@ impl Survey {
 
     /// Fills the index from all segments. Returns the end of the last usable segment, and the
     /// number of segments up to the point at which the log was given up.
-    async fn take_over(
+    async fn index_segments(
         &mut self,
         headers: &[Header],
         covered: Option<(u64, Option<End>)>,
@@ -359,13 +370,18 @@ impl Survey {
             if header.segment == covered {
                 continue;
             }
+
             self.cancellation.check()?;
             if let Some(spill) = &mut spill {
                 Box::pin(self.spill(spill, headers.len() - at)).await?;
             }
+
             self.index.oldest = self.index.oldest.max(header.oldest);
             self.index.format = header.format;
             self.index.begin(header.segment as u32, header.position);
+
+            // A table does not show damage in the entries, so a segment that is known to be damaged
+            // is scanned to find its usable end.
             let bound = headers.get(at + 1).map(|next| next.position);
             let table = if self.is_found_damaged(header, bound).await? {
                 None
@@ -376,6 +392,7 @@ impl Survey {
                 Some(end) => end,
                 None => self.read_entries(header, bound).await?,
             };
+
             self.index
                 .finish(header.segment as u32, here.expected.offset - header::LENGTH);
             end = Some(here);
@@ -383,6 +400,7 @@ impl Survey {
                 return Ok((end, at + 1));
             }
         }
+
         Ok((end, headers.len()))
     }
 
@@ -408,7 +426,7 @@ impl Survey {
 
     /// Applies the retirements in the unproven last frame, because those segments may already be
     /// removed. The other entries of that frame are applied when it has been written again.
-    fn take_over_retired(&mut self, unproven: Option<&Found>) {
+    fn apply_retirements(&mut self, unproven: Option<&Found>) {
         let mut body = unproven.map(Found::body).unwrap_or_default();
         while let Some((entry, _)) = Entry::take(&mut body) {
             if entry.kind == Kind::Retired {
@@ -462,69 +480,87 @@ impl Survey {
         Ok(Some(found.end_of_table()))
     }
 
+    /// Adds the proven entries of a segment to the index without using its table.
     async fn read_entries(
         &mut self,
         header: &Header,
         bound: Option<u64>,
     ) -> Result<End, OpenError> {
         let number = header.segment;
+
+        // The scan borrows `self`, so the parts that its visitor changes are moved out.
         let mut index = take(&mut self.index);
         let mut types = take(&mut self.types);
-        let mut nonsense = None;
+        let mut malformed = None;
         let mut deferred = Deferred::default();
         let scanned = self
             .scan(header, start_of(header), bound, |found| {
-                let mut offset = found.offset + HEADER as u64;
-                let mut body = found.body();
-                for _ in 0..found.head.count {
-                    let taken = Entry::take(&mut body).and_then(|(entry, length)| {
-                        if index.has_files() && entry.kind != Kind::Type {
-                            deferred.push(&entry, number as u32, offset);
-                        } else {
-                            take_over(&mut index, &mut types, &entry, number as u32, offset)?;
-                        }
-                        offset += length as u64;
-                        Some(())
+                let indexed =
+                    index_frame(&mut index, &mut types, &mut deferred, number as u32, found);
+                if let Err(offset) = indexed {
+                    malformed.get_or_insert(MalformedEntry {
+                        offset,
+                        frame_position: Some(found.head.position),
                     });
-                    if taken.is_none() {
-                        nonsense.get_or_insert((offset, Some(found.head.position)));
-                        return;
-                    }
                 }
             })
             .await;
-        (self.index, self.types) = (index, types);
+        self.index = index;
+        self.types = types;
+
         let end = match scanned {
             Ok(end) => end,
             Err(ScanError::Storage(error)) => return Err(error.into()),
-            Err(ScanError::Damaged { expected, .. })
-                if self.on_damage == OnDamage::GiveUpFrom(expected.position) =>
-            {
-                self.has_given_up = true;
-                let offset = expected.offset;
-                let position = expected.position;
-                tracing::warn!(file = %file_of(number), offset, position, "deleted the log from the damage on, as requested");
-                End::given_up(expected)
-            }
             Err(ScanError::Damaged { expected, next }) => {
-                let what = match next {
-                    Some(next) => format!(
-                        "a frame that was already durable is invalid, and the next good bytes begin at {next}"
-                    ),
-                    None => "a frame that was already durable is invalid".into(),
-                };
-                let position = Some(expected.position);
-                self.note(Damage::new(number, expected.offset, &what).at_position(position))?;
-                self.has_given_up = true;
-                End::given_up(expected)
+                self.end_at_damage(number, expected, next)?
             }
         };
-        let malformed = self.apply(deferred).await?.map(|offset| (offset, None));
-        if let Some((offset, position)) = nonsense.or(malformed) {
+
+        // A malformed entry is refused in every mode. The index may already have later entries, so
+        // the log cannot be ended there.
+        let malformed_deferred = self.apply(deferred).await?.map(|offset| MalformedEntry {
+            offset,
+            frame_position: None,
+        });
+        if let Some(entry) = malformed.or(malformed_deferred) {
             let what = "an entry has a valid checksum, but is malformed";
-            let damage = Damage::new(number, offset, what).at_position(position);
+            let damage = Damage::new(number, entry.offset, what).at_position(entry.frame_position);
             return Err(self.refusal(damage));
         }
+
+        self.record_scan(header, &end);
+        Ok(end)
+    }
+
+    /// Ends the log before the damaged frame at `expected`, or fails if [`OnDamage`] forbids that.
+    /// `next` is the offset of the next valid frame.
+    fn end_at_damage(
+        &mut self,
+        number: u64,
+        expected: Expected,
+        next: Option<u64>,
+    ) -> Result<End, OpenError> {
+        let offset = expected.offset;
+        let position = expected.position;
+        if self.on_damage == OnDamage::GiveUpFrom(position) {
+            tracing::warn!(file = %file_of(number), offset, position, "deleted the log from the damage on, as requested");
+        } else {
+            let what = match next {
+                Some(next) => format!(
+                    "a frame that was already durable is invalid, and the next good bytes begin at {next}"
+                ),
+                None => "a frame that was already durable is invalid".into(),
+            };
+            self.note(Damage::new(number, offset, &what).at_position(Some(position)))?;
+        }
+
+        self.has_given_up = true;
+        Ok(End::given_up(expected))
+    }
+
+    /// Counts a scanned segment, and keeps the data that is needed to write its table.
+    fn record_scan(&mut self, header: &Header, end: &End) {
+        let number = header.segment;
         self.opened.scanned += 1;
         self.opened.torn += end.torn;
         if end.torn > 0 {
@@ -535,6 +571,7 @@ impl Survey {
                 "dropped an append that was cut off by a crash, and had not been acknowledged"
             );
         }
+
         // The segment ends after its last proven frame. The unproven frame is written again in the
         // new segment.
         let proven = match &end.unproven {
@@ -551,12 +588,42 @@ impl Survey {
             end: proven,
             touched: self.index.take_touched(),
         });
-        Ok(end)
     }
 
     fn source(&self, segment: u64) -> Buffered {
         Buffered::new(self.reader.clone(), file_of(segment), PIECE)
     }
+}
+
+/// An entry that cannot be decoded, although its frame has a valid checksum.
+struct MalformedEntry {
+    offset: u64,
+    /// It is unknown for a deferred entry.
+    frame_position: Option<u64>,
+}
+
+/// Applies or defers the entries of a frame. Fails with the offset of the first malformed one.
+fn index_frame(
+    index: &mut Index,
+    types: &mut Types,
+    deferred: &mut Deferred,
+    segment: u32,
+    frame: &Found,
+) -> Result<(), u64> {
+    let mut offset = frame.offset + HEADER as u64;
+    let mut body = frame.body();
+    for _ in 0..frame.head.count {
+        let (entry, length) = Entry::take(&mut body).ok_or(offset)?;
+
+        // The journal may be only in the index files, and a scan's visitor cannot wait for I/O.
+        if index.has_files() && entry.kind != Kind::Type {
+            deferred.push(&entry, segment, offset);
+        } else {
+            take_over(index, types, &entry, segment, offset).ok_or(offset)?;
+        }
+        offset += length as u64;
+    }
+    Ok(())
 }
 
 pub(crate) fn start_of(header: &Header) -> Expected {
@@ -582,6 +649,7 @@ async fn is_blank(source: &mut impl Source) -> Result<bool, StorageError> {
     }
 }
 
+/// Applies an entry to the index or the types. Returns `None` if it is malformed.
 pub(crate) fn take_over(
     index: &mut Index,
     types: &mut Types,

@@ -43,7 +43,8 @@ impl Shared {
     }
 
     async fn epoch_of(&self, segment: u64) -> Option<u64> {
-        let (file, mut bytes) = (file_of(segment), vec![0; header::LENGTH as usize]);
+        let file = file_of(segment);
+        let mut bytes = vec![0; header::LENGTH as usize];
         let read = self.reader.read_at(&file, 0, &mut bytes).await.ok()?;
         let header = Header::decode(&bytes[..read]).ok()?;
         (header.store == self.store).then_some(header.epoch)

@@ -372,7 +372,8 @@ fn cursors_read_uneven_entries_from_any_event_while_the_log_changes() {
         let mut cursors = Vec::new();
         for _ in 0..60 {
             let mut entry = write(0, Kind::Events, 0, &[]);
-            (entry.records, entry.count) = (Vec::new(), 1 + random.below(4) as u32);
+            entry.records = Vec::new();
+            entry.count = 1 + random.below(4) as u32;
             for _ in 0..entry.count {
                 let event = written.event(0, 1 << random.below(12));
                 entry.records.extend(&event.writes()[0].records);

@@ -63,8 +63,12 @@ impl From<StorageError> for Stopped {
 /// A piece of a journal's live data in a segment.
 #[derive(Debug)]
 enum Need {
-    /// The number of a journal, and the start and the exclusive end of a range of its events.
-    Events(u64, u64, u64),
+    /// The events of a journal from `first` up to, but not including, `end`.
+    Events {
+        journal: u64,
+        first: u64,
+        end: u64,
+    },
     Snapshot(u64, Located),
     Name(u64),
 }
@@ -73,8 +77,13 @@ impl Need {
     fn upcoming(&self) -> Upcoming {
         let mut upcoming = Upcoming::default();
         match *self {
-            Self::Events(journal, first, end) => {
-                (upcoming.journal, upcoming.events) = (journal, first..end);
+            Self::Events {
+                journal,
+                first,
+                end,
+            } => {
+                upcoming.journal = journal;
+                upcoming.events = first..end;
             }
             Self::Snapshot(_, located) => upcoming.snapshots[0] = Some(located),
             Self::Name(_) => {}
@@ -153,6 +162,7 @@ pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<
             .map(|(segment, _)| segment)
             .collect::<Vec<_>>()
     };
+
     // A reader that is behind must not cause a new segment on each call.
     if finished()
         .first()
@@ -161,6 +171,8 @@ pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<
     {
         return Err(Stopped::Held);
     }
+
+    // Only finished segments can be retired.
     let is_mostly_current = {
         let index = shared.index();
         2 * index.current_bytes > index.bytes()
@@ -168,7 +180,9 @@ pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<
     if is_mostly_current {
         submit.submit(Transaction::new_segment()).await?;
     }
+
     for segment in finished() {
+        // A reader may have appeared while an earlier segment was copied.
         if shared.is_held(segment) || shared.expects_follower() {
             return Err(Stopped::Held);
         }
@@ -177,6 +191,7 @@ pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<
         }
         retire(shared, segment, PIECE, submit).await?;
     }
+
     Ok(())
 }
 
@@ -188,7 +203,7 @@ pub(crate) async fn retire(
     submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
     tracing::debug!(segment, "retiring a segment");
-    write_again(shared, segment, piece, submit).await?;
+    copy_live_data(shared, segment, piece, submit).await?;
     // A backup that has started in the meantime may have pinned an index that refers to the
     // segment. One that starts after this check finds the new locations.
     if shared.is_held(segment) {
@@ -231,7 +246,7 @@ fn has_name_in(journal: &Journal, segment: u32) -> bool {
 }
 
 /// Copies the live data of the oldest segment.
-async fn write_again(
+async fn copy_live_data(
     shared: &Shared,
     segment: u32,
     piece: usize,
@@ -239,6 +254,7 @@ async fn write_again(
 ) -> Result<(), Stopped> {
     let mut journals = Vec::new();
     let next = u64::from(segment) + 1;
+
     // The table is a shortcut that avoids reading all index files. It can be missing.
     if shared.index().has_files() {
         if shared.index().usage().needs_before(next) {
@@ -259,6 +275,8 @@ async fn write_again(
             return Ok(());
         }
     }
+
+    // Without index files, or if the table did not lead to all live data, every journal is checked.
     let mut add = |number, journal: &Journal| {
         if journal.needs_before(next) || has_name_in(journal, segment) {
             journals.push(number);
@@ -278,7 +296,11 @@ async fn needs_of(shared: &Shared, journals: &[u64], segment: u32) -> Result<Vec
             let runs = journal.runs.iter().filter(|run| run.segment == segment);
             needs.extend(runs.map(|run| {
                 let first = run.first.max(journal.deleted + 1);
-                Need::Events(number, first, run.end)
+                Need::Events {
+                    journal: number,
+                    first,
+                    end: run.end,
+                }
             }));
             let snapshots = journal.snapshots.iter().flatten();
             let snapshots = snapshots.filter(|snapshot| snapshot.segment == segment);
@@ -323,35 +345,24 @@ async fn copy_needs(
     let upcoming: Vec<_> = needs.iter().map(Need::upcoming).collect();
     let mut covered = 0;
     for (at, need) in needs.iter().enumerate() {
+        // A prefetch has a size limit, so it may cover only some of the needs.
         if at == covered {
             let prefetch = Prefetch::new(shared, &upcoming[at..], copies.piece).await?;
             covered += prefetch.covered;
             copies.prefetched = prefetch.run(shared).await?;
         }
+
         match *need {
-            Need::Events(journal, first, end) => copies.events(shared, journal, first, end).await?,
-            Need::Snapshot(journal, located) => {
-                let (kind, version, payload) =
-                    read_snapshot_with(shared, &copies.prefetched, located).await?;
-                let mut records = Vec::with_capacity(payload.len() + 16);
-                let record = Record {
-                    kind,
-                    version,
-                    payload: &payload,
-                };
-                record.put(&mut records);
-                let kind = if located.is_state {
-                    Kind::State
-                } else {
-                    Kind::Snapshot
-                };
-                copies
-                    .add(journal, kind, located.sequence, 1, records)
-                    .await?;
-            }
+            Need::Events {
+                journal,
+                first,
+                end,
+            } => copies.events(shared, journal, first, end).await?,
+            Need::Snapshot(journal, located) => copies.snapshot(shared, journal, located).await?,
             Need::Name(journal) => copies.add(journal, Kind::Journal, 0, 0, Vec::new()).await?,
         }
     }
+
     Ok(())
 }
 
@@ -387,10 +398,14 @@ impl<S: Submit> Copies<'_, S> {
                 Err(ReadError::JournalDeleted) => return Ok(()),
                 read => read?,
             }
+
             batch.truncate_at(end);
             let Some((mut first, _)) = batch.events().next() else {
                 return Ok(());
             };
+
+            // The events are split into several entries if one could become too large for a
+            // transaction.
             let mut records = Vec::with_capacity(batch.size().min(PIECE));
             let mut count = 0;
             for (sequence, record) in batch.events() {
@@ -398,7 +413,8 @@ impl<S: Submit> Copies<'_, S> {
                     let earlier = std::mem::take(&mut records);
                     self.add(journal, Kind::Events, first, count, earlier)
                         .await?;
-                    (first, count) = (sequence, 0);
+                    first = sequence;
+                    count = 0;
                 }
                 record.put(&mut records);
                 count += 1;
@@ -406,7 +422,33 @@ impl<S: Submit> Copies<'_, S> {
             self.add(journal, Kind::Events, first, count, records)
                 .await?;
         }
+
         Ok(())
+    }
+
+    /// Copies a snapshot or a state.
+    async fn snapshot(
+        &mut self,
+        shared: &Shared,
+        journal: u64,
+        located: Located,
+    ) -> Result<(), Stopped> {
+        let (kind, version, payload) =
+            read_snapshot_with(shared, &self.prefetched, located).await?;
+        let mut records = Vec::with_capacity(payload.len() + 16);
+        let record = Record {
+            kind,
+            version,
+            payload: &payload,
+        };
+        record.put(&mut records);
+
+        let kind = if located.is_state {
+            Kind::State
+        } else {
+            Kind::Snapshot
+        };
+        self.add(journal, kind, located.sequence, 1, records).await
     }
 
     async fn add(

@@ -44,6 +44,8 @@ pub(crate) async fn verify(
         end: 0,
         pacer,
     };
+
+    // A seal has no entries, so its time does not count.
     let mut written_ms = 0;
     let mut note = |count: u32, time_ms: u64| {
         if count > 0 {
@@ -58,6 +60,7 @@ pub(crate) async fn verify(
         |found| note(found.head.count, found.head.time_ms),
     )
     .await;
+
     let end = match scanned {
         Ok(end) => end,
         Err(ScanError::Storage(error)) => return Err(VerifyError::Storage(error)),
@@ -67,12 +70,17 @@ pub(crate) async fn verify(
             return Err(damage(&file, expected.offset, position, what));
         }
     };
+
+    // The scan does not visit an unproven last frame.
     if let Some(last) = &end.unproven {
         note(last.head.count, last.head.time_ms);
     }
-    let behind = behind_seals(header, &mut source, end.expected.offset).await;
-    let is_whole = behind.map_err(VerifyError::Storage)?.is_some();
-    if !is_whole
+
+    // A segment does not need a table. But a trailer shows that one was written, so a valid frame
+    // must then follow the entries.
+    let following = frame_after_seals(header, &mut source, end.expected.offset).await;
+    let has_valid_frame = following.map_err(VerifyError::Storage)?.is_some();
+    if !has_valid_frame
         && has_trailer(&mut source, header)
             .await
             .map_err(VerifyError::Storage)?
@@ -80,6 +88,7 @@ pub(crate) async fn verify(
         let what = "its events are intact, but its index table is not; open the store again to rewrite the table";
         return Err(damage(&file, end.expected.offset, None, what));
     }
+
     Ok(Verified {
         bytes: end.expected.offset,
         written_ms,
@@ -88,7 +97,7 @@ pub(crate) async fn verify(
 
 /// Returns the first frame from `offset` on that is not a seal. That is either the table, or a
 /// frame whose positions are also in the next segment.
-async fn behind_seals(
+async fn frame_after_seals(
     header: &Header,
     source: &mut impl Source,
     mut offset: u64,

@@ -15,7 +15,7 @@ use crate::pool::block_on;
 use crate::storage::{Storage, StorageErrorKind};
 
 /// The maximum number of attempts to read a log that keeps changing.
-const LOOKS_MAX: usize = 20;
+const ATTEMPTS_MAX: usize = 20;
 
 /// The contents of a log at one point in time.
 pub(crate) struct View {
@@ -33,10 +33,11 @@ pub(crate) struct View {
 impl View {
     /// Reads a log. Returns `None` if there is none.
     pub(crate) fn new(storage: &mut dyn Storage) -> Result<Option<Self>, OpenError> {
-        let mut before = None;
-        let mut looks = 0;
+        let mut previous_damages = None;
+        let mut attempts = 0;
         loop {
-            looks += 1;
+            attempts += 1;
+
             // The mark is read first, so that a running writer cannot move it past the files.
             let mut survey = block_on(Survey::of(storage, OnDamage::EndThere))?;
             let files = match storage.list() {
@@ -44,23 +45,28 @@ impl View {
                 files => files?,
             };
             crate::common::files::refuse_as_log(&files)?;
+
             let segments = match block_on(survey.run(&files)) {
                 // A file was removed during the survey, so retry.
                 Err(OpenError::Storage(error))
-                    if error.kind == StorageErrorKind::NotFound && looks < LOOKS_MAX =>
+                    if error.kind == StorageErrorKind::NotFound && attempts < ATTEMPTS_MAX =>
                 {
                     continue;
                 }
                 run => run?,
             };
+
             // A frame that is being written can appear damaged. Damage is real if it is found twice
             // in a row.
             let text = format!("{:?}", survey.damages);
-            if survey.damages.is_empty() || before.as_ref() == Some(&text) || looks == LOOKS_MAX {
+            if survey.damages.is_empty()
+                || previous_damages.as_ref() == Some(&text)
+                || attempts == ATTEMPTS_MAX
+            {
                 let is_internal = files.iter().any(|file| file.name.as_str() == INTERNAL);
                 return Ok(Self::of(survey, segments, is_internal));
             }
-            before = Some(text);
+            previous_damages = Some(text);
         }
     }
 
@@ -74,6 +80,7 @@ impl View {
             is_replicated,
             ..
         } = survey;
+
         let Some(last) = segments.headers.last() else {
             // The log may have nothing left but damaged segments.
             let shared = Arc::new(Shared::new(StoreId(0), reader));
@@ -85,6 +92,9 @@ impl View {
                 damages,
             });
         };
+
+        // The survey leaves out the unproven frame. Its entries may have been acknowledged, and the
+        // next open keeps them, so the view includes them.
         let end = segments.end.as_ref();
         if let Some(unproven) = end.and_then(|end| end.unproven.as_ref()) {
             let mut offset = unproven.offset + HEADER as u64;
@@ -95,6 +105,7 @@ impl View {
                 offset += length as u64;
             }
         }
+
         let shared = Shared {
             index: Mutex::new(index),
             types: RwLock::new(types),

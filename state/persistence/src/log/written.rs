@@ -84,19 +84,16 @@ async fn frame_around(
 ) -> Result<Option<Frame>, StorageError> {
     let place = ChecksumSeed::new(shared.store, segment.into());
     let mut source = Buffered::new(shared.reader.clone(), file_of(segment.into()), 0);
+
     let mut end = offset - offset % ALIGNMENT;
     let mut piece = PIECE_MIN;
     while end > header::LENGTH {
         let start = end.saturating_sub(piece).max(header::LENGTH);
         piece = PIECE_MAX;
-        let words = source.at(start, (end - start) as usize).await?;
-        let words = (start..)
-            .step_by(ALIGNMENT as usize)
-            .zip(words.chunks(ALIGNMENT as usize));
-        let candidates: Vec<_> = words
-            .filter(|word| FrameHead::looks_like(word.1))
-            .map(|word| word.0)
-            .collect();
+        let bytes = source.at(start, (end - start) as usize).await?;
+        let candidates = possible_frames(start, bytes);
+
+        // Frames do not overlap, so only the nearest valid one can contain the offset.
         for at in candidates.into_iter().rev() {
             if let Some(found) = frame_at(place, &mut source, at).await? {
                 let frame = Frame {
@@ -109,5 +106,16 @@ async fn frame_around(
         }
         end = start;
     }
+
     Ok(None)
+}
+
+/// Returns the offsets at which a frame may start. `start` is the aligned offset of `bytes`.
+fn possible_frames(start: u64, bytes: &[u8]) -> Vec<u64> {
+    (start..)
+        .step_by(ALIGNMENT as usize)
+        .zip(bytes.chunks(ALIGNMENT as usize))
+        .filter(|(_, word)| FrameHead::looks_like(word))
+        .map(|(offset, _)| offset)
+        .collect()
 }

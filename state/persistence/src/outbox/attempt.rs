@@ -36,39 +36,37 @@ where
     F: Fn(Delivery<T>) -> Fut,
     Fut: Future<Output = Result<(), NotDelivered>>,
 {
+    // A letter that cannot be decoded never reaches the receiver or its breaker.
     let delivery = match read(bytes, attempt) {
         Ok(delivery) => delivery,
         Err(error) => return Outcome::Failed(error),
     };
+
+    // The timeout is inside the call, so the breaker counts it as a failure.
     let call = async {
         let answer = timeout(options.timeout, deliver(delivery)).await;
         let late = |_| NotDelivered::transient(format!("no response within {:?}", options.timeout));
         answer.unwrap_or_else(|elapsed| Err(late(elapsed)))
     };
-    let outcome = match &options.breaker {
-        None => call.await,
-        Some(breaker) => {
-            // A permanent error is caused by the message, so it does not count against the
-            // receiver.
-            let is_failure = |outcome: &Result<(), NotDelivered>| matches!(outcome, Err(error) if error.failed.class != Class::Permanent);
-            let is_probe = matches!(breaker.state(), State::Open | State::HalfOpen);
-            match breaker.call_with(is_failure, call).await {
-                Ok(()) => Ok(()),
-                Err(CallError::Failed(error))
-                    if is_probe && error.failed.class != Class::Permanent =>
-                {
-                    return Outcome::ProbeFailed(error);
-                }
-                Err(CallError::Failed(error)) => Err(error),
-                Err(CallError::Rejected(rejected)) => {
-                    return Outcome::HeldBack(rejected.retry_after);
-                }
-            }
-        }
+    let Some(breaker) = &options.breaker else {
+        return match call.await {
+            Ok(()) => Outcome::Delivered,
+            Err(error) => Outcome::Failed(error),
+        };
     };
-    match outcome {
+
+    // A permanent error is caused by the message, so it does not count against the receiver.
+    let blames_receiver = |error: &NotDelivered| error.failed.class != Class::Permanent;
+    let is_failure =
+        |outcome: &Result<(), NotDelivered>| outcome.as_ref().is_err_and(blames_receiver);
+    let is_probe = matches!(breaker.state(), State::Open | State::HalfOpen);
+    match breaker.call_with(is_failure, call).await {
         Ok(()) => Outcome::Delivered,
-        Err(error) => Outcome::Failed(error),
+        Err(CallError::Failed(error)) if is_probe && blames_receiver(&error) => {
+            Outcome::ProbeFailed(error)
+        }
+        Err(CallError::Failed(error)) => Outcome::Failed(error),
+        Err(CallError::Rejected(rejected)) => Outcome::HeldBack(rejected.retry_after),
     }
 }
 

@@ -205,24 +205,21 @@ impl Inner {
             })
             .await;
         replay?;
+
+        // One append adds the copy and takes the original, so an interruption duplicates no letter.
         for &sequence in letters.range(..damaged) {
             let mut replay = journal.replay(sequence..=sequence);
             let taken = numbers(&[sequence]);
             let letter = replay.next().await?.and_then(|events| events.iter().next());
-            if let Some(Event {
-                name,
-                version,
-                payload,
-                ..
-            }) = letter
-            {
+            if let Some(letter) = letter {
                 let moved = [
-                    NewEvent::new(name, version, payload),
+                    NewEvent::new(letter.name, letter.version, letter.payload),
                     NewEvent::new(TAKEN, VERSION, &taken),
                 ];
                 journal.append(Expected::Any, &moved).await?;
             }
         }
+
         journal.delete_to(damaged).await?;
         Ok(())
     }
@@ -234,26 +231,27 @@ impl Inner {
             let (store, outbox) = foreign.origin.clone();
             return Err(OutboxError::OtherOutbox { outbox, store });
         }
+
+        // Each transaction expects `last`, so two concurrent calls cannot both take a letter.
         let (mut dead, mut last) = self.dead_now().await?;
         let mut taken = 0;
         let mut rest = letters;
         while !rest.is_empty() {
             let (now, later) = rest.split_at(together(rest));
+            // Removing each letter here also skips one that the caller has listed twice.
             let now: Vec<_> = now
                 .iter()
-                .filter(|letter| dead.contains(&letter.sequence))
+                .filter(|letter| dead.remove(&letter.sequence))
                 .collect();
             if now.is_empty() {
                 rest = later;
                 continue;
             }
+
             match self.take_together(&now, last, again).commit().await {
                 Ok(_) => {
                     last += now.len() as u64;
                     taken += now.len();
-                    for letter in now {
-                        dead.remove(&letter.sequence);
-                    }
                     rest = later;
                 }
                 // Another writer has changed the dead letters, so read them again.
@@ -261,6 +259,8 @@ impl Inner {
                 Err(error) => return Err(error.into()),
             }
         }
+
+        // The deletion only frees space, so its failure does not fail the call.
         let first_needed = dead.first().copied().unwrap_or(last + 1);
         if taken > 0
             && let Err(error) = self.dead.delete_to(first_needed - 1).await

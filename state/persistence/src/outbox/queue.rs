@@ -27,9 +27,10 @@ const SPAN_RATIO: u64 = 4;
 const CARRIED: usize = 256;
 
 /// The longest delay that a receiver can request.
-const ASKED_MAX: Duration = Duration::from_secs(24 * 3600);
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 3600);
 /// An exhausted budget is asked for about this many letters per interval, however many are waiting.
-const ASKED: (usize, Duration) = (16, Duration::from_millis(100));
+const BUDGET_REQUESTS: usize = 16;
+const BUDGET_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The configuration of one sender's queue.
 #[derive(Clone, Debug)]
@@ -142,6 +143,7 @@ impl Queue {
     /// event cannot be decoded.
     pub fn queued(&mut self, place: u64, bytes: &[u8]) -> Option<()> {
         let letter = Letter::take(bytes)?;
+        // The ID of a letter is its first place. Only a copy that was carried forward stores it.
         let id = if letter.id == 0 { place } else { letter.id };
         self.places.insert(place, id);
         if let Some(known) = self.letters.get_mut(&id) {
@@ -149,6 +151,7 @@ impl Queue {
             self.places.remove(&before);
             return Some(());
         }
+
         let order = (!letter.order.is_empty()).then(|| letter.order.into());
         let waiting = Waiting {
             place,
@@ -167,22 +170,31 @@ impl Queue {
             // Otherwise the memory is left for older letters.
             self.remember(place, bytes);
         }
-        if let Some(order) = order {
-            let (turn, behind) = self.orders.entry(order).or_insert((id, BTreeSet::new()));
-            if *turn != id {
-                // A letter that was carried forward is read after younger ones.
-                let is_open = matches!(self.letters[turn].stage, Stage::Ready | Stage::Later(_));
-                if id > *turn || !is_open {
-                    behind.insert(id);
-                    return Some(());
-                }
-                let younger = std::mem::replace(turn, id);
-                behind.insert(younger);
-                self.put(younger, Stage::Behind);
-            }
+
+        if order.is_none_or(|order| self.join_order(order, id)) {
+            self.set_stage(id, Stage::Ready);
         }
-        self.put(id, Stage::Ready);
         Some(())
+    }
+
+    /// Adds a letter to those with its ordering key, and returns whether it is now the current one.
+    fn join_order(&mut self, order: Arc<str>, id: u64) -> bool {
+        let (turn, behind) = self.orders.entry(order).or_insert((id, BTreeSet::new()));
+        if *turn == id {
+            return true;
+        }
+
+        // A letter that was carried forward is read after younger ones.
+        let is_open = matches!(self.letters[turn].stage, Stage::Ready | Stage::Later(_));
+        if id > *turn || !is_open {
+            behind.insert(id);
+            return false;
+        }
+
+        let younger = std::mem::replace(turn, id);
+        behind.insert(younger);
+        self.set_stage(younger, Stage::Behind);
+        true
     }
 
     /// Keeps the event with the sequence number `place` in memory, if it is needed and fits.
@@ -216,7 +228,8 @@ impl Queue {
 
     /// Applies a `done` event, which removes the letter.
     pub fn done(&mut self, id: u64) {
-        self.put(id, Stage::Ended);
+        // From any stage, this takes the letter out of the waiting sets and counts it as under way.
+        self.set_stage(id, Stage::Ended);
         let Some(letter) = self.letters.remove(&id) else {
             return;
         };
@@ -226,6 +239,8 @@ impl Queue {
             Some(bytes) => self.in_memory -= bytes.len(),
             None => self.on_disk -= 1,
         }
+
+        // The completion is durable now, so the next letter with the same ordering key may start.
         let Some(order) = letter.order else {
             return;
         };
@@ -239,7 +254,7 @@ impl Queue {
         match behind.pop_first() {
             Some(next) => {
                 *turn = next;
-                self.put(next, Stage::Ready);
+                self.set_stage(next, Stage::Ready);
             }
             None => {
                 self.orders.remove(&order);
@@ -253,11 +268,13 @@ impl Queue {
             return None;
         }
         self.paused_until = None;
+
         while let Some(&(at, id)) = self.later.first()
             && at <= now
         {
-            self.put(id, Stage::Ready);
+            self.set_stage(id, Stage::Ready);
         }
+
         while self.under_way < self.admitted {
             let id = self.next_ready()?;
             let attempts = self.letters[&id].attempts;
@@ -265,14 +282,17 @@ impl Queue {
                 if attempts == 0 {
                     budget.deposit(now);
                 } else if budget.withdraw(now).is_err() {
-                    let turns = u32::try_from(self.later.len() / ASKED.0).unwrap_or(u32::MAX);
-                    let its_turn = ASKED.1.saturating_mul(turns.saturating_add(1));
-                    let wait = self.wait(attempts, random).max(its_turn);
-                    self.put(id, Stage::Later(now + wait));
+                    // The wait grows with the backlog, which bounds the requests to the budget.
+                    let turns =
+                        u32::try_from(self.later.len() / BUDGET_REQUESTS).unwrap_or(u32::MAX);
+                    let its_turn = BUDGET_INTERVAL.saturating_mul(turns.saturating_add(1));
+                    let wait = self.backoff(attempts, random).max(its_turn);
+                    self.set_stage(id, Stage::Later(now + wait));
                     continue;
                 }
             }
-            self.put(id, Stage::UnderWay);
+
+            self.set_stage(id, Stage::UnderWay);
             return Some(Begin {
                 id,
                 attempt: attempts + 1,
@@ -311,7 +331,7 @@ impl Queue {
     pub fn continue_with(&mut self, id: u64) -> bool {
         let is_ready = self.ready.contains(&id);
         if is_ready {
-            self.put(id, Stage::UnderWay);
+            self.set_stage(id, Stage::UnderWay);
         }
         is_ready
     }
@@ -323,7 +343,7 @@ impl Queue {
 
     /// Records a successful attempt. The caller must write the `done` event.
     pub fn delivered(&mut self, id: u64) {
-        self.put(id, Stage::Ended);
+        self.set_stage(id, Stage::Ended);
         self.admitted = (self.admitted + 1).min(self.rules.concurrency);
     }
 
@@ -333,7 +353,7 @@ impl Queue {
         letter.attempts = letter.attempts.saturating_add(1);
         let attempts = letter.attempts;
         if failed.class == Class::Permanent || attempts >= self.rules.attempts_max {
-            self.put(id, Stage::Ended);
+            self.set_stage(id, Stage::Ended);
             return AfterFailure::GiveUp { attempts };
         }
         self.put_off(id, failed, now, random);
@@ -343,14 +363,14 @@ impl Queue {
     /// Schedules a retry after the usual backoff, without counting an attempt.
     pub fn put_off(&mut self, id: u64, failed: Failed, now: Instant, random: u64) {
         let attempts = self.attempts(id).max(1);
-        let asked = failed.retry_after.unwrap_or_default().min(ASKED_MAX);
-        let at = now + asked + self.wait(attempts, random);
+        let asked = failed.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX);
+        let at = now + asked + self.backoff(attempts, random);
         self.retry_at(id, at);
     }
 
     /// Like [`schedule`](Self::schedule), for an attempt that competes as a retry.
     pub fn retry_at(&mut self, id: u64, at: Instant) {
-        self.put(id, Stage::Later(at));
+        self.set_stage(id, Stage::Later(at));
         if let Some(letter) = self.letters.get_mut(&id) {
             letter.is_retry = true;
         }
@@ -358,12 +378,12 @@ impl Queue {
 
     /// Makes a letter ready again, because its attempt was not made.
     pub fn put_back(&mut self, id: u64) {
-        self.put(id, Stage::Ready);
+        self.set_stage(id, Stage::Ready);
     }
 
     /// Sets the time of the next attempt, of a letter that is not behind another one.
     pub fn schedule(&mut self, id: u64, at: Instant) {
-        self.put(id, Stage::Later(at));
+        self.set_stage(id, Stage::Later(at));
     }
 
     /// Allows the full concurrency without waiting for successes.
@@ -466,7 +486,7 @@ impl Queue {
         Some(oldest.queued_ms)
     }
 
-    fn wait(&self, attempts: u32, random: u64) -> Duration {
+    fn backoff(&self, attempts: u32, random: u64) -> Duration {
         let mut delays = self.rules.backoff.delays();
         for _ in 1..attempts {
             delays.next(random);
@@ -474,7 +494,8 @@ impl Queue {
         delays.next(random)
     }
 
-    fn put(&mut self, id: u64, stage: Stage) {
+    /// Moves a letter to a stage, and updates the sets and counters that depend on the stages.
+    fn set_stage(&mut self, id: u64, stage: Stage) {
         let Some(letter) = self.letters.get_mut(&id) else {
             return;
         };
@@ -483,6 +504,7 @@ impl Queue {
             self.retries_under_way += usize::from(stage == Stage::UnderWay);
             self.retries_under_way -= usize::from(before == Stage::UnderWay);
         }
+
         match before {
             Stage::Ready if letter.is_retry => {
                 self.ready_again.remove(&letter.ticket);
@@ -496,6 +518,7 @@ impl Queue {
             Stage::UnderWay | Stage::Ended => self.under_way -= 1,
             Stage::Behind => {}
         }
+
         match stage {
             Stage::Ready if letter.is_retry => {
                 self.tickets += 1;
@@ -508,6 +531,7 @@ impl Queue {
             Stage::Later(at) => {
                 self.later.insert((at, id));
             }
+            // An ended letter keeps its slot until its `done` event has been read.
             Stage::UnderWay | Stage::Ended => self.under_way += 1,
             Stage::Behind => {}
         }

@@ -77,9 +77,11 @@ where
         let inner = outbox.inner.clone();
         let only = inner.sending.clone().try_lock_owned();
         let only = only.map_err(|_| HasSender(inner.letters.name().clone()))?;
+
         // An earlier incarnation may have appends in flight, so wait for their outcome first.
         inner.letters.store().transaction().commit().await?;
         let first = follow_from(&inner.letters).await?;
+
         let mut sender = Self {
             queue: Queue::new(options.rules.clone()),
             outbox,
@@ -97,11 +99,14 @@ where
             reported: Arc::default(),
             _only: only,
         };
+
+        // `last` is read before the wait, so a synchronous standby has all events up to it.
         let last = inner.letters.last_sequence();
         if let Some(copying) = inner.letters.store().copying() {
             copying.await?;
         }
         sender.read_to(last).await?;
+
         sender.report();
         let _registered = backlog::register(context.system(), &inner.name, &sender.reported);
         context.ready();
@@ -117,19 +122,21 @@ where
             }
             self.report();
             self.unwritten.write(&self.outbox.inner, Instant::now());
+            // A stop waits for the outcomes that are being written, or the next sender would send
+            // those letters again.
             if is_stopping && self.running.is_empty() && !self.unwritten.is_writing() {
                 return Ok(());
             }
-            let wake = [
-                self.queue.next_at().map(Instant::from_std),
-                self.unwritten.next_at(),
-            ];
+
+            // A stopping sender begins no retry, so one that is due would wake it without end.
+            let retry_at = self.queue.next_at().filter(|_| !is_stopping);
+            let wake = [retry_at.map(Instant::from_std), self.unwritten.next_at()];
             let wake = wake.into_iter().flatten().min();
-            let nap = async { sleep_until(wake.unwrap_or_else(Instant::now)).await };
+            let alarm = async { sleep_until(wake.unwrap_or_else(Instant::now)).await };
             let is_reading = self.copying.is_none();
             tokio::select! {
                 () = context.cancelled(), if !is_stopping => is_stopping = true,
-                Some(ended) = self.running.join_next_with_id() => self.ended(ended).await?,
+                Some(ended) = self.running.join_next_with_id() => self.handle_outcome(ended).await?,
                 outcome = self.unwritten.written() => match outcome {
                     Err(AppendError::Full(error)) => {
                         tracing::warn!(outbox = %self.inner().letters.name(), %error, "failed to record deliveries because the disk is full; retrying");
@@ -146,9 +153,9 @@ where
                         // The store is closed. No outcome could be recorded, so stop sending.
                         return Err(AppendError::Closed.into());
                     }
-                    self.look().await?;
+                    self.read_new_events().await?;
                 }
-                () = nap, if wake.is_some() => {}
+                () = alarm, if wake.is_some() => {}
             }
         }
     }
@@ -175,27 +182,25 @@ where
     }
 
     /// Handles the outcome of an attempt.
-    async fn ended(&mut self, ended: Result<(Id, Outcome), JoinError>) -> Result<(), Failure> {
+    async fn handle_outcome(
+        &mut self,
+        ended: Result<(Id, Outcome), JoinError>,
+    ) -> Result<(), Failure> {
         let (task, outcome) = match ended {
             Ok(ended) => ended,
-            Err(error) => {
-                let task = error.id();
-                let reason = match error.try_into_panic() {
-                    Ok(panic) => format!("panic: {}", Panic::from_payload(panic)),
-                    Err(error) => error.to_string(),
-                };
-                (task, Outcome::Failed(NotDelivered::transient(reason)))
-            }
+            Err(error) => (error.id(), outcome_of_crash(error)),
         };
         let Some(id) = self.letters.remove(&task) else {
             return Ok(());
         };
+
         let now = Instant::now().into_std();
         match outcome {
             Outcome::Delivered => {
                 self.queue.delivered(id);
                 self.unwritten.push(DONE, numbers(&[id]));
             }
+            // Neither this outcome nor a failed probe counts as an attempt, so nothing is written.
             Outcome::HeldBack(wait) => {
                 self.queue.put_back(id);
                 self.queue.pause(now + wait.unwrap_or(HELD_BACK));
@@ -254,7 +259,7 @@ where
 
     /// Reads the new events of the journal, or starts waiting until a standby has them. Attempts
     /// continue in the meantime.
-    async fn look(&mut self) -> Result<(), Failure> {
+    async fn read_new_events(&mut self) -> Result<(), Failure> {
         let letters = &self.inner().letters;
         let last = letters.last_sequence();
         if last > self.last
@@ -294,6 +299,7 @@ where
         if self.unwritten.is_writing() {
             return Ok(());
         }
+
         let mut carried = 0;
         for id in self.queue.to_carry(self.last) {
             if carried > CARRIED {
@@ -311,6 +317,9 @@ where
             carried += copy.len();
             self.unwritten.push(QUEUED, copy);
         }
+
+        // A letter keeps its old place until its copy has been read back, so this deletes none of
+        // the letters that were just carried.
         let needless = self.queue.first_needed(self.last) - 1;
         if needless >= self.deleted + DELETED {
             match self.inner().letters.delete_to(needless).await {
@@ -336,6 +345,15 @@ where
         *self.reported.0.locked() = backlog;
         *self.inner().backlog() = Some(backlog);
     }
+}
+
+/// Treats an attempt whose task has panicked or was cancelled as a transient failure.
+fn outcome_of_crash(error: JoinError) -> Outcome {
+    let reason = match error.try_into_panic() {
+        Ok(panic) => format!("panic: {}", Panic::from_payload(panic)),
+        Err(error) => error.to_string(),
+    };
+    Outcome::Failed(NotDelivered::transient(reason))
 }
 
 /// Waits until a standby has the awaited events, and returns the sequence number of the last one.

@@ -83,7 +83,7 @@ const NAME_MAX: usize = 255;
 /// previous writer is fenced, even if it is still running.
 ///
 /// While the server is unavailable, appends wait and then resume automatically. See
-/// `docs/guides/postgresql.md` for privileges, connection options, limits and failover.
+/// [Storing state in PostgreSQL](https://github.com/treewarden/treewarden/blob/main/docs/guides/postgresql.md) for privileges, connection options, limits and failover.
 ///
 #[doc = include_str!("../../docs/postgres.md")]
 #[cfg(feature = "postgres")]

@@ -259,7 +259,8 @@ impl RowWriter {
             return outcomes;
         }
         if ends_segment || env::since(self.segment_begun) >= SEGMENT_AGE_MAX {
-            (self.is_sweep_due, self.segment_begun) = (true, env::now());
+            self.is_sweep_due = true;
+            self.segment_begun = env::now();
         }
         self.table.integrity.committed(&header, &changes);
         self.spare = std::mem::replace(&mut self.header, header);
@@ -387,6 +388,39 @@ impl<'t> Draft<'_, 't> {
             }
             _ => {}
         }
+
+        // All checks precede the first write, because a draft cannot undo part of a transaction.
+        self.check_writes(transaction)?;
+
+        let position = self.header.position;
+        let mut sequence = 0;
+        self.new.position = position;
+        self.header.position = position + 1;
+        for (binding, write) in named(transaction) {
+            let joined = match self.header.gathered.take(&*self.writer.shared, write) {
+                Taken::Unchanged => None,
+                // The event waits in the header, and gets no row yet.
+                Taken::Kept => continue,
+                Taken::Joined(joined) => Some(joined),
+            };
+
+            let before = *self.head(&binding.name);
+            sequence = self.write(binding, joined.as_ref().unwrap_or(write));
+            let range = (self.writer.table.backend.options().placement)(&binding.name);
+            let after = *self.head(&binding.name);
+            self.changes.extend(Change::new(range, before, after));
+
+            if let Some(joined) = joined {
+                self.joined.push((binding, joined, sequence));
+            } else if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
+                self.kept.push((recent, write, sequence));
+            }
+        }
+        Ok(Committed { position, sequence })
+    }
+
+    /// Checks each write against its journal, as the earlier transactions of the draft leave it.
+    fn check_writes(&mut self, transaction: &'t Transaction) -> Result<(), AppendError> {
         for (binding, write) in named(transaction) {
             let head = *self.head(&binding.name);
             check_expected(head.map(|head| (head.number, head.last)), binding, write)?;
@@ -401,27 +435,7 @@ impl<'t> Draft<'_, 't> {
                 });
             }
         }
-        let position = self.header.position;
-        let mut sequence = 0;
-        (self.new.position, self.header.position) = (position, position + 1);
-        for (binding, write) in named(transaction) {
-            let joined = match self.header.gathered.take(&*self.writer.shared, write) {
-                Taken::Unchanged => None,
-                Taken::Kept => continue,
-                Taken::Joined(joined) => Some(joined),
-            };
-            let before = *self.head(&binding.name);
-            sequence = self.write(binding, joined.as_ref().unwrap_or(write));
-            let range = (self.writer.table.backend.options().placement)(&binding.name);
-            let after = *self.head(&binding.name);
-            self.changes.extend(Change::new(range, before, after));
-            if let Some(joined) = joined {
-                self.joined.push((binding, joined, sequence));
-            } else if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
-                self.kept.push((recent, write, sequence));
-            }
-        }
-        Ok(Committed { position, sequence })
+        Ok(())
     }
 
     /// Adds a write that has passed its check, and returns the last sequence number of its journal.
@@ -431,6 +445,7 @@ impl<'t> Draft<'_, 't> {
         let number = head.number;
         let position = self.new.position;
         let start = self.new.entries.len();
+
         let row = || JournalRow {
             number,
             name: binding.name.clone(),
@@ -442,9 +457,12 @@ impl<'t> Draft<'_, 't> {
             self.journals.insert(number, row());
             binding.see(number);
         }
+
+        // The estimate needs the head from before this write.
         if let Some(current) = self.header.segments.last_mut() {
             current.garbage = current.garbage.saturating_add(garbage_of(write, &head));
         }
+
         let mut add = |kind, first| {
             let added = self
                 .new
@@ -456,6 +474,7 @@ impl<'t> Draft<'_, 't> {
             Kind::State => add(EntryKind::State, head.last + 1),
             Kind::Snapshot => add(EntryKind::Snapshot, write.sequence),
             Kind::Deleted if write.sequence <= head.deleted() => {}
+            // A restore skips sequence numbers. A count of 1 also marks their events as deleted.
             Kind::Journal if write.count == 0 => {
                 self.new.mark(number, EntryKind::Reached, write.sequence)
             }
@@ -465,15 +484,18 @@ impl<'t> Draft<'_, 't> {
             Kind::Erased => {
                 self.new.mark(number, EntryKind::Erased, head.last);
                 self.journals.entry(number).or_insert_with(row).erased = Some(position);
+                // The next write to this name creates a journal with a new number.
                 *self.head(&binding.name) = None;
                 return 0;
             }
             Kind::Type | Kind::Retired => unreachable!("they belong to no journal"),
         }
+
         // A journal without entries would look damaged.
         if found.is_none() && self.new.entries.len() == start {
             self.new.mark(number, EntryKind::Reached, 0);
         }
+
         self.new.entries[start..]
             .iter()
             .for_each(|entry| head.apply(entry));

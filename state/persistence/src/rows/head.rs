@@ -101,11 +101,15 @@ impl Head {
                 ..Span::events(self.number, first, last)
             });
         };
+
+        // The newest `Trimmed` entry stays, because it records how far the events are deleted.
         if let (deleted @ 1.., position) = self.trimmed {
             add(EntryKind::Event, 0, deleted, END);
             add(EntryKind::Trimmed, 0, deleted, position);
         }
+
         if self.snapshots[0].is_some() {
+            // A snapshot that was saved again has replaced those with its sequence number.
             for kept in self
                 .values()
                 .filter(|span| span.kind == EntryKind::Snapshot)
@@ -121,6 +125,7 @@ impl Head {
                 add(EntryKind::Snapshot, 0, oldest.first - 1, floor);
             }
         }
+
         // The state goes last, because it hides the snapshots before it.
         let is_kept = self.values().any(|span| span.kind == EntryKind::State);
         if let Some(replaced @ 1..) = self

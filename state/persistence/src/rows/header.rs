@@ -109,12 +109,15 @@ impl Header {
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(256 + self.gathered.payloads.len());
+        // The checksum replaces these bytes at the end.
         bytes.extend([0; 4]);
         let mut put = |numbers: &[u64]| {
             numbers
                 .iter()
                 .for_each(|number| varint::put(&mut bytes, *number))
         };
+
+        // The newer format is used only when it is needed, because release 0.1.4 refuses it.
         let has_gathered = !self.gathered.payloads.is_empty();
         put(&[
             if has_gathered { WITH_GATHERED } else { FORMAT },
@@ -124,19 +127,21 @@ impl Header {
             self.version,
         ]);
         put(&[self.position, self.next_journal, self.journals, self.swept]);
+
         put(&[self.histories.len() as u64]);
-        self.histories
-            .iter()
-            .for_each(|history| put(&[history.id, history.first]));
+        for history in &self.histories {
+            put(&[history.id, history.first]);
+        }
         put(&[self.segments.len() as u64]);
-        self.segments.iter().for_each(|segment| {
+        for segment in &self.segments {
             put(&[
                 segment.number.into(),
                 segment.first,
                 segment.bytes,
                 segment.garbage,
-            ])
-        });
+            ]);
+        }
+
         if has_gathered {
             varint::put_bytes(&mut bytes, self.gathered.journal.as_bytes());
             varint::put_bytes(&mut bytes, &self.gathered.payloads);
@@ -144,6 +149,7 @@ impl Header {
         if let Some(totals) = &self.totals {
             totals.encode(&mut bytes);
         }
+
         let checksum = crc32c::crc32c(&bytes[4..]);
         bytes[..4].copy_from_slice(&checksum.to_le_bytes());
         bytes
@@ -157,6 +163,7 @@ impl Header {
         if !is_intact || !matches!(format, FORMAT | WITH_GATHERED) {
             return None;
         }
+
         let mut header = Self {
             store: u128::from(take()?) << 64 | u128::from(take()?),
             key: take()?,
@@ -167,28 +174,29 @@ impl Header {
             swept: take()?,
             ..Self::default()
         };
+
         for _ in 0..take()? {
             let id = take()?;
             let first = take()?;
             header.histories.push(History { id, first });
         }
         for _ in 0..take()? {
-            let number = take()?.try_into().ok()?;
-            let first = take()?;
-            let bytes = take()?;
             header.segments.push(Segment {
-                number,
-                first,
-                bytes,
+                number: take()?.try_into().ok()?,
+                first: take()?,
+                bytes: take()?,
                 garbage: take()?,
             });
         }
+
         if format == WITH_GATHERED {
             header.gathered = Gathered {
                 journal: str::from_utf8(varint::take_bytes(&mut bytes)?).ok()?.into(),
                 payloads: varint::take_bytes(&mut bytes)?.into(),
             };
         }
+
+        // Release 0.1.3 and conversions write no totals.
         if !bytes.is_empty() {
             header.totals = Some(Totals::decode(bytes)?);
         }

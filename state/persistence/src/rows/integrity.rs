@@ -27,8 +27,10 @@ use crate::storage::{StorageError, StorageErrorKind};
 
 /// The number of journals in one step of a pass.
 const PAGE: usize = 128;
-/// What the lookups for a journal and for an entry count against the rate, in bytes.
-const COST: (u64, u64) = (8 << 10, 256);
+/// What the lookup of a journal counts against the rate, in bytes.
+const JOURNAL_COST: u64 = 8 << 10;
+/// What the lookup of an entry counts against the rate, in bytes.
+const ENTRY_COST: u64 = 256;
 
 /// Why a pass runs.
 pub(crate) enum Purpose<'a> {
@@ -134,7 +136,8 @@ impl Integrity {
             }
         }
         state.floor = header.segments.first().map_or(0, |segment| segment.first);
-        (state.position, state.next_journal) = (header.position, header.next_journal);
+        state.position = header.position;
+        state.next_journal = header.next_journal;
     }
 
     pub(super) fn found(&self, found: Unreadable) {
@@ -180,12 +183,14 @@ impl Integrity {
         Header::read(backend).await?;
         {
             let state = &mut *self.state.locked();
-            (state.unread, state.rest) = (0..state.next_journal, state.totals.clone());
+            state.unread = 0..state.next_journal;
+            state.rest = state.totals.clone();
         }
         let mut bytes = 0;
         while let Some(page) = self.next_page(backend).await? {
             page.iter().for_each(|(row, _)| visit(&row.name));
-            self.pace(&mut purpose, COST.0 * page.len() as u64).await;
+            self.pace(&mut purpose, JOURNAL_COST * page.len() as u64)
+                .await;
             bytes += self.read_entries(backend, &page, &mut purpose).await?;
         }
 
@@ -194,7 +199,8 @@ impl Integrity {
             tracing::error!("{}", describe_loss(lost.iter().copied()));
         }
         self.findings.send_modify(|findings| {
-            (findings.lost, findings.error) = (lost.into_iter().collect(), None)
+            findings.lost = lost.into_iter().collect();
+            findings.error = None;
         });
         self.recheck(backend).await?;
         Ok(bytes)
@@ -212,7 +218,8 @@ impl Integrity {
         if is_accepted || !state.has_totals {
             rest.iter()
                 .for_each(|(slot, sum)| state.totals.add(slot, sum.wrapping_neg()));
-            (state.has_totals, lost) = (true, Vec::new());
+            state.has_totals = true;
+            lost = Vec::new();
             if !is_accepted && (lacks_entries || rest.journals() > 0) {
                 state.totals.add(Slot::EarlierLoss, 1);
                 lost.push(Slot::EarlierLoss);
@@ -253,6 +260,7 @@ impl Integrity {
         if start >= end {
             return Ok(None);
         }
+
         let select = |prefix: &str| Select::Page {
             first: start,
             limit: shortcuts::sized(PAGE),
@@ -261,6 +269,8 @@ impl Integrity {
         // The writer must know where the page ends. A page always has its last journal.
         let last = heads(backend, select("\0"), 0).await?.pop();
         let end = last.map_or(end, |(row, _)| end.min(row.number + 1));
+
+        // One lock covers both steps, so `rest` gets the page's changes exactly up to `position`.
         let position = {
             let mut state = self.state.locked();
             state.unread.start = end;
@@ -268,12 +278,14 @@ impl Integrity {
         };
         let mut page = heads(backend, select(""), position).await?;
         page.retain(|(row, _)| row.number < end && !row.is_erased_before(position));
+
         let mut state = self.state.locked();
         let placement = backend.options().placement;
         if state.floor > position {
             let attempt = "verify the rows, because a sweep has overtaken the query; retry";
             return Err(StorageError::new(StorageErrorKind::InUse, attempt));
         }
+
         let removal =
             |(row, head): &(JournalRow, Head)| Change::new(placement(&row.name), Some(*head), None);
         page.iter()
@@ -297,11 +309,15 @@ impl Integrity {
                 let entries = ahead.read_unverified(backend, span, RESPONSE_BYTES).await?;
                 let intact = entries.iter().take_while(|entry| entry.is_intact()).count();
                 let size = entries.iter().map(Entry::size).sum::<usize>() as u64;
-                (bytes, cost) = (bytes + size, cost + size + COST.1 * entries.len() as u64);
+                bytes += size;
+                cost += size + ENTRY_COST * entries.len() as u64;
                 span.first += intact as u64;
                 if cost >= RESPONSE_BYTES as u64 {
                     self.pace(purpose, std::mem::take(&mut cost)).await;
                 }
+
+                // An empty response means that the next entry is missing. A sweep may have deleted
+                // it since the head was read, so it needs a confirmation.
                 if intact < entries.len().max(1) {
                     self.confirm(backend, span).await?;
                     break;
@@ -333,12 +349,15 @@ impl Integrity {
                 && span.position.is_none_or(|at| Some(at) == entry.position)
                 && (span.first..=span.last).contains(&entry.first)
         };
+
+        // The head is read again, because the caller's may be older than a deletion.
         let current = heads(backend, select, END - 1).await?.pop();
         let current =
             current.filter(|(row, head)| row.erased.is_none() && needed(head).any(includes));
         let Some((row, _)) = current else {
             return Ok(false);
         };
+
         let range = (backend.options().placement)(&row.name);
         self.found(Unreadable {
             entry,

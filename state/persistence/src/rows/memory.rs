@@ -34,7 +34,8 @@ pub struct MemoryRows {
     entries: BTreeMap<Key, Entry>,
     positions: BTreeSet<(u64, Key)>,
     reads: Arc<AtomicU64>,
-    inserted: (u64, u64),
+    inserted_rows: u64,
+    inserted_bytes: u64,
 }
 
 impl MemoryRows {
@@ -60,7 +61,7 @@ impl MemoryRows {
     /// payloads.
     #[must_use]
     pub fn inserted(&self) -> (u64, u64) {
-        self.inserted
+        (self.inserted_rows, self.inserted_bytes)
     }
 
     /// Removes an entry of a journal, or with `None` its own row, as a lost page does.
@@ -123,8 +124,14 @@ impl MemoryRows {
             commit.key == self.key || self.count() == 0,
             "rows would be left behind"
         );
-        (self.key, self.version, self.header) = (commit.key, commit.version, Some(commit.header));
-        self.inserted.0 += (commit.journals.len() + commit.entries.len()) as u64;
+
+        self.key = commit.key;
+        self.version = commit.version;
+        self.header = Some(commit.header);
+        self.inserted_rows += (commit.journals.len() + commit.entries.len()) as u64;
+
+        // The journals are sorted by number, so an erased one frees its name before a successor
+        // takes it.
         for new in commit.journals {
             let with_part = || (new.clone(), (options.placement)(&new.name));
             let (row, _) = self.journals.entry(new.number).or_insert_with(with_part);
@@ -138,8 +145,9 @@ impl MemoryRows {
                 self.names.remove(&new.name);
             }
         }
+
         for entry in commit.entries {
-            self.inserted.1 += (entry.name.len() + entry.payload.len()) as u64;
+            self.inserted_bytes += (entry.name.len() + entry.payload.len()) as u64;
             self.positions.insert((entry.position, entry.key()));
             assert_eq!(self.entries.insert(entry.key(), entry), None);
         }
@@ -158,7 +166,8 @@ impl MemoryRows {
     #[must_use]
     pub fn peek(&self, mut query: Query) -> Found {
         let mut found = Found::default();
-        let mut size = 0;
+
+        // A backend bounds the entries that it visits, but always finishes a position.
         if let Request::Changes { positions, .. } | Request::Heads(Select::Changed(positions), _) =
             &mut query.0
         {
@@ -168,6 +177,7 @@ impl MemoryRows {
                 .map_or(positions.end, |last| last.position + 1);
             found.reached = positions.end;
         }
+
         match query.0 {
             Request::Header => found.header.clone_from(&self.header),
             Request::Heads(select, before) => {
@@ -179,81 +189,102 @@ impl MemoryRows {
             Request::Journal(name, bytes) => {
                 if let Some(&number) = self.names.get(&name) {
                     found.journals.extend(self.journal(number).cloned());
-                    found.entries = self.head(number, END);
-                    for key in &mut found.entries {
-                        key.name = Arc::default();
-                    }
-                    let newest = |kind| {
-                        let all = Span::events(number, 0, END);
-                        self.within(Span { kind, ..all }).next_back()
-                    };
-                    let value = newest(State).or_else(|| newest(Snapshot));
-                    let first = value.map_or(1, |value| value.sequence + 1);
-                    let events = self.within(Span::events(number, first, END));
-                    let fitting = value.into_iter().chain(events).take_while(|entry| {
-                        size += entry.size();
-                        size <= bytes
-                    });
-                    found.entries.extend(fitting.cloned());
+                    found.entries = self.head_with_data(number, bytes);
                 }
             }
             Request::Size(_, positions) => {
                 found.size = self.at(positions).map(|entry| entry.size() as u64).sum()
             }
             Request::Names(scan) => found.journals = self.scan(&scan),
-            Request::Entries(spans, bytes) => {
-                let selected = spans.into_iter().flat_map(|span| {
-                    let entries = self.within(span);
-                    entries.filter(move |entry| span.position.is_none_or(|at| at == entry.position))
-                });
-                for entry in selected {
-                    found.entries.push(entry.clone());
-                    size += entry.size();
-                    if size >= bytes {
-                        break;
-                    }
-                }
-            }
+            Request::Entries(spans, bytes) => found.entries = self.entries_in(spans, bytes),
             Request::Changes {
                 positions,
                 prefix,
                 bytes,
-            } => {
-                for entry in self
-                    .at(positions)
-                    .filter(|entry| [Event, State, Erased].contains(&entry.kind))
-                {
-                    if size >= bytes
-                        && found
-                            .entries
-                            .last()
-                            .is_some_and(|last| last.position < entry.position)
-                    {
-                        found.reached = entry.position;
-                        break;
-                    }
-                    if let Some(row) = self
-                        .journal(entry.journal)
-                        .filter(|journal| journal.name.starts_with(&*prefix))
-                    {
-                        found.journals.push(row.clone());
-                        found.entries.push(entry.clone());
-                        size += entry.size();
-                    }
-                }
-            }
+            } => self.find_changes(positions, &prefix, bytes, &mut found),
         }
         found
+    }
+
+    /// Returns the head of a journal, followed by as much of its newest state or snapshot and the
+    /// later events as fits into `bytes`.
+    fn head_with_data(&self, number: u64, bytes: usize) -> Vec<Entry> {
+        let mut entries = self.head(number, END);
+        for key in &mut entries {
+            key.name = Arc::default();
+        }
+
+        let newest = |kind| {
+            let all = Span::events(number, 0, END);
+            self.within(Span { kind, ..all }).next_back()
+        };
+        let value = newest(State).or_else(|| newest(Snapshot));
+        let first = value.map_or(1, |value| value.sequence + 1);
+        let events = self.within(Span::events(number, first, END));
+
+        let mut size = 0;
+        let fitting = value.into_iter().chain(events).take_while(|entry| {
+            size += entry.size();
+            size <= bytes
+        });
+        entries.extend(fitting.cloned());
+        entries
+    }
+
+    /// Returns the entries of the spans, up to and including the one that reaches `bytes`.
+    fn entries_in(&self, spans: Vec<Span>, bytes: usize) -> Vec<Entry> {
+        let selected = spans.into_iter().flat_map(|span| {
+            let entries = self.within(span);
+            entries.filter(move |entry| span.position.is_none_or(|at| at == entry.position))
+        });
+
+        let mut entries = Vec::new();
+        let mut size = 0;
+        for entry in selected {
+            entries.push(entry.clone());
+            size += entry.size();
+            if size >= bytes {
+                break;
+            }
+        }
+        entries
+    }
+
+    /// Adds the events, states and erasures of the journals with a prefix to `found`.
+    fn find_changes(&self, positions: Range<u64>, prefix: &str, bytes: usize, found: &mut Found) {
+        let mut size = 0;
+        for entry in self
+            .at(positions)
+            .filter(|entry| [Event, State, Erased].contains(&entry.kind))
+        {
+            // The caller continues at a position, so a response must not end inside a transaction.
+            let previous = found.entries.last();
+            if size >= bytes && previous.is_some_and(|last| last.position < entry.position) {
+                found.reached = entry.position;
+                break;
+            }
+
+            let row = self.journal(entry.journal);
+            if let Some(row) = row.filter(|journal| journal.name.starts_with(prefix)) {
+                found.journals.push(row.clone());
+                found.entries.push(entry.clone());
+                size += entry.size();
+            }
+        }
     }
 
     /// Deletes some of the garbage, and returns how many of its items are now gone.
     pub fn delete(&mut self, garbage: Garbage) -> usize {
         let Some(spans) = garbage.spans else {
             if garbage.key == self.key {
-                (self.journals, self.names, self.entries, self.positions) = Default::default();
+                self.journals.clear();
+                self.names.clear();
+                self.entries.clear();
+                self.positions.clear();
             }
             return 1;
         };
+
         let mut left = DELETED_MAX;
         for (done, span) in spans.iter().enumerate() {
             let entries: Vec<_> = match span.kind {
@@ -269,10 +300,12 @@ impl MemoryRows {
                 self.positions.remove(&(key.3, key));
                 left -= 1;
             }
+
             if span.kind == Erased && self.of(span.journal).next().is_none() {
                 self.journals.remove(&span.journal);
             }
             if left == 0 {
+                // This span may have more entries, so it does not count as gone.
                 return done;
             }
         }
@@ -343,25 +376,14 @@ impl MemoryRows {
             Select::Resident => self
                 .names
                 .iter()
-                .filter(|entry| is_resident(entry.0))
-                .map(|entry| *entry.1)
+                .filter(|(name, _)| is_resident(name))
+                .map(|(_, number)| *number)
                 .collect(),
             Select::Page {
                 first,
                 limit,
                 prefix,
-            } => {
-                let page = self
-                    .journals
-                    .range(first..)
-                    .take(limit)
-                    .map(|(_, (row, _))| row);
-                let last = page.clone().last().map(|journal| journal.number);
-                let page = page.filter(|journal| {
-                    journal.name.starts_with(&*prefix) || Some(journal.number) == last
-                });
-                page.map(|journal| journal.number).collect()
-            }
+            } => self.page(first, limit, &prefix),
             Select::Part { first, limit, part } => {
                 let journals = self
                     .journals
@@ -369,17 +391,31 @@ impl MemoryRows {
                     .filter(|(_, journal)| journal.1 == Some(part));
                 journals.take(limit).map(|(number, _)| *number).collect()
             }
-            Select::Changed(positions) => {
-                let changes = self.at(positions).filter(|entry| {
-                    entry.kind != Event && (entry.kind, entry.sequence) != (State, 1)
-                });
-                changes
-                    .map(|entry| entry.journal)
-                    .collect::<BTreeSet<_>>()
-                    .into_iter()
-                    .collect::<Vec<_>>()
-            }
+            Select::Changed(positions) => self.changed_journals(positions),
         }
+    }
+
+    /// Returns the journals of a page that have the prefix, and always the last one, from which the
+    /// caller learns where the next page starts.
+    fn page(&self, first: u64, limit: usize, prefix: &str) -> Vec<u64> {
+        let page = self
+            .journals
+            .range(first..)
+            .take(limit)
+            .map(|(_, (row, _))| row);
+        let last = page.clone().last().map(|journal| journal.number);
+        let page =
+            page.filter(|journal| journal.name.starts_with(prefix) || Some(journal.number) == last);
+        page.map(|journal| journal.number).collect()
+    }
+
+    /// Returns the journals in which these positions have more than events and first states.
+    fn changed_journals(&self, positions: Range<u64>) -> Vec<u64> {
+        let changes = self
+            .at(positions)
+            .filter(|entry| entry.kind != Event && (entry.kind, entry.sequence) != (State, 1));
+        let journals: BTreeSet<_> = changes.map(|entry| entry.journal).collect();
+        journals.into_iter().collect()
     }
 
     fn scan(&self, scan: &Scan) -> Vec<JournalRow> {

@@ -58,7 +58,8 @@ impl OldLog {
             && let Some(file) = self.files.last()
         {
             storage.io().remove(&file.name).await?;
-            (bytes, self.removed_at) = (bytes.saturating_sub(file.length), env::now());
+            bytes = bytes.saturating_sub(file.length);
+            self.removed_at = env::now();
             self.files.pop();
         }
         Ok(())

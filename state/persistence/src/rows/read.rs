@@ -168,22 +168,11 @@ impl ReadAhead {
         {
             self.fetched.drain(..skipped);
         } else {
-            let includes = |other: &Span| {
-                (other.journal, other.kind) == (span.journal, span.kind)
-                    && (other.first..=other.last).contains(&span.first)
-            };
-            let mut spans = vec![span];
-            if let Some(passed) = self.upcoming.iter().position(includes) {
-                self.upcoming.drain(..passed);
-                spans[0].last = span.last.max(self.upcoming[0].last);
-                spans.extend(self.upcoming.iter().skip(1).take(PAGE / 4));
-            }
-            self.fetched = backend
-                .read(Query(Request::Entries(spans, bytes)))
-                .await?
-                .entries
-                .into();
+            let query = Query(Request::Entries(self.spans_from(span), bytes));
+            self.fetched = backend.read(query).await?.entries.into();
         }
+
+        // The result ends at a gap, so that the caller's next read starts at the missing entry.
         let mut entries = Vec::new();
         while span.first <= span.last
             && self
@@ -195,6 +184,22 @@ impl ReadAhead {
             span.first += 1;
         }
         Ok(entries)
+    }
+
+    /// Returns the spans of one query: `span`, and those after it if it is among the upcoming ones.
+    fn spans_from(&mut self, span: Span) -> Vec<Span> {
+        let includes = |other: &Span| {
+            (other.journal, other.kind) == (span.journal, span.kind)
+                && (other.first..=other.last).contains(&span.first)
+        };
+
+        let mut spans = vec![span];
+        if let Some(passed) = self.upcoming.iter().position(includes) {
+            self.upcoming.drain(..passed);
+            spans[0].last = span.last.max(self.upcoming[0].last);
+            spans.extend(self.upcoming.iter().skip(1).take(PAGE / 4));
+        }
+        spans
     }
 }
 
@@ -282,11 +287,13 @@ impl Table {
     ) -> Result<Vec<Option<Snapshot>>, SnapshotError> {
         let locate = |name: &Arc<str>| {
             let head = self.head(name)?;
+            // A journal that has lost all rows must not look empty, so it gets a read that fails.
             let lost = (!head.has_entries).then(|| Span::events(head.number, 1, 1));
             head.values().chain(lost).find(|span| span.first <= up_to)
         };
         let spans: Vec<_> = names.iter().map(locate).collect();
         let mut ahead = ReadAhead::new(spans.iter().flatten().copied());
+
         let mut values = Vec::new();
         for (name, mut next) in names.iter().zip(spans) {
             values.push(loop {
@@ -299,6 +306,7 @@ impl Table {
                 if let Some(entry) = read.map_err(failed)?.pop() {
                     break Some(entry.into_snapshot());
                 }
+
                 // It may have been replaced and swept in the meantime.
                 next = locate(name);
                 if next == Some(span) {

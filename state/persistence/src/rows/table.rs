@@ -205,7 +205,8 @@ impl Table {
         let mut heads = self.heads.locked();
         for Binding { name, .. } in bindings {
             if let Some(held) = heads.held.get_mut(name).filter(|held| !held.is_loaded) {
-                (held.is_loaded, held.head) = (true, found.get(name).copied().map(Box::new));
+                held.is_loaded = true;
+                held.head = found.get(name).copied().map(Box::new);
             }
         }
     }

@@ -47,7 +47,7 @@ pub struct StoreReplica {
     gap: Option<Gap>,
     source: Option<SourceSeen>,
     /// When the replica was last up to date, or when it was opened.
-    level_at: Instant,
+    caught_up_at: Instant,
     /// The high-water mark that was found on opening. A replica that has lost files fetches them
     /// again. It keeps this mark until then, so that it cannot take over without them.
     mark: Option<DurableEnd>,
@@ -108,11 +108,14 @@ impl StoreReplica {
             files::check(&files)?;
         }
         claim(&mut *storage, Epoch(0))?;
+
+        // A crash may have interrupted a batch of frames, or left a gap open.
         block_on(batch::settle(&mut *storage))?;
         let (files, is_incomplete) = match block_on(gap::settle(&mut *storage)) {
             Err(OpenError::Incomplete { .. }) => (storage.list()?, true),
             files => (files?, false),
         };
+
         let marker = marker();
         if !files.iter().any(|file| file.name == marker) {
             storage.create(&marker)?;
@@ -122,6 +125,8 @@ impl StoreReplica {
         for file in files.iter().filter(|file| file.name.is_index()) {
             storage.remove(&file.name)?;
         }
+
+        // Incomplete files are not a log, so the replica starts again as after a gap.
         let whole = if is_incomplete { &[] } else { &files[..] };
         let mut survey = block_on(Survey::of(&mut *storage, OnDamage::Refuse))?;
         let members = block_on(survey.members(whole))?;
@@ -137,16 +142,17 @@ impl StoreReplica {
                 missing: u64::MAX,
             }),
             source: None,
-            level_at: Instant::now(),
+            caught_up_at: Instant::now(),
             mark: survey.mark.clone(),
             recorder: Recorder::default(),
             storage,
         };
+
         // A segment that was created but never used would conflict with the next one to be fetched.
         let last = members.headers.last().map_or(0, |last| last.segment);
         copy.remove(|segment| segment > last)?;
         if let Some(header) = members.headers.into_iter().next_back() {
-            copy.at = Some(copy.go_on(&survey, header)?);
+            copy.at = Some(copy.resume_segment(&survey, header)?);
         }
         copy.storage.sync()?;
         Ok(copy)
@@ -154,7 +160,7 @@ impl StoreReplica {
 
     /// Finds the end of the last segment. A last frame that a crash may have left only in the page
     /// cache is written again.
-    fn go_on(&mut self, survey: &Survey, header: Header) -> Result<Current, StandbyError> {
+    fn resume_segment(&mut self, survey: &Survey, header: Header) -> Result<Current, StandbyError> {
         let place = header.place();
         let file = file_of(header.segment);
         let mut source = Buffered::new(self.storage.reader(), file.clone(), PIECE);
@@ -163,6 +169,7 @@ impl StoreReplica {
         let expected = end.expected;
         let behind = block_on(frame_at(place, &mut source, expected.offset))?;
         let is_finished = behind.is_some_and(|frame| frame.head.holds == Holds::Table);
+
         if !is_finished {
             // A frame that the mark covers is durable, and a crash while rewriting it would lose
             // it.
@@ -177,6 +184,7 @@ impl StoreReplica {
                 self.storage.append(&file, from, &bytes)?;
             }
         }
+
         Ok(Current {
             header,
             file,
@@ -235,7 +243,7 @@ impl StoreReplica {
         let source = self.source?;
         Some(Lag {
             entries: source.position.saturating_sub(self.position()),
-            age: self.level_at.elapsed(),
+            age: self.caught_up_at.elapsed(),
         })
     }
 
@@ -287,13 +295,13 @@ impl StoreReplica {
         match answer.next {
             Next::Nothing => {}
             Next::Segment(header) => self.begin(&header)?,
-            Next::Frames { bytes, is_end } => oldest = self.add(&bytes, is_end)?,
+            Next::Frames { bytes, is_end } => oldest = self.append_frames(&bytes, is_end)?,
             Next::Void { position } => self.end_at(position)?,
             Next::Diverged { position } => return Err(StandbyError::Diverged { position }),
         }
         self.storage.sync()?;
         if let Some(oldest) = oldest {
-            self.count(oldest, answer.oldest)?;
+            self.adopt_segment(oldest, answer.oldest)?;
         }
         if has_frames {
             self.record_end();
@@ -302,7 +310,7 @@ impl StoreReplica {
             position: answer.position,
         });
         if self.position() >= answer.position {
-            self.level_at = asked_at;
+            self.caught_up_at = asked_at;
         }
         Ok(())
     }
@@ -326,7 +334,7 @@ impl StoreReplica {
 
     /// Makes the current segment part of the log, unless a gap is still open. The segment must have
     /// durable frames, and the log must need no segment before `oldest`.
-    fn count(&mut self, oldest: u64, oldest_of_source: u64) -> Result<(), StandbyError> {
+    fn adopt_segment(&mut self, oldest: u64, oldest_of_source: u64) -> Result<(), StandbyError> {
         if let Some(Gap { behind, missing }) = self.gap {
             if missing > 0 && oldest <= missing {
                 return Ok(());
@@ -352,6 +360,7 @@ impl StoreReplica {
         if is_first || has_previous && self.fetched() >= header.position {
             return Ok(());
         }
+
         let behind = match self.gap {
             // The segments that were fetched after the previous gap can never become a complete
             // log.
@@ -370,6 +379,7 @@ impl StoreReplica {
                     self.remove(|_| true)?;
                 }
                 let behind = if has_log { header.segment } else { 0 };
+                // The marker must be durable before the caller creates the segment.
                 gap::mark(&mut *self.storage, behind)?;
                 behind
             }
@@ -407,15 +417,17 @@ impl StoreReplica {
 
     /// Verifies and appends frames. If the current segment has a frame, returns the oldest segment
     /// that the log is known to need.
-    fn add(&mut self, bytes: &[u8], is_end: bool) -> Result<Option<u64>, StandbyError> {
+    fn append_frames(&mut self, bytes: &[u8], is_end: bool) -> Result<Option<u64>, StandbyError> {
         let Some(at) = &mut self.at else {
             return Err(StandbyError::NotUnderstood);
         };
+
         let from = at.expected.offset;
         let mut oldest = at.header.oldest;
         let mut ends = Vec::new();
         let end = check(at, bytes, |mut body, end| {
             ends.push(end);
+            // A gap closes with the entry that retires the missing segments.
             while self.gap.is_some()
                 && let Some((entry, _)) = Entry::take(&mut body)
             {
@@ -425,6 +437,7 @@ impl StoreReplica {
             }
         });
         let end = end.ok_or_else(|| damaged(at.header.segment, from))?;
+
         let (frames, table) = bytes.split_at((end.offset - from) as usize);
         // A frame proves all earlier frames, and so does a table. Neither may reach the disk before
         // the frames that it proves.
@@ -440,18 +453,9 @@ impl StoreReplica {
             _ => batch::write(&mut *self.storage, at.header.segment, from, frames)?,
         }
         if is_end {
-            self.storage.sync()?;
-            // Preallocated space after the table would hide its trailer.
-            self.storage.truncate(&at.file, end.offset)?;
-            // Skip a table that a later writer has added. It can describe entries of the next
-            // segment, which the replica may never receive.
-            let head = FrameHead::length_claimed(table).and_then(|length| {
-                FrameHead::check(at.header.place(), end.offset, table.get(..length)?)
-            });
-            if head.is_some_and(|head| head.epoch == at.header.epoch) {
-                self.storage.append(&at.file, end.offset, table)?;
-            }
+            at.finish(&mut *self.storage, end.offset, table)?;
         }
+
         at.expected = end;
         at.is_finished = is_end;
         Ok(at.is_used().then_some(oldest))
@@ -487,6 +491,27 @@ impl StoreReplica {
 }
 
 impl Current {
+    /// Ends the file after its frames, which reach the offset `end`, and appends its table.
+    fn finish(
+        &self,
+        storage: &mut dyn Storage,
+        end: u64,
+        table: &[u8],
+    ) -> Result<(), StandbyError> {
+        storage.sync()?;
+        // Preallocated space after the table would hide its trailer.
+        storage.truncate(&self.file, end)?;
+
+        // Skip a table that a later writer has added. It can describe entries of the next segment,
+        // which the replica may never receive.
+        let head = FrameHead::length_claimed(table)
+            .and_then(|length| FrameHead::check(self.header.place(), end, table.get(..length)?));
+        if head.is_some_and(|head| head.epoch == self.header.epoch) {
+            storage.append(&self.file, end, table)?;
+        }
+        Ok(())
+    }
+
     /// Returns whether the segment has a frame.
     fn is_used(&self) -> bool {
         self.expected.offset > header::LENGTH

@@ -184,19 +184,24 @@ impl Log<'_> {
         let Some(at) = at else {
             return self.begin(0);
         };
-        if let Some(position) = self.parted(at) {
+        if let Some(position) = self.diverged_at(at) {
             return Ok(Next::Diverged { position });
         }
+
         let segment = at.segment as u32;
         if !self.segments.contains_key(&segment) {
             // The replica's segment has been retired, so continue with the next one.
             return self.begin(segment + 1);
         }
+
+        // Another writer may have created a different segment with the same number.
         let header = self.header(segment)?;
         if header.epoch != at.epoch || history(&header) != at.history {
             let position = header.position;
             return Ok(Next::Diverged { position });
         }
+
+        // The entries of this segment are void from the position at which the next one starts.
         let bound = self.segments.range(segment + 1..).next();
         let bound = bound.map(|(_, &first)| first);
         if let Some(position) = bound.filter(|bound| *bound < at.expected.position) {
@@ -205,9 +210,11 @@ impl Log<'_> {
         if at.is_finished {
             return self.begin(segment + 1);
         }
+
         let (bytes, has_table) = self.frames(&header, at.expected, bound)?;
         match (bytes.is_empty(), bound) {
             (true, None) => Ok(Next::Nothing),
+            // The next segment has started, so this one gets no more entries.
             (true, Some(_)) => Ok(Next::Frames {
                 bytes,
                 is_end: true,
@@ -234,7 +241,7 @@ impl Log<'_> {
     }
 
     /// Returns the position from which the replica has different events than this log, if any.
-    fn parted(&self, at: &At) -> Option<u64> {
+    fn diverged_at(&self, at: &At) -> Option<u64> {
         if at.store != self.store {
             return Some(0);
         }
@@ -282,6 +289,7 @@ impl Log<'_> {
         let mut source = Buffered::new(self.reader.clone(), file, PIECE);
         let mut bytes = Vec::new();
         let mut expected = from;
+
         while bytes.len() < BYTES {
             let found = block_on(frame_at(place, &mut source, expected.offset))?;
             let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
@@ -291,6 +299,8 @@ impl Log<'_> {
             if is_void {
                 break;
             }
+
+            // The padding is sent too, so that each frame gets the same offset in the replica.
             bytes.extend_from_slice(&found.bytes);
             expected = expected.behind(&found.head);
             bytes.resize((expected.offset - from.offset) as usize, 0);

@@ -45,7 +45,8 @@ impl DurableEnd {
     /// mark that is obsolete because a release without marks has written the files since.
     #[must_use]
     pub fn written_by(mut self, log_id: u128, epoch: Epoch) -> Self {
-        (self.log_id, self.epoch) = (log_id, epoch);
+        self.log_id = log_id;
+        self.epoch = epoch;
         self
     }
 

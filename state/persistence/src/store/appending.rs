@@ -62,6 +62,8 @@ impl Appending {
             weight,
             answer,
         };
+
+        // With capacity, the append is queued now, whether or not the future is ever polled.
         if queue.try_reserve(weight) {
             store.push(request);
             return Self {
@@ -69,6 +71,8 @@ impl Appending {
                 writer,
             };
         }
+
+        // Otherwise the future owns the request, so dropping it discards the append.
         let store = store.clone();
         let queueing = async move {
             if store.inner.queue.reserve(weight).await {

@@ -197,7 +197,8 @@ impl Bookmark {
             kept.hold = shared.hold(segment, bytes_max);
         }
         kept.hold.advance_to(segment);
-        (kept.segment, kept.bytes_max) = (segment, bytes_max);
+        kept.segment = segment;
+        kept.bytes_max = bytes_max;
     }
 
     pub(crate) fn park(&self, reading: Box<dyn Any + Send>) {

@@ -119,7 +119,7 @@ impl Copies {
     }
 
     /// Returns the time until [`expire`](Self::expire) is due.
-    pub(super) fn patience(&self) -> Option<Duration> {
+    pub(super) fn time_until_expiry(&self) -> Option<Duration> {
         let Waiting::Yes(Some(limit)) = self.waiting else {
             return None;
         };
@@ -130,7 +130,7 @@ impl Copies {
 
     /// Stops waiting for replicas if the oldest held acknowledgement has timed out.
     pub(super) fn expire(&self) {
-        if self.patience() != Some(Duration::ZERO) {
+        if self.time_until_expiry() != Some(Duration::ZERO) {
             return;
         }
         let mut state = self.state.locked();

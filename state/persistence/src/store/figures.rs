@@ -61,7 +61,7 @@ impl Store {
             system
                 .health()
                 .add(move || Self::problems(&*checked.upgrade()?));
-            system.metrics().add(move || Self::figures(&group));
+            system.metrics().add(move || Self::group_metrics(&group));
         }));
     }
 
@@ -103,7 +103,7 @@ impl Store {
         Some(compaction.into_iter().chain(rows).collect())
     }
 
-    fn figures(group: &Group<Registered>) -> Option<Vec<MetricFamily>> {
+    fn group_metrics(group: &Group<Registered>) -> Option<Vec<MetricFamily>> {
         let (members, mut stats) = group.read()?;
         let mut is_writable = true;
         for inner in members.iter().filter_map(|member| member.current()) {
@@ -129,8 +129,8 @@ impl Store {
         };
         let counter = |name, help, value| with(MetricFamily::counter(name, help), value);
         let gauge = |name, help, value| with(MetricFamily::gauge(name, help), value);
-        let [writable, damaged] = Self::health_figures(store, is_writable, stats.damaged_files);
-        vec![
+
+        let writes = [
             counter(
                 "store_appends_total",
                 "Appends that are durable.",
@@ -156,6 +156,9 @@ impl Store {
                 "Size of the pending writes.",
                 stats.queued_bytes as f64,
             ),
+        ];
+
+        let log_and_index = [
             gauge(
                 "store_log_bytes",
                 "Bytes in finished files of the log.",
@@ -176,13 +179,20 @@ impl Store {
                 "Indexes that were unusable and have been rebuilt from the log.",
                 stats.index_rebuilds as f64,
             ),
-            writable,
-            damaged,
-            gauge(
-                "store_alone",
-                "1 if the store has stopped waiting for its synchronous standby, because none keeps up.",
-                f64::from(stats.is_alone),
-            ),
-        ]
+        ];
+
+        let health = Self::health_figures(store, is_writable, stats.damaged_files);
+        let alone = gauge(
+            "store_alone",
+            "1 if the store has stopped waiting for its synchronous standby, because none keeps up.",
+            f64::from(stats.is_alone),
+        );
+
+        writes
+            .into_iter()
+            .chain(log_and_index)
+            .chain(health)
+            .chain([alone])
+            .collect()
     }
 }

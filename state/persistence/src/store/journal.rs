@@ -414,14 +414,15 @@ impl Journal {
             let error = error.into();
             return Err(SnapshotError { sequence, error });
         }
+
         let shared = &self.store.inner.shared;
         if let Some(table) = &shared.rows {
             let names = std::slice::from_ref(self.name());
-            return Ok(Box::pin(table.values(shared, names, sequence))
-                .await?
-                .pop()
-                .flatten());
+            let mut values = Box::pin(table.values(shared, names, sequence)).await?;
+            return Ok(values.pop().flatten());
         }
+
+        // Compaction can move the snapshot between the lookup and the read, so both may repeat.
         let mut missing = None;
         while let Some(located) = self.locate_snapshot(sequence) {
             let sequence = located.sequence;

@@ -83,27 +83,57 @@ impl Store {
     ///
     /// Dropping the future stops the purge, at the latest after the current file.
     pub async fn purge(&self, timeout: Duration) -> Result<(), PurgeError> {
-        let mut waiting_since = Instant::now();
+        // Followers remove their derived data when they read a deletion, so they go first.
+        let waiting_since = Instant::now();
         let last = self.finish_segment().await?;
-        while self.inner.shared.is_held(last) {
-            self.wait_for_readers(last, waiting_since, timeout).await?;
-        }
+        self.until_released(last, waiting_since, timeout).await?;
+
+        // After this, the data that they have removed is in finished segments too.
         let last = self.finish_segment().await?;
-        waiting_since = Instant::now();
+        let waiting_since = Instant::now();
         let shared = &self.inner.shared;
         if let Some(table) = self.rows() {
-            while shared.is_held(last) {
-                self.wait_for_readers(last, waiting_since, timeout).await?;
-            }
+            self.until_released(last, waiting_since, timeout).await?;
             let _compacting = shared.compacting.lock().await;
             return Ok(sweep::retire(shared, table, last + 1, &mut &*self).await?);
         }
+
+        self.retire_through(last, waiting_since, timeout).await?;
+        self.discard_unfinished_conversion().await?;
+        if shared.disk.is_some() {
+            self.purge_index(timeout).await?;
+        }
+
+        // The new header tells replicas to remove the retired files.
+        self.finish_segment().await.map(drop)
+    }
+
+    /// Waits until no reader holds `segment`, or fails after the timeout.
+    async fn until_released(
+        &self,
+        segment: u32,
+        since: Instant,
+        timeout: Duration,
+    ) -> Result<(), PurgeError> {
+        while self.inner.shared.is_held(segment) {
+            self.wait_for_readers(segment, since, timeout).await?;
+        }
+        Ok(())
+    }
+
+    /// Retires all segments up to `last`. The timeout starts again after each of them.
+    async fn retire_through(
+        &self,
+        last: u32,
+        mut waiting_since: Instant,
+        timeout: Duration,
+    ) -> Result<(), PurgeError> {
         loop {
             match self
                 .run_compaction(self.clone().retire_oldest(last))
                 .await?
             {
-                Step::Done => break,
+                Step::Done => return Ok(()),
                 Step::Retired => waiting_since = Instant::now(),
                 Step::Retained(oldest) => {
                     self.wait_for_readers(oldest, waiting_since, timeout)
@@ -111,28 +141,35 @@ impl Store {
                 }
             }
         }
-        // An interrupted conversion has copies of the deleted data.
+    }
+
+    /// Removes the rows of an interrupted conversion, which has copies of the deleted data.
+    async fn discard_unfinished_conversion(&self) -> Result<(), PurgeError> {
         if let Some(backend) = &self.inner.convertible
             && backend.has_tables().await.map_err(AppendError::Failed)?
         {
-            let _compacting = shared.compacting.lock().await;
+            let _compacting = self.inner.shared.compacting.lock().await;
             self.transaction().commit().await?;
             unfinished::discard(&**backend)
                 .await
                 .map_err(AppendError::Failed)?;
         }
-        if self.inner.shared.disk.is_some() {
-            // The last checkpoint may have lacked the space that has been freed since.
-            if self.sweep_index().await.is_err() {
-                self.finish_segment().await?;
-            }
-            self.run_compaction(self.clone().merge_index()).await?;
-            waiting_since = Instant::now();
-            while self.sweep_index().await? > 0 {
-                self.wait_for_readers(0, waiting_since, timeout).await?;
-            }
+        Ok(())
+    }
+
+    /// Replaces the index files, which have the names of deleted journals.
+    async fn purge_index(&self, timeout: Duration) -> Result<(), PurgeError> {
+        // The last checkpoint may have lacked the space that has been freed since.
+        if self.sweep_index().await.is_err() {
+            self.finish_segment().await?;
         }
-        self.finish_segment().await.map(drop)
+        self.run_compaction(self.clone().merge_index()).await?;
+
+        let waiting_since = Instant::now();
+        while self.sweep_index().await? > 0 {
+            self.wait_for_readers(0, waiting_since, timeout).await?;
+        }
+        Ok(())
     }
 
     async fn merge_index(self) -> Result<(), PurgeError> {

@@ -38,19 +38,20 @@ impl Journal {
         visit: &mut (dyn FnMut(Piece<'_>) -> bool + Send),
     ) -> Result<(), ReadError> {
         let (mut next, last) = sequences.into_inner();
-        let mut count = u64::MAX;
+        let mut window = u64::MAX;
         while next <= last {
-            let end = last.min(next.saturating_add(count - 1));
+            let end = last.min(next.saturating_add(window - 1));
             let mut replay = self.replay(next..=end);
             while next <= end {
                 let piece = match replay.next().await {
                     Ok(None) => return Ok(()),
                     Ok(Some(events)) => Ok(events),
                     Err(error) if !error.is_damage() => return Err(error),
-                    Err(error) if count == 1 => Err((next, error)),
+                    Err(error) if window == 1 => Err((next, error)),
                     // A batch fails as a whole, so find the event with small reads.
                     Err(_) => break,
                 };
+
                 next += piece
                     .as_ref()
                     .map_or(1, |events| events.iter().len() as u64);
@@ -58,8 +59,10 @@ impl Journal {
                     return Ok(());
                 }
             }
-            count = if next > end {
-                count.saturating_mul(2)
+
+            // The window grows again after damage, so intact events are not all read one by one.
+            window = if next > end {
+                window.saturating_mul(2)
             } else {
                 1
             };

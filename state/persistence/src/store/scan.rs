@@ -87,6 +87,7 @@ impl Store {
 impl Store {
     async fn read_states(&self, names: Vec<Arc<str>>) -> Result<Vec<Option<Snapshot>>, ReadError> {
         let shared = &self.inner.shared;
+        // All states are located first, so that one prefetch can cover several of them.
         let mut upcoming = Vec::new();
         for name in &names {
             upcoming.push(Upcoming {
@@ -94,6 +95,7 @@ impl Store {
                 ..Upcoming::default()
             });
         }
+
         let mut states = Vec::new();
         let mut prefetched = Prefetched::default();
         let mut covered = 0;
@@ -103,26 +105,26 @@ impl Store {
                 covered += prefetch.covered;
                 prefetched = prefetch.run(shared).await?;
             }
+
             let Some(located) = upcoming[at].snapshots[0] else {
                 states.push(None);
                 continue;
             };
-            states.push(
-                match read_snapshot_with(shared, &prefetched, located).await {
-                    Ok((kind, version, payload)) => Some(Snapshot {
-                        sequence: located.sequence,
-                        name: shared.types().name(kind).cloned().unwrap_or_default(),
-                        version,
-                        payload,
-                    }),
-                    // A handle follows a state that compaction has moved.
-                    Err(error) if may_have_moved(&error, located.segment, &mut None) => {
-                        let moved = self.journal(name).load_snapshot(u64::MAX).await;
-                        moved.map_err(|failure| failure.error)?
-                    }
-                    Err(error) => return Err(error),
-                },
-            );
+            let state = match read_snapshot_with(shared, &prefetched, located).await {
+                Ok((kind, version, payload)) => Some(Snapshot {
+                    sequence: located.sequence,
+                    name: shared.types().name(kind).cloned().unwrap_or_default(),
+                    version,
+                    payload,
+                }),
+                // A handle follows a state that compaction has moved.
+                Err(error) if may_have_moved(&error, located.segment, &mut None) => {
+                    let moved = self.journal(name).load_snapshot(u64::MAX).await;
+                    moved.map_err(|failure| failure.error)?
+                }
+                Err(error) => return Err(error),
+            };
+            states.push(state);
         }
         Ok(states)
     }

@@ -22,7 +22,8 @@ use crate::storage::StorageErrorKind::{Failed, Fenced, InUse, NotFound};
 use crate::storage::{FileName, StorageError};
 
 /// The first pass is delayed by the time that scrubbing this many bytes takes, up to a limit.
-const HEAD_START: (u64, Duration) = (32 << 20, Duration::from_secs(30));
+const HEAD_START_BYTES: u64 = 32 << 20;
+const HEAD_START_MAX: Duration = Duration::from_secs(30);
 /// The pause before a failed pass is retried, and between two checks of the known damage.
 const RETRY: Duration = Duration::from_secs(10);
 /// The pause between two passes after damage was found.
@@ -34,7 +35,7 @@ const FAILURES_MIN: u32 = 3;
 pub(super) fn start(shared: Shared, queue: Arc<Queue>, mut pacer: Pacer) -> AbortOnDrop {
     AbortOnDrop(Task::spawn(Lane::Background, async move {
         let Some(table) = &shared.rows else { return };
-        pool::sleep(pacer.time_for(HEAD_START.0).min(HEAD_START.1)).await;
+        pool::sleep(pacer.time_for(HEAD_START_BYTES).min(HEAD_START_MAX)).await;
         let mut failures = 0;
         loop {
             pacer.stagger().await;
@@ -90,8 +91,10 @@ async fn pass(
     if had_totals && is_for_totals {
         return Ok(());
     }
+
     table.pass(purpose).await?;
     if is_accepted || !had_totals {
+        // An empty transaction makes the writer commit a header with the new totals.
         let saved = Queued(queue.clone())
             .submit(Transaction::Several(Vec::new()))
             .await;
@@ -99,6 +102,12 @@ async fn pass(
             |error: AppendError| StorageError::new(Failed, format!("save the totals: {error}"));
         saved.map_err(failed)?;
     }
+
+    check_marker(shared).await
+}
+
+/// Fails if the store's marker is missing. It is a file, so the totals do not cover it.
+async fn check_marker(shared: &Shared) -> Result<(), StorageError> {
     let marker = FileName::new(MARKER).expect("a valid name");
     match shared.reader.read_at(&marker, 0, &mut [0]).await {
         Err(error) if error.kind == NotFound => {

@@ -21,8 +21,10 @@ use crate::log::tidy::{Stopped, tidy};
 use crate::pool::{Alarm, Lane, Task};
 use crate::rows::sweep;
 
-/// The first and the longest pause before a failed compaction is retried.
-const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+/// The first pause before a failed compaction is retried.
+const RETRY_MIN: Duration = Duration::from_secs(1);
+/// The longest pause before a failed compaction is retried.
+const RETRY_MAX: Duration = Duration::from_secs(60);
 
 impl Store {
     /// Returns the error of the last compaction, if it has failed. The store frees no disk space
@@ -63,7 +65,7 @@ pub(super) fn start(shared: Shared, queue: Arc<Queue>) -> watch::Sender<()> {
 
 /// Waits for a notification or a retry. Returns `false` if the store has closed.
 pub(super) async fn until_due(notified: &mut watch::Receiver<()>, failures: u32) -> bool {
-    let retry_at = (failures > 0).then(|| env::now() + grown(RETRY.0, RETRY.1, 2.0, failures));
+    let retry_at = (failures > 0).then(|| env::now() + grown(RETRY_MIN, RETRY_MAX, 2.0, failures));
     let mut changed = pin!(notified.changed());
     let mut alarm = Alarm::default();
     poll_fn(|cx| match changed.as_mut().poll(cx) {
@@ -82,7 +84,9 @@ pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
             .map_err(Stopped::Append),
         None => tidy(shared, submit).await,
     };
+
     let error = match tidied {
+        // A reader's hold and a closed store are normal, and must not degrade the health.
         Ok(()) | Err(Stopped::Held | Stopped::Append(AppendError::Closed)) => None,
         Err(Stopped::Append(error)) => {
             if !had_failed {
@@ -105,6 +109,8 @@ pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
             Some(error.to_string())
         }
     };
+
+    // While an error is recorded, the background task retries without a notification.
     *shared.compaction_error.locked() = error;
 }
 

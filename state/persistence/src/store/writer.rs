@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::Poll;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 use treewarden_base::env;
@@ -98,6 +98,14 @@ async fn yield_to_callers(queued: impl Fn() -> usize, expected: usize, limit: Du
     }
 }
 
+/// Spins until `expected` appends are queued. Returns whether that has happened before `until`.
+fn spin_for_callers(queue: &Queue, expected: usize, until: Instant) -> bool {
+    while queue.len() < expected && env::now() < until {
+        std::thread::yield_now();
+    }
+    env::now() < until
+}
+
 impl Writer {
     /// Serves the queue until it is closed.
     pub(crate) async fn run(
@@ -115,36 +123,40 @@ impl Writer {
         let mut requests = Vec::new();
         let mut wrote_at = env::now();
         let mut is_released = false;
+
         loop {
+            // One alarm serves all three deadlines. Pending requests take precedence over it.
             let seal_at = wrote_at.checked_add(seal_after);
             let seal_at = seal_at.filter(|_| self.log.has_idle_work());
             let release_at = (!is_released).then_some(wrote_at + IDLE_AFTER);
-            let patience = self.copies.patience();
-            let expire_at = patience.and_then(|left| env::now().checked_add(left));
+            let time_left = self.copies.time_until_expiry();
+            let expire_at = time_left.and_then(|left| env::now().checked_add(left));
             let deadline = [seal_at, release_at, expire_at].into_iter().flatten().min();
             let taken = poll_fn(|cx| match queue.poll_take(cx, &mut requests) {
                 Poll::Pending => alarm.poll(cx, deadline).map(|()| Taken::Nothing),
                 taken => taken,
             });
+
             match taken.await {
                 Taken::Requests => {
                     let committing = queue.committing.lock().await;
                     let begun = env::now();
                     let expected = self.write(&mut requests, queue).await;
                     drop(committing);
-                    (wrote_at, is_released) = (env::now(), false);
+                    wrote_at = env::now();
+                    is_released = false;
+
+                    // Callers that miss the next commit would wait for two syncs.
                     if let Gather::Yield = gather {
                         yield_to_callers(|| queue.len(), expected, wrote_at - begun).await;
                     } else if let Gather::Spin(lane) = gather
                         && let Some(limit) = gathering.wait_limit(wrote_at - begun)
                         && !lane.has_backlog()
                     {
-                        let until = wrote_at + limit;
-                        while queue.len() < expected && env::now() < until {
-                            std::thread::yield_now();
-                        }
-                        gathering.waited(env::now() < until);
+                        let is_in_time = spin_for_callers(queue, expected, wrote_at + limit);
+                        gathering.waited(is_in_time);
                     }
+
                     // On a runtime, a yield would delay the next commit until all callers of this
                     // one have run. The lock above already yields when the task's budget is spent.
                     if queue.len() > 0 && !matches!(gather, Gather::Yield) {
@@ -154,7 +166,8 @@ impl Writer {
                 Taken::Nothing if deadline == seal_at => {
                     self.stop_if_converted();
                     self.log.do_idle_work().await;
-                    (wrote_at, is_released) = (env::now(), false);
+                    wrote_at = env::now();
+                    is_released = false;
                 }
                 Taken::Nothing if deadline == release_at => {
                     requests = Vec::new();
@@ -165,8 +178,11 @@ impl Writer {
                 Taken::Nothing => {}
                 Taken::Closed => break,
             }
+
+            // This runs in every round, because a busy writer never reaches its alarm.
             self.copies.expire();
         }
+
         // A closed store leaves its runtime. The yield moves the drop of the storage, which may
         // block, to the pool.
         pool::yield_now().await;
@@ -217,6 +233,7 @@ impl Writer {
         expected
     }
 
+    /// Sends the outcomes of a commit to its callers, or holds them until a replica has it.
     fn answer(
         &self,
         group: impl Iterator<Item = Request>,
@@ -224,9 +241,11 @@ impl Writer {
         size: usize,
         queue: &Queue,
     ) {
+        // Replicas wait for `written`, so it must advance even while the outcomes are held.
         let position = self.log.position();
-        let is_news = |known: &mut u64| std::mem::replace(known, position) != position;
-        self.written.send_if_modified(is_news);
+        let advance = |known: &mut u64| std::mem::replace(known, position) != position;
+        self.written.send_if_modified(advance);
+
         let answers = group.map(|request| request.answer);
         if self.copies.are_awaited() && outcomes.iter().any(Result::is_ok) {
             let answers = answers.zip(outcomes).collect();
@@ -240,7 +259,7 @@ impl Writer {
             // With synchronous replication, this branch means that all were refused. Earlier writes
             // may still wait for a replica, so `durable` must not advance.
             if !self.copies.are_awaited() {
-                self.durable.send_if_modified(is_news);
+                self.durable.send_if_modified(advance);
             }
             queue.release(size);
             for (answer, outcome) in answers.zip(outcomes) {

@@ -53,7 +53,7 @@ pub(super) struct Timer {
 
 /// The details of a timer that has fired.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Ring {
+pub(super) struct Firing {
     pub(super) name: Arc<str>,
     pub(super) due_ms: u64,
     pub(super) late_by: Duration,
@@ -71,6 +71,7 @@ impl Schedule {
             let due_ms = varint::take(&mut bytes)?;
             let delay_ms = varint::take(&mut bytes)?;
             let period_ms = varint::take(&mut bytes)?;
+
             // A wall clock that is behind must not extend the wait beyond the original delay.
             let left_ms = due_ms.saturating_sub(now.wall_ms).min(delay_ms);
             let at = later(now.at, Duration::from_millis(left_ms));
@@ -79,6 +80,7 @@ impl Schedule {
             } else {
                 at
             };
+
             let timer = Timer {
                 id,
                 due_ms,
@@ -172,27 +174,31 @@ impl Schedule {
 
     /// Fires a timer that was offered. Returns `None` if it was cancelled or replaced, or has
     /// already fired.
-    pub(super) fn take(&mut self, id: u64, now: Instant) -> Option<Ring> {
+    pub(super) fn take(&mut self, id: u64, now: Instant) -> Option<Firing> {
         let (name, timer) = self.timers.iter_mut().find(|(_, timer)| timer.id == id)?;
         if now < timer.at {
             return None;
         }
+
         let name = name.clone();
         let late_by = timer.late + (now - timer.at);
-        let mut ring = Ring {
+        let mut firing = Firing {
             name,
             due_ms: timer.due_ms,
             late_by,
             missed: 0,
         };
         if timer.period_ms == 0 {
-            self.timers.remove(&ring.name);
-            return Some(ring);
+            self.timers.remove(&firing.name);
+            return Some(firing);
         }
+
+        // Missed ticks do not fire. The next tick is a whole number of periods after the due time,
+        // so a late handler does not shift the schedule.
         let late_ms = millis_down(late_by);
         let period_ms = timer.period_ms;
-        ring.missed = late_ms / period_ms;
-        let next_ms = period_ms.saturating_mul(ring.missed + 1);
+        firing.missed = late_ms / period_ms;
+        let next_ms = period_ms.saturating_mul(firing.missed + 1);
         let next_in = Duration::from_millis(next_ms).saturating_sub(late_by);
         let at = later(now, next_in);
         *timer = Timer {
@@ -203,7 +209,7 @@ impl Schedule {
             offer_at: at,
             ..*timer
         };
-        Some(ring)
+        Some(firing)
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -304,7 +310,7 @@ mod tests {
         let mut schedule = restart(&schedule, now);
         assert_eq!(schedule.offer(now.at).0, [1]);
         let ring = schedule.take(1, now.at).expect("it is due");
-        let expected = Ring {
+        let expected = Firing {
             name: "report".into(),
             due_ms: first_ms,
             late_by: HOUR * 4 + HOUR / 4,

@@ -14,7 +14,7 @@ use treewarden_base::task::erased;
 use treewarden_runtime::ActorRef;
 
 use super::error::TimersError;
-use super::schedule::{Now, Ring, Schedule};
+use super::schedule::{Firing, Now, Schedule};
 use crate::{Journal, Store};
 use treewarden_base::{clock, sync::MutexExt};
 
@@ -109,6 +109,7 @@ impl<M: Send + 'static> Timers<M> {
     ) -> Result<Self, TimersError> {
         // An earlier incarnation may have appends in flight, so wait for their outcome first.
         store.transaction().commit().await?;
+
         let journal = store.journal(format!("$timers/{name}"));
         let mut timers = Self {
             journal,
@@ -118,6 +119,8 @@ impl<M: Send + 'static> Timers<M> {
             wall_clock,
             task: None,
         };
+
+        // Each event has all timers, so only the last one is read.
         let last = timers.journal.last_sequence();
         if last > 0 {
             let mut replay = timers.journal.replay(last..=last);
@@ -127,6 +130,7 @@ impl<M: Send + 'static> Timers<M> {
             let is_after_crash = timers.actor.incarnation() > 1;
             let schedule = event
                 .and_then(|event| Schedule::decode(event.payload, timers.now(), is_after_crash));
+
             let unknown = || {
                 let journal = timers.journal.name();
                 format!("event {last} of journal {journal:?} is of another version of this program")
@@ -163,8 +167,8 @@ impl<M: Send + 'static> Timers<M> {
         } else if !self.shared.schedule().is_empty() {
             let shared = self.shared.clone();
             let actor = self.actor.clone();
-            let ringing = ring(shared, actor, self.message);
-            self.task = Some(Task(tokio::spawn(erased(ringing))));
+            let notifying = notify_when_due(shared, actor, self.message);
+            self.task = Some(Task(tokio::spawn(erased(notifying))));
         }
     }
 }
@@ -175,19 +179,23 @@ impl Shared {
     }
 }
 
-impl From<Ring> for Fired {
-    fn from(ring: Ring) -> Self {
+impl From<Firing> for Fired {
+    fn from(firing: Firing) -> Self {
         Self {
-            name: ring.name,
-            due: time(ring.due_ms),
-            late_by: ring.late_by,
-            missed: ring.missed,
+            name: firing.name,
+            due: time(firing.due_ms),
+            late_by: firing.late_by,
+            missed: firing.missed,
         }
     }
 }
 
 /// Notifies the actor of due timers until its address is gone.
-async fn ring<M: Send + 'static>(shared: Arc<Shared>, actor: ActorRef<M>, message: fn(Due) -> M) {
+async fn notify_when_due<M: Send + 'static>(
+    shared: Arc<Shared>,
+    actor: ActorRef<M>,
+    message: fn(Due) -> M,
+) {
     loop {
         let (due, next) = shared.schedule().offer(Instant::now().into_std());
         for id in due {

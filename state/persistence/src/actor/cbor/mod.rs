@@ -97,7 +97,7 @@ pub fn decode_checked<T: Serialize + DeserializeOwned>(
     // A value that does not encode cannot replace the stored one.
     if encode(&value, &mut current).is_ok() && current != bytes {
         let digest_of = |bytes: &[u8]| digest::digest(&read::<T>(&mut &*bytes).ok()?).ok();
-        unknown::check(name, drops, (bytes, &current), digest_of);
+        unknown::check(name, drops, bytes, &current, digest_of);
     }
     Ok(value)
 }

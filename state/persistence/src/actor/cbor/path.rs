@@ -13,8 +13,13 @@ use super::ReadError;
 use super::items::Item;
 use super::nesting::Header;
 
+// The major types of CBOR.
+const BYTES: u8 = 2;
+const TEXT: u8 = 3;
 const ARRAY: u8 = 4;
 const MAP: u8 = 5;
+const TAG: u8 = 6;
+const SIMPLE: u8 = 7;
 
 /// Decodes a value from the start of the bytes, advances them, and returns the error.
 pub(super) type Decoder = fn(&mut &[u8]) -> Option<ReadError>;
@@ -100,27 +105,35 @@ fn open_collections(read: &[u8]) -> Vec<Collection> {
     while let Some(header) = read.get(next..).and_then(Header::read) {
         let offset = next;
         next += header.length;
+
+        // A complete collection is closed only when another header follows, because until then it
+        // contains the last byte.
         while open.pop_if(|last| last.is_complete()).is_some() {}
         match (header.major, header.argument) {
             // A tag is part of the item that follows it.
-            (6, _) => continue,
-            (7, None) => {
+            (TAG, _) => continue,
+            // A break ends a collection of indefinite length.
+            (SIMPLE, None) => {
                 open.pop();
                 continue;
             }
             _ => {}
         }
+
+        // The keys and values of a map alternate.
         if let Some(parent) = open.last_mut() {
             if parent.started % 2 == 0 {
                 parent.key = offset;
             }
             parent.started += 1;
         }
+
+        // The content of a string has no headers, unless the string consists of chunks.
         match (header.major, header.argument) {
-            (2 | 3, Some(length)) => {
+            (BYTES | TEXT, Some(length)) => {
                 next = next.saturating_add(length.try_into().unwrap_or(usize::MAX));
             }
-            (2..=MAP, _) => open.push(Collection {
+            (BYTES..=MAP, _) => open.push(Collection {
                 offset,
                 header,
                 started: 0,
@@ -137,12 +150,12 @@ fn key_name(bytes: &[u8]) -> String {
     let name = Header::read(bytes).and_then(|header| match (header.major, header.argument?) {
         (0, number) => Some(number.to_string()),
         (1, number) => Some((-1 - i128::from(number)).to_string()),
-        (3, length) => {
+        (TEXT, length) => {
             let end = header.length.checked_add(length.try_into().ok()?)?;
             Item(bytes.get(..end)?).text().map(str::to_owned)
         }
-        (7, 20) => Some("false".to_owned()),
-        (7, 21) => Some("true".to_owned()),
+        (SIMPLE, 20) => Some("false".to_owned()),
+        (SIMPLE, 21) => Some("true".to_owned()),
         _ => None,
     });
     name.unwrap_or_else(|| "?".to_owned())

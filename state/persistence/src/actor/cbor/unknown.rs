@@ -69,11 +69,13 @@ pub(super) fn is_declared(path: &[&str], drops: &[&str]) -> bool {
 pub(super) fn check(
     name: &'static str,
     drops: &[&str],
-    (stored, current): (&[u8], &[u8]),
+    stored: &[u8],
+    current: &[u8],
     digest_of: fn(&[u8]) -> Option<u64>,
 ) {
     let mut search = Search::default();
     search.compare(Item(stored), Item(current));
+
     let mut probes = (PROBED_BYTES_MAX / stored.len().max(1)).clamp(PROBES_MIN, PROBES_MAX);
     let mut expected = None;
     while probes > 0
@@ -82,17 +84,21 @@ pub(super) fn check(
         if is_declared(&suspect.path, drops) {
             continue;
         }
+
+        // The suspect is a slice of `stored`, so its address gives its offset.
         probes -= 1;
         let start = suspect.value.0.as_ptr().addr() - stored.as_ptr().addr();
         let end = start + suspect.value.0.len();
         let probed = digest_of(&[&stored[..start], PROBE, &stored[end..]].concat());
+
         // A default such as the current time makes each decoded value differ from the others.
         let stable = || digest_of(stored).filter(|digest| digest_of(stored) == Some(*digest));
-        if probed
-            .is_some_and(|digest| expected.get_or_insert_with(stable).unwrap_or(digest) == digest)
-        {
+        let is_ignored = probed
+            .is_some_and(|digest| expected.get_or_insert_with(stable).unwrap_or(digest) == digest);
+        if is_ignored {
             report(name, &suspect.path);
         } else {
+            // The field was read, but fields inside it may still have been ignored.
             search.path = suspect.path;
             search.compare(suspect.value, suspect.renamed);
         }

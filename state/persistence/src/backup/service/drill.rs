@@ -71,7 +71,11 @@ impl ServiceBackup {
         let store = open().await?;
         let compared = async {
             for (journal, folded) in self.fold(index).await? {
-                let (events, checksum, snapshots) = digest(&store.journal(&*journal)).await?;
+                let Digest {
+                    events,
+                    checksum,
+                    snapshots,
+                } = digest(&store.journal(&*journal)).await?;
                 let summary = folded.summary;
                 if events != summary.last - summary.deleted
                     || summary
@@ -94,16 +98,25 @@ impl ServiceBackup {
     }
 }
 
-/// Returns the number and the checksum of a journal's events, and the checksums of its snapshots.
-async fn digest(journal: &Journal) -> Result<(u64, u32, Vec<(u64, u32)>)> {
+/// The properties of a restored journal that are compared with its summary in the backup.
+struct Digest {
+    /// The number of events.
+    events: u64,
+    /// The checksum of the events.
+    checksum: u32,
+    /// The sequence number and the checksum of each snapshot, the newest first.
+    snapshots: Vec<(u64, u32)>,
+}
+
+async fn digest(journal: &Journal) -> Result<Digest> {
     let value = |name: &str, version, payload: &[u8]| Value {
         name: name.to_owned(),
         version,
         payload: payload.to_vec().into(),
     };
+
     let mut count = 0;
     let mut checksum = 0;
-    let mut snapshots = Vec::new();
     let mut replay = journal.replay(journal.first_sequence()..);
     while let Some(events) = replay
         .next()
@@ -115,17 +128,20 @@ async fn digest(journal: &Journal) -> Result<(u64, u32, Vec<(u64, u32)>)> {
             checksum = value(event.name, event.version, event.payload).add_to(checksum);
         }
     }
-    for at_most in [Some(u64::MAX), journal.older_snapshot()]
-        .into_iter()
-        .flatten()
-    {
+
+    let mut snapshots = Vec::new();
+    let bounds = [Some(u64::MAX), journal.older_snapshot()];
+    for at_most in bounds.into_iter().flatten() {
         let read = journal.snapshot(at_most).await;
-        if let Some(it) = read.map_err(ServiceBackupError::unavailable)? {
-            snapshots.push((
-                it.sequence,
-                value(&it.name, it.version, &it.payload).add_to(0),
-            ));
+        if let Some(snapshot) = read.map_err(ServiceBackupError::unavailable)? {
+            let checksum = value(&snapshot.name, snapshot.version, &snapshot.payload).add_to(0);
+            snapshots.push((snapshot.sequence, checksum));
         }
     }
-    Ok((count, checksum, snapshots))
+
+    Ok(Digest {
+        events: count,
+        checksum,
+        snapshots,
+    })
 }

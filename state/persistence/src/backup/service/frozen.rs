@@ -92,14 +92,16 @@ enum View {
 impl Frozen {
     pub(super) fn new(store: &Store, range: Option<u16>, placement: Placement) -> Self {
         let live = &store.inner.shared;
-        let bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
+        let log_bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
         // The size of rows is not known, so a journal counts as 1 KiB.
-        let bytes = bytes
-            + live
-                .rows
-                .as_ref()
-                .map_or(0, |table| 1024 * table.counts().0 as u64);
-        let hold = store.hold(bytes.saturating_mul(2).max(1 << 30));
+        let row_bytes = live
+            .rows
+            .as_ref()
+            .map_or(0, |table| 1024 * table.counts().0 as u64);
+
+        // The hold precedes the view, so that compaction removes nothing to which the view refers.
+        let hold = store.hold((log_bytes + row_bytes).saturating_mul(2).max(1 << 30));
+
         let mark = |history: u64, position, segment| Mark {
             store: live.store.0,
             history: history ^ VERIFIED,
@@ -122,6 +124,7 @@ impl Frozen {
                 View::Log(pinned, listings),
             )
         };
+
         Self {
             store: store.clone(),
             view,
@@ -154,7 +157,10 @@ impl Frozen {
         let failed = |error| format!("failed to list the journals: {error}");
         match (&self.view, request) {
             (_, Request::Continues(earlier)) => Ok(format::encode(&self.continues(earlier))),
+
             (View::Rows(rows), Request::List(offset)) => {
+                // A store without totals is verified first, because the listing could not notice
+                // that it has lost rows.
                 let counted = self.store.scrub_rows(Purpose::Totals).await;
                 counted.map_err(|error| error.to_string())?;
                 Ok(format::encode(&rows.list(range, offset).await?))
@@ -162,6 +168,7 @@ impl Frozen {
             (View::Rows(rows), Request::Read(wants)) => {
                 Ok(format::encode(&rows.read(range, &wants).await?))
             }
+
             (View::Log(_, listings), Request::List(offset)) => {
                 let page = listings.page(range, offset).await.map_err(failed)?;
                 let page: Vec<_> = page
@@ -242,15 +249,8 @@ pub(super) async fn read_piece(
     let mut served = 0;
     let mut partial = None;
     let mut spent = 0;
+
     for want in wants {
-        let failed = |error: ReadError| {
-            let text = format!("failed to read {:?}: {error}", want.journal);
-            if error.is_damage() {
-                format!("{text}; {}", remedy(&want.journal))
-            } else {
-                text
-            }
-        };
         let copied = match copy(contents, want, &mut spent).await {
             Err(error) if error.is_damage() && is_derived(&want.journal) => {
                 tracing::warn!(journal = want.journal, %error, "a backup omits unreadable derived data");
@@ -258,7 +258,8 @@ pub(super) async fn read_piece(
             }
             copied => copied,
         };
-        let (change, body, is_complete) = copied.map_err(failed)?;
+        let (change, body, is_complete) = copied.map_err(|error| describe_failure(want, &error))?;
+
         if is_complete {
             served += 1;
         } else {
@@ -268,16 +269,29 @@ pub(super) async fn read_piece(
             changes.push(change);
             bodies.push(body);
         }
+
+        // A piece can describe only one partial journal, with which the next request continues.
         if !is_complete || spent >= BLOCK_BYTES {
             break;
         }
     }
+
     let block = || (format::encode(&changes), format::encode(&bodies));
     Ok(Piece {
         served,
         partial,
         block: (!changes.is_empty()).then(block),
     })
+}
+
+/// Describes why a journal cannot be read, with the remedy if it is damaged.
+fn describe_failure(want: &Want, error: &ReadError) -> String {
+    let text = format!("failed to read {:?}: {error}", want.journal);
+    if error.is_damage() {
+        format!("{text}; {}", remedy(&want.journal))
+    } else {
+        text
+    }
 }
 
 /// Returns whether an app computes this journal again if it is empty.
@@ -377,7 +391,8 @@ async fn copy(
         let sums: Vec<_> = sums.collect();
         has_snapshots = sums != summary.snapshots;
         if has_snapshots {
-            (summary.snapshots, body.snapshots) = (sums, values);
+            summary.snapshots = sums;
+            body.snapshots = values;
         }
     }
     let change = Change {
@@ -459,7 +474,8 @@ impl Contents for Excerpt {
             self.covered += prefetch.covered;
             self.prefetched = prefetch.run(&self.shared).await?;
         }
-        (self.opened, self.cursor) = (self.opened + 1, None);
+        self.opened += 1;
+        self.cursor = None;
         let index = self.shared.index();
         Ok(index.find(journal).and_then(|number| {
             let journal = index.journal(number)?;

@@ -77,7 +77,8 @@ impl Listings {
             .filter_map(|at| listing.journals.get(at))
             .collect();
         if page.len() < PAGE {
-            (listing.dropped, listing.journals) = (offset, Packed::default());
+            listing.dropped = offset;
+            listing.journals = Packed::default();
             for (number, journal) in &page {
                 listing.journals.push(*number, journal);
             }
@@ -121,6 +122,7 @@ impl Listings {
         Ok(())
     }
 
+    /// Reads the whole index once, and returns the listings of these ranges.
     async fn pass(
         &self,
         ranges: RangeInclusive<u16>,
@@ -129,6 +131,7 @@ impl Listings {
         let own = self.range;
         let placement = self.placement;
         let mut next = Some(0);
+
         // Each page is a separate read, so that the reads of callers do not wait for a whole pass.
         while let Some(first) = next {
             let pinned = self.pinned.clone();
@@ -137,6 +140,7 @@ impl Listings {
                 let next = pinned
                     .page(first, &mut |at, journal| page.push((at, journal.clone())))
                     .await?;
+
                 for (number, journal) in page {
                     // These describe the store itself, and mean nothing in another one.
                     let is_local =
@@ -153,6 +157,8 @@ impl Listings {
             };
             (listed, next) = self.store.run_read(read).await?;
         }
+
+        // A listing can be long, so it is sorted as a blocking job.
         let sort = move || {
             listed
                 .values_mut()

@@ -2,7 +2,7 @@
 //!
 //! Such a backup is logical. It holds journals rather than log files, so it can be restored into
 //! another deployment. An app takes them according to its settings, and a sharding with
-//! `Sharding::backups`. See `docs/operations/backup.md` for the procedures.
+//! `Sharding::backups`. See [Backup and restore](https://github.com/treewarden/treewarden/blob/main/docs/operations/backup.md) for the procedures.
 //!
 //! - [`Backups`] takes backups inside a service, on a schedule or on request.
 //! - [`Archive`] is the directory or the S3 prefix that holds them.

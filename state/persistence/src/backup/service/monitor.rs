@@ -52,33 +52,30 @@ fn metrics(inner: &Inner) -> Vec<MetricFamily> {
     };
     let status = inner.status.locked().clone();
     let is_overdue = status.age().is_none_or(|age| age > config.age_max());
-    let families = [
-        (
-            MetricFamily::gauge(
-                "backup_age_seconds",
-                "The age of the newest finished backup. It is absent if there is none.",
-            ),
-            status.age().map(|age| age.as_secs_f64()),
-        ),
-        (
-            MetricFamily::gauge(
-                "backup_overdue",
-                "1 if there is no backup, or the newest is older than twice the interval.",
-            ),
-            Some(u8::from(is_overdue).into()),
-        ),
-        (
-            MetricFamily::counter(
-                "backup_failures_total",
-                "Backups that this process has failed to take.",
-            ),
-            Some(status.failures as f64),
-        ),
-    ];
-    let sample = |(family, value): (MetricFamily, Option<f64>)| {
-        Some(family.sample([("service", inner.service.clone().into())], value?))
+
+    let age = MetricFamily::gauge(
+        "backup_age_seconds",
+        "The age of the newest finished backup. It is absent if there is none.",
+    );
+    let overdue = MetricFamily::gauge(
+        "backup_overdue",
+        "1 if there is no backup, or the newest is older than twice the interval.",
+    );
+    let failures = MetricFamily::counter(
+        "backup_failures_total",
+        "Backups that this process has failed to take.",
+    );
+
+    let sample = |family: MetricFamily, value: f64| {
+        family.sample([("service", inner.service.clone().into())], value)
     };
-    families.into_iter().filter_map(sample).collect()
+    let mut families = Vec::new();
+    if let Some(elapsed) = status.age() {
+        families.push(sample(age, elapsed.as_secs_f64()));
+    }
+    families.push(sample(overdue, f64::from(is_overdue)));
+    families.push(sample(failures, status.failures as f64));
+    families
 }
 
 fn problems(inner: &Inner) -> Vec<HealthProblem> {
@@ -131,11 +128,14 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
         return Err(Failure::msg(message));
     }
     inner.config()?;
+
     let run = Arc::new(Run {
         number: format!("{:016x}", fresh_seed()),
         progress: Progress::default(),
         outcome: OnceLock::new(),
     });
+
+    // Only a finished run is forgotten, because a client may still poll an unfinished one.
     let mut runs = inner.runs.locked();
     if runs.len() == RUNS_MAX
         && runs
@@ -147,6 +147,8 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     }
     runs.push_back(run.clone());
     drop(runs);
+
+    // The backup outlives this request. The client polls `progress` with the run's number.
     let reply = format!("started the run {}", run.number);
     let is_full = kind == "full";
     task::spawn(async move {
@@ -164,15 +166,13 @@ fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
             "the node does not know this run; it may have restarted",
         ));
     };
+
+    // `treewarden backup` parses these replies.
     match run.outcome.get() {
         None => {
-            let Progress {
-                parts,
-                parts_done,
-                bytes,
-            } = &run.progress;
-            let [done, all, bytes] =
-                [parts_done, parts, bytes].map(|counter| counter.load(Relaxed));
+            let done = run.progress.parts_done.load(Relaxed);
+            let all = run.progress.parts.load(Relaxed);
+            let bytes = run.progress.bytes.load(Relaxed);
             Ok(format!("running {done} {all} {bytes}"))
         }
         Some(Ok(backup)) => {

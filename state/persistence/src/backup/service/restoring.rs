@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use futures_util::future::try_join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
-use treewarden_base::env::fs;
+use treewarden_base::env::{HashMap, fs};
 use treewarden_base::text;
 
 use super::archive::Archive;
@@ -24,7 +24,9 @@ use crate::{AppendError, Expected, Journal, NewEvent, Scan, Store};
 
 /// The journal whose state is the [`RestoreSource`]. Its revision is 1 during the restore.
 pub(super) const MARKER: &str = "$restore";
-pub(super) const MARKER_FORMAT: (&str, u32) = ("restore", 1);
+pub(super) const MARKER_FORMAT: &str = "restore";
+/// The version of the marker's format during the restore.
+const UNFINISHED_VERSION: u32 = 1;
 /// The file in a data directory that asks an app to restore a backup.
 const REQUEST_FILE: &str = "restore.txt";
 /// The number of parts that are restored into one store at a time.
@@ -203,7 +205,7 @@ impl RestoreState {
         let Some(marker) = marker.map_err(ServiceBackupError::unavailable)? else {
             return Ok(None);
         };
-        let is_known = *marker.name == *MARKER_FORMAT.0 && marker.version <= NEWEST;
+        let is_known = *marker.name == *MARKER_FORMAT && marker.version <= NEWEST;
         if is_known && marker.version > OLDEST && marker.payload.is_empty() {
             return Ok(None);
         }
@@ -289,9 +291,9 @@ impl ServiceBackup {
         let version = if revision > 0 {
             self.newest().1.level
         } else {
-            MARKER_FORMAT.1
+            UNFINISHED_VERSION
         };
-        let state = NewEvent::new(MARKER_FORMAT.0, version, text.as_bytes());
+        let state = NewEvent::new(MARKER_FORMAT, version, text.as_bytes());
         let put = store.journal(MARKER).put(Expected::At(revision), state);
         put.await.map(drop).map_err(unwritten)
     }
@@ -302,6 +304,7 @@ impl ServiceBackup {
             let mut writes = Vec::new();
             let mut handles = Vec::new();
             for (change, mut body) in self.read_block(pack, block).await? {
+                // A later block may have deleted or reset the journal, or replaced its snapshots.
                 let folded = journals.get(&change.journal);
                 if let Some(folded) = folded.filter(|folded| folded.since <= number) {
                     if folded.snapshots_in != Some(number) {
@@ -312,12 +315,26 @@ impl ServiceBackup {
                     writes.push(write(journal, folded, body));
                 }
             }
+
+            // The writes have not started yet. Each reads its journal's last sequence number, which
+            // would block if the journal were not loaded.
             store
                 .load_all(&handles)
                 .await
                 .map_err(ServiceBackupError::unavailable)?;
             try_join_all(writes).await.map_err(unwritten)?;
         }
+
+        self.check_part(store, part, &journals).await
+    }
+
+    /// Checks the number of a part's journals, and that each ends in `store` where the backup does.
+    async fn check_part(
+        &self,
+        store: &Store,
+        part: usize,
+        journals: &HashMap<String, Folded>,
+    ) -> Result<()> {
         let (name, manifest) = self.newest();
         let part = &manifest.parts[part];
         let mut is_whole = journals.len() as u64 == part.journals;
@@ -340,6 +357,7 @@ impl ServiceBackup {
                 .eq(page.iter().map(|(_, journal)| journal.summary.end()));
             tokio::task::coop::consume_budget().await;
         }
+
         if !is_whole {
             let problem = format!("does not match the data of {}", part.id);
             return Err(ServiceBackupError::damaged(
@@ -351,11 +369,14 @@ impl ServiceBackup {
     }
 }
 
+/// Writes the events and snapshots of one block that the journal does not have yet.
 async fn write(journal: Journal, folded: &Folded, body: Body) -> Result<(), AppendError> {
     let summary = &folded.summary;
     if summary.deleted > 0 && journal.last_sequence() == 0 {
         journal.skip_to(summary.deleted, true).await?;
     }
+
+    // The first events may have been deleted later, or written by an interrupted restore.
     let present = (journal.last_sequence() + 1).saturating_sub(body.first);
     let mut rest = body.events.get(present as usize..).unwrap_or_default();
     let mut last = (body.first + present).saturating_sub(1);
@@ -370,10 +391,13 @@ async fn write(journal: Journal, folded: &Folded, body: Body) -> Result<(), Appe
         last = journal.append(Expected::At(last), &events).await?.sequence;
         rest = later;
     }
+
+    // The body lists the newest snapshot first.
     for (sequence, snapshot) in body.snapshots.iter().rev() {
         if !summary.is_state {
             journal.save_snapshot(*sequence, event(snapshot)).await?;
         } else if *sequence == summary.end() && journal.last_sequence() < *sequence {
+            // A state keeps its revision, although the backup lacks the earlier ones.
             if journal.last_sequence() < sequence - 1 {
                 journal.skip_to(sequence - 1, false).await?;
             }

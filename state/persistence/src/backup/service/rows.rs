@@ -37,10 +37,25 @@ pub(super) struct FrozenRows {
 
 #[derive(Default)]
 struct Listing {
-    /// The journal number at which the page with each offset starts, and the weight before it.
-    starts: BTreeMap<usize, (u64, u64)>,
+    /// The start of the page at each offset.
+    starts: BTreeMap<usize, PageStart>,
     /// The last page, from which the backup reads.
     page: Arc<HashMap<Arc<str>, Head>>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct PageStart {
+    /// The journal number at which the page starts.
+    first: u64,
+    /// The weight of the journals before it.
+    weight: u64,
+}
+
+/// The journals that were read for one page, which can be more than fit into it.
+struct Candidates {
+    page: Vec<(JournalRow, Head)>,
+    /// The number and the weight of each journal, including those that a backup omits.
+    weights: Vec<(u64, u64)>,
 }
 
 impl FrozenRows {
@@ -56,18 +71,67 @@ impl FrozenRows {
         }
     }
 
+    /// Returns the page of a range's journals at `offset`. No page may be skipped.
     pub(super) async fn list(&self, range: u16, offset: usize) -> Result<Vec<Listed>, String> {
         let start = self
-            .listings
-            .locked()
-            .entry(range)
-            .or_default()
-            .starts
-            .get(&offset)
-            .copied();
-        let (mut first, mut weight) = start
-            .or((offset == 0).then_some((0, 0)))
+            .page_start(range, offset)
             .ok_or("a page of journals was skipped")?;
+        let Candidates {
+            mut page,
+            mut weights,
+        } = self.read_candidates(range, start.first).await?;
+
+        // This follows the queries, because a sweep can pass the cut while they run.
+        if self.shared.floor() > self.position {
+            return Err("the store has changed too much since the backup began".into());
+        }
+        if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
+            let integrity = &self.table.integrity;
+            let backend = &*self.table.backend;
+            drop(
+                integrity
+                    .confirm(backend, Span::events(row.number, 1, 1))
+                    .await,
+            );
+            return Err(format!("{}; {}", missing(&row.name, 1), remedy(&row.name)));
+        }
+
+        // The weight adds up from page to page, so only the last page can reveal lost journals.
+        page.truncate(PAGE);
+        let end = page.get(PAGE - 1).map(|(row, _)| row.number + 1);
+        weights.retain(|(number, _)| end.is_none_or(|end| *number < end));
+        let weight = weights
+            .iter()
+            .fold(start.weight, |sum, (_, weight)| sum.wrapping_add(*weight));
+        if end.is_none() {
+            self.check_total(range, weight)?;
+        }
+
+        let mut listings = self.listings.locked();
+        let listing = listings.entry(range).or_default();
+        if let Some(first) = end {
+            listing
+                .starts
+                .insert(offset + PAGE, PageStart { first, weight });
+        }
+        listing.page = Arc::new(
+            page.iter()
+                .map(|(row, head)| (row.name.clone(), *head))
+                .collect(),
+        );
+        Ok(page.iter().map(|(row, head)| listed(row, head)).collect())
+    }
+
+    /// Returns where the page at `offset` starts, or `None` if the previous one was not listed.
+    fn page_start(&self, range: u16, offset: usize) -> Option<PageStart> {
+        let mut listings = self.listings.locked();
+        let listing = listings.entry(range).or_default();
+        let recorded = listing.starts.get(&offset).copied();
+        recorded.or((offset == 0).then(PageStart::default))
+    }
+
+    /// Reads journals from the number `first` on, until they fill a page or the cut has no more.
+    async fn read_candidates(&self, range: u16, mut first: u64) -> Result<Candidates, String> {
         let mut page = Vec::new();
         let mut weights = Vec::new();
         while page.len() < PAGE {
@@ -87,10 +151,15 @@ impl FrozenRows {
             };
             let found = heads(&*self.table.backend, select, self.position).await;
             let found = found.map_err(|error| format!("failed to list the journals: {error}"))?;
+
+            // Journals are numbered in the order of their creation, so one that is newer than the
+            // cut ends the search, as a short response does.
             let last = found
                 .get(limit - 1)
                 .filter(|(row, _)| row.created < self.position);
             let next = last.map(|(row, _)| row.number + 1);
+
+            // A journal that has lost its entries stays on the page, so that the caller reports it.
             let counted = found.iter().filter(|(row, _)| self.has(row));
             weights.extend(counted.map(|(row, head)| (row.number, head.weight())));
             page.extend(
@@ -98,42 +167,11 @@ impl FrozenRows {
                     (head.last > 0 || !head.has_entries) && self.includes(row)
                 }),
             );
+
             let Some(next) = next else { break };
             first = next;
         }
-        if self.shared.floor() > self.position {
-            return Err("the store has changed too much since the backup began".into());
-        }
-        if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
-            let integrity = &self.table.integrity;
-            let backend = &*self.table.backend;
-            drop(
-                integrity
-                    .confirm(backend, Span::events(row.number, 1, 1))
-                    .await,
-            );
-            return Err(format!("{}; {}", missing(&row.name, 1), remedy(&row.name)));
-        }
-        page.truncate(PAGE);
-        let end = page.get(PAGE - 1).map(|(row, _)| row.number + 1);
-        weights.retain(|(number, _)| end.is_none_or(|end| *number < end));
-        weight = weights
-            .iter()
-            .fold(weight, |sum, weight| sum.wrapping_add(weight.1));
-        if end.is_none() {
-            self.check_total(range, weight)?;
-        }
-        let mut listings = self.listings.locked();
-        let listing = listings.entry(range).or_default();
-        listing
-            .starts
-            .extend(end.map(|end| (offset + PAGE, (end, weight))));
-        listing.page = Arc::new(
-            page.iter()
-                .map(|(row, head)| (row.name.clone(), *head))
-                .collect(),
-        );
-        Ok(page.iter().map(|(row, head)| listed(row, head)).collect())
+        Ok(Candidates { page, weights })
     }
 
     /// Fails if the journals of a part weigh less than the writer has recorded. If the cut has no
@@ -180,6 +218,8 @@ impl FrozenRows {
             .or_default()
             .page
             .clone();
+
+        // The spans are listed in the order of their reads, so one query serves many journals.
         let mut upcoming = Vec::new();
         for want in wants {
             let head = page
@@ -193,15 +233,13 @@ impl FrozenRows {
             ));
             upcoming.extend(head.values());
         }
-        read_piece(
-            &mut Excerpt {
-                frozen: self,
-                page,
-                ahead: ReadAhead::new(upcoming),
-            },
-            wants,
-        )
-        .await
+
+        let mut excerpt = Excerpt {
+            frozen: self,
+            page,
+            ahead: ReadAhead::new(upcoming),
+        };
+        read_piece(&mut excerpt, wants).await
     }
 }
 

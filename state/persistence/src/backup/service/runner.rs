@@ -23,8 +23,10 @@ use super::retention::Retention;
 use super::taking::{Progress, Taking};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
-/// The shortest and the longest time between two listings of the archive.
-const POLL: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
+/// The shortest time between two listings of the archive.
+const POLL_MIN: Duration = Duration::from_millis(50);
+/// The longest time between two listings of the archive.
+const POLL_MAX: Duration = Duration::from_secs(30);
 /// The longest time until a scheduled backup that has failed is retried.
 const RETRY_AFTER: Duration = Duration::from_secs(300);
 /// The longest time between two exchanges of the backups' ages.
@@ -185,6 +187,8 @@ impl Inner {
             chain_age_max: config.keep / 2,
         };
         let taken = taking.run(is_full).await;
+
+        // Expired backups are removed only if there is a new one.
         if let Ok(backup) = &taken {
             tracing::info!(
                 service,
@@ -194,7 +198,16 @@ impl Inner {
             );
             self.prune(config).await;
         }
+
+        // The refresh comes first, because a failure is recorded with the newest backup.
         self.refresh(config).await;
+        self.record_outcome(&taken);
+        taken
+    }
+
+    /// Updates the status after a backup. A failure that repeats is counted, but not logged again.
+    fn record_outcome(&self, taken: &Result<ServiceBackupInfo>) {
+        let service = &*self.service;
         let mut status = self.status.locked();
         let failure = taken
             .as_ref()
@@ -203,14 +216,13 @@ impl Inner {
         if let Some((error, _)) = failure.as_ref().filter(|_| failure != status.failure) {
             tracing::error!(service, error, "failed to take a backup");
         }
+
         status.failures += u64::from(failure.is_some());
         status.failure = failure;
-        status.is_foreign = match &taken {
+        status.is_foreign = match taken {
             Ok(_) => false,
             Err(error) => status.is_foreign || matches!(error, ServiceBackupError::OtherService(_)),
         };
-        drop(status);
-        taken
     }
 
     async fn prune(&self, config: &BackupConfig) {
@@ -266,10 +278,11 @@ impl Inner {
         };
         let poll = config
             .every
-            .map_or(POLL.1, |every| (every / 8).clamp(POLL.0, POLL.1));
+            .map_or(POLL_MAX, |every| (every / 8).clamp(POLL_MIN, POLL_MAX));
         let started = Instant::now();
         let mut retry_at = started;
         let mut measure_at = started;
+
         loop {
             // In this order, a backup that has just finished elsewhere is seen.
             let is_scheduler = self.source.is_scheduler() && self.taking.try_lock().is_ok();
@@ -280,6 +293,8 @@ impl Inner {
                 // of its time.
                 measure_at = Instant::now() + (started.elapsed() / 4).min(MEASURE_EVERY);
             }
+
+            // A failed backup stays due, so without `retry_at` each poll would repeat it.
             let age = self.status.locked().age();
             if let Some(every) = config.every
                 && age.is_none_or(|age| age >= every)
@@ -289,6 +304,7 @@ impl Inner {
             {
                 retry_at = Instant::now() + every.min(RETRY_AFTER);
             }
+
             sleep(poll).await;
         }
     }

@@ -68,6 +68,8 @@ impl Taking<'_> {
         let cut = self.cut().await?;
         let marks = cut.marks();
         self.check_owner(&manifests, &marks).await?;
+
+        // Without links, this backup is a full one and starts a new chain.
         if !self.continues(&links, &marks, at_ms) {
             links.clear();
         }
@@ -77,6 +79,7 @@ impl Taking<'_> {
             tracing::warn!(%part, after = parent.id, reason, "starting a new chain of backups");
             links.clear();
         }
+
         let number = manifests.last().map_or(0, |newest| newest.id.number) + 1;
         let id = Id { number, at_ms };
         let name = Name {
@@ -87,6 +90,7 @@ impl Taking<'_> {
         let parent = links.last().map(|(_, parent)| parent);
         links.push((name, self.draft(id, parent, marks)));
         let mut backup = ServiceBackup::new(self.archive, links);
+
         self.archive.create(name.chain).await?;
         if let Err(error) = self.write(&mut backup, cut).await {
             if let Err(error) = self.archive.discard(name).await {
@@ -299,8 +303,10 @@ impl Copying<'_> {
             && history::is_same(before.history, mark.history)
             && doubt(self.cut, &part.id, before).await?.is_none();
         let finished_below = if is_same_log { before.segment } else { 0 };
+
         let mut known = self.backup.fold(index).await?;
-        (part.journals, part.events) = (0, 0);
+        part.journals = 0;
+        part.events = 0;
         loop {
             let request = Request::List(part.journals as usize);
             let page: Vec<Listed> = self.call(&part.id, &request).await?;
@@ -319,7 +325,15 @@ impl Copying<'_> {
                 break;
             }
         }
-        let deleted = known.into_keys().map(|journal| Change {
+
+        // Each listed journal was removed from `known`, so the rest no longer exist.
+        self.record_deletions(part, known.into_keys().collect())
+            .await
+    }
+
+    /// Adds blocks that mark these journals as deleted.
+    async fn record_deletions(&self, part: &mut Part, journals: Vec<String>) -> Result<()> {
+        let deleted = journals.into_iter().map(|journal| Change {
             journal,
             summary: None,
             is_reset: true,
@@ -339,7 +353,8 @@ impl Copying<'_> {
             let piece: Piece = self.call(&part.id, &request).await?;
             wants.drain(..piece.served.min(wants.len()));
             if let (Some(next), Some(partial)) = (wants.front_mut(), piece.partial) {
-                (next.known, next.is_continued) = (Some(partial), true);
+                next.known = Some(partial);
+                next.is_continued = true;
             }
             if let Some(block) = piece.block {
                 part.blocks.push(self.pack(block).await?);

@@ -47,7 +47,7 @@ pub async fn mark_level(store: &Store, level: u32) -> Result<()> {
             // An earlier release may have created the functions. They still work if this fails.
             drop(table.backend.create_tables().await);
         }
-        let state = NewEvent::new(MARKER_FORMAT.0, level, source);
+        let state = NewEvent::new(MARKER_FORMAT, level, source);
         match store
             .journal(MARKER)
             .put(Expected::At(revision), state)

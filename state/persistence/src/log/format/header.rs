@@ -51,6 +51,7 @@ impl Header {
         copy.extend_from_slice(&self.format.to_le_bytes());
         // The minimum reader version.
         copy.extend_from_slice(&self.format.to_le_bytes());
+
         copy.extend_from_slice(&self.store.0.to_le_bytes());
         let numbers = [
             self.segment,
@@ -62,14 +63,18 @@ impl Header {
         for number in numbers {
             copy.extend_from_slice(&number.to_le_bytes());
         }
-        let newest = self.histories.len().saturating_sub(HISTORIES_MAX);
-        let histories = &self.histories[newest..];
+
+        // The header has a fixed size, so only the newest histories fit.
+        let first_kept = self.histories.len().saturating_sub(HISTORIES_MAX);
+        let histories = &self.histories[first_kept..];
         copy.extend_from_slice(&(histories.len() as u32).to_le_bytes());
         copy.resize(HISTORIES, 0);
         for history in histories {
             copy.extend_from_slice(&history.id.to_le_bytes());
             copy.extend_from_slice(&history.first.to_le_bytes());
         }
+
+        // Each copy ends with its own checksum, so that either one can be used alone.
         copy.resize(COPY - 4, 0);
         let checksum = crc32c::crc32c(&copy);
         copy.extend_from_slice(&checksum.to_le_bytes());

@@ -13,7 +13,7 @@ use std::ops::Range;
 use super::{ChecksumSeed, u32_at, u64_at};
 use crate::common::types::Types;
 use crate::common::varint::{put, put_bytes, take, take_bytes, take_u32};
-use crate::log::index::{Entries, Index, Located, Run, Touched};
+use crate::log::index::{Entries, Index, Journal, Located, Run, Touched};
 
 pub(crate) const TRAILER: usize = 16;
 const MAGIC: u32 = u32::from_le_bytes(*b"tWe1");
@@ -55,10 +55,12 @@ pub(crate) fn encode(
     into: &mut Vec<u8>,
 ) -> Vec<TabledRun> {
     let mut tabled = Vec::new();
+    // The journals may have left memory since this table was encoded.
     if let Some(table) = &touched.table {
         into.extend_from_slice(table);
         return tabled;
     }
+
     put(into, index.oldest);
     let written = types.in_segment(segment);
     put(into, written.len() as u64);
@@ -66,28 +68,15 @@ pub(crate) fn encode(
         put(into, number.into());
         put_bytes(into, name.as_bytes());
     }
+
     // A table that is written on opening omits the journals that a later segment has deleted.
     let journals = touched.journals.iter();
     let journals = journals.filter_map(|&number| Some((number, index.journal(number)?)));
     put(into, journals.clone().count() as u64);
     for (number, journal) in journals {
         put(into, number);
-        let is_home = journal.home == segment;
-        put(into, is_home.into());
-        if is_home {
-            put_bytes(into, journal.name.as_bytes());
-        }
-        put(into, journal.last);
-        put(into, journal.deleted);
-        let snapshots = journal.snapshots.iter().flatten();
-        let snapshots = snapshots.filter(|snapshot| snapshot.segment == segment);
-        put(into, snapshots.clone().count() as u64);
-        for snapshot in snapshots {
-            put(into, snapshot.sequence);
-            put(into, snapshot.offset.into());
-            put(into, snapshot.length.into());
-            put(into, snapshot.is_state.into());
-        }
+        put_journal(into, journal, segment);
+
         let runs = journal.runs.iter().enumerate();
         let runs = runs.filter_map(|(at, run)| match &run.entries {
             Entries::Here(offsets) if run.segment == segment => Some((at, run, offsets)),
@@ -107,16 +96,45 @@ pub(crate) fn encode(
             put_offsets(into, offsets);
         }
     }
+
     if index.has_erased() {
+        // The remaining journals may not show the highest number that was ever used.
         put(into, index.next_number);
-        put(into, touched.erased.len() as u64);
-        let mut before = 0;
-        for &number in &touched.erased {
-            put(into, number - before);
-            before = number;
-        }
+        put_erased(into, &touched.erased);
     }
+
     tabled
+}
+
+/// Writes a journal's sequence numbers, and its name and snapshots if they are in `segment`.
+fn put_journal(into: &mut Vec<u8>, journal: &Journal, segment: u32) {
+    let is_home = journal.home == segment;
+    put(into, is_home.into());
+    if is_home {
+        put_bytes(into, journal.name.as_bytes());
+    }
+    put(into, journal.last);
+    put(into, journal.deleted);
+
+    let snapshots = journal.snapshots.iter().flatten();
+    let snapshots = snapshots.filter(|snapshot| snapshot.segment == segment);
+    put(into, snapshots.clone().count() as u64);
+    for snapshot in snapshots {
+        put(into, snapshot.sequence);
+        put(into, snapshot.offset.into());
+        put(into, snapshot.length.into());
+        put(into, snapshot.is_state.into());
+    }
+}
+
+/// Writes the sorted numbers of deleted journals, each as a delta from the previous one.
+fn put_erased(into: &mut Vec<u8>, erased: &[u64]) {
+    put(into, erased.len() as u64);
+    let mut before = 0;
+    for &number in erased {
+        put(into, number - before);
+        before = number;
+    }
 }
 
 /// Applies a table to the index. `start` is the offset of its first byte in the segment. Returns
@@ -135,6 +153,7 @@ pub(crate) fn decode(
         let name = std::str::from_utf8(take_bytes(bytes)?).ok()?;
         types.define(number, name.into(), segment);
     }
+
     for _ in 0..take(bytes)? {
         let number = take(bytes)?;
         if take(bytes)? == 1 {
@@ -145,34 +164,18 @@ pub(crate) fn decode(
         journal.last = journal.last.max(take(bytes)?);
         journal.tail = journal.last;
         let deleted = take(bytes)?;
+
         for _ in 0..take(bytes)? {
-            journal.add_snapshot(Located {
-                sequence: take(bytes)?,
-                segment,
-                offset: take_u32(bytes)?,
-                length: take_u32(bytes)?,
-                is_state: take(bytes)? == 1,
-            });
+            journal.add_snapshot(take_snapshot(bytes, segment)?);
         }
         for _ in 0..take(bytes)? {
-            let first = take(bytes)?;
-            let end = first + take(bytes)?;
-            let run_bytes = take_u32(bytes)?;
-            let is_cut = take(bytes)? == 1;
-            let at = (start + (table.len() - bytes.len()) as u64) as u32;
-            take(bytes)?;
-            take_bytes(bytes)?;
-            journal.add_run(Run {
-                first,
-                end,
-                segment,
-                bytes: run_bytes,
-                is_cut,
-                entries: Entries::InTable(at),
-            });
+            journal.add_run(take_run(bytes, segment, start + table.len() as u64)?);
         }
+
         journal.delete(deleted);
     }
+
+    // The last section exists only in a log that may have deleted journals.
     if !bytes.is_empty() {
         index.next_number = index.next_number.max(take(bytes)?);
         let mut number = 0u64;
@@ -181,7 +184,39 @@ pub(crate) fn decode(
             index.remove(number);
         }
     }
+
     Some(())
+}
+
+fn take_snapshot(bytes: &mut &[u8], segment: u32) -> Option<Located> {
+    Some(Located {
+        sequence: take(bytes)?,
+        segment,
+        offset: take_u32(bytes)?,
+        length: take_u32(bytes)?,
+        is_state: take(bytes)? == 1,
+    })
+}
+
+/// Decodes a run. `table_end` is the offset in the segment at which `bytes` end.
+fn take_run(bytes: &mut &[u8], segment: u32, table_end: u64) -> Option<Run> {
+    let first = take(bytes)?;
+    let end = first + take(bytes)?;
+    let run_bytes = take_u32(bytes)?;
+    let is_cut = take(bytes)? == 1;
+
+    // The offsets are skipped to keep the index small. A reader fetches them when it needs them.
+    let at = (table_end - bytes.len() as u64) as u32;
+    skip_offsets(bytes)?;
+
+    Some(Run {
+        first,
+        end,
+        segment,
+        bytes: run_bytes,
+        is_cut,
+        entries: Entries::InTable(at),
+    })
 }
 
 /// A journal that a table changes, with events that it adds, moves or deletes.
@@ -203,39 +238,48 @@ pub(crate) fn mentions(start: u64, table: &[u8], visit: &mut dyn FnMut(Mention))
             offsets_at,
         })
     };
+
+    // The oldest segment and the types concern no journal.
     skip(bytes, 1)?;
     for _ in 0..take(bytes)? {
         skip(bytes, 1)?;
         take_bytes(bytes)?;
     }
+
     for _ in 0..take(bytes)? {
         let number = take(bytes)?;
         if take(bytes)? == 1 {
             take_bytes(bytes)?;
         }
-        skip(bytes, 1)?;
-        visit(number, 0..take(bytes)?.saturating_add(1), None);
+        let _last = take(bytes)?;
+        let deleted = take(bytes)?;
+        visit(number, 0..deleted.saturating_add(1), None);
+
+        // A snapshot has four numbers, and changes no events.
         for _ in 0..take(bytes)? {
             skip(bytes, 4)?;
         }
+
         for _ in 0..take(bytes)? {
             let first = take(bytes)?;
             let end = first.saturating_add(take(bytes)?);
-            skip(bytes, 2)?;
+            skip(bytes, 2)?; // `Run::bytes` and `Run::is_cut`
             let at = start + (table.len() - bytes.len()) as u64;
             visit(number, first..end, Some(at as u32));
-            skip(bytes, 1)?;
-            take_bytes(bytes)?;
+            skip_offsets(bytes)?;
         }
     }
+
+    // The deletion of a journal affects all its events.
     if !bytes.is_empty() {
-        skip(bytes, 1)?;
+        let _next_number = take(bytes)?;
         let mut number = 0u64;
         for _ in 0..take(bytes)? {
             number = number.checked_add(take(bytes)?)?;
             visit(number, 0..u64::MAX, None);
         }
     }
+
     Some(())
 }
 
@@ -250,6 +294,13 @@ fn put_offsets(into: &mut Vec<u8>, offsets: &[u32]) {
         before = offset;
     }
     put_bytes(into, &coded);
+}
+
+/// Skips the output of [`put_offsets`].
+fn skip_offsets(bytes: &mut &[u8]) -> Option<()> {
+    take(bytes)?;
+    take_bytes(bytes)?;
+    Some(())
 }
 
 /// Decodes the offsets at the start of `bytes`. If they are incomplete, returns the number of bytes

@@ -161,15 +161,18 @@ pub(crate) struct Files {
 }
 
 /// An entry of a leaf.
-pub(super) struct Found(Block, usize);
+pub(super) struct Found {
+    block: Block,
+    at: usize,
+}
 
 impl Found {
     pub(super) fn key(&self) -> &[u8] {
-        self.0.entry(self.1).0
+        self.block.entry(self.at).0
     }
 
     pub(super) fn value(&self) -> &[u8] {
-        self.0.entry(self.1).1
+        self.block.entry(self.at).1
     }
 }
 
@@ -253,7 +256,7 @@ impl Files {
                 return Ok(None);
             }
             if block.is_leaf() {
-                return Ok(Some(Found(block, at)));
+                return Ok(Some(Found { block, at }));
             }
             let (child, filter) = block.child(at);
             if hash.is_some_and(|hash| !tree::may_contain(filter, hash)) {
@@ -275,7 +278,7 @@ impl Files {
                 left = at.checked_sub(1).map(|at| block.child(at).0).or(left);
                 next = (at < block.count()).then(|| block.child(at).0);
             } else if at > 0 {
-                return Ok(Some(Found(block, at - 1)));
+                return Ok(Some(Found { block, at: at - 1 }));
             }
         }
         Ok(None)
@@ -310,19 +313,25 @@ pub(super) struct Walk {
 impl Walk {
     pub(super) async fn next(&mut self) -> Result<Option<Found>, StorageError> {
         let heads = self.heads.iter().flatten();
-        // Of equal elements, `max` returns the last one, and `min` the first.
+        // The newest file must win, and it comes last. Of equal elements, `max` returns the last
+        // one, and `min` the first.
         let next = if self.is_backward {
             heads.max_by_key(|head| head.key())
         } else {
             heads.rev().min_by_key(|head| head.key())
         };
-        let Some(next) = next.map(|next| Found(next.0.clone(), next.1)) else {
+        let Some(next) = next.map(|next| Found {
+            block: next.block.clone(),
+            at: next.at,
+        }) else {
             return Ok(None);
         };
+
+        // Every file with this key advances, so that its older entries are skipped.
         let files = &self.files;
         let key = next.key();
         for (head, tree) in self.heads.iter_mut().zip(&*files.trees) {
-            let Some(Found(block, at)) = head.as_mut().filter(|head| head.key() == key) else {
+            let Some(Found { block, at }) = head.as_mut().filter(|head| head.key() == key) else {
                 continue;
             };
             if self.is_backward {
@@ -334,9 +343,11 @@ impl Walk {
             } else if *at + 1 < block.count() {
                 *at += 1;
             } else {
+                // Appending a zero byte gives the smallest key above `key`.
                 *head = files.at_least(tree, &[key, &[0]].concat(), None).await?;
             }
         }
+
         Ok(Some(next))
     }
 }

@@ -69,7 +69,8 @@ pub(super) fn form(runs: &mut Vec<Run>, deleted: u64, mut formed: impl FnMut(&Ru
                 formed(&runs[start], &members);
             }
             if !fits || count == FAN_OUT {
-                (start, count) = (runs.len(), 0);
+                start = runs.len();
+                count = 0;
             }
         }
         runs.shrink_to_fit();

@@ -85,6 +85,8 @@ impl Shared {
         wanted: Wanted<'_>,
         read: impl FnOnce(&Journal) -> T,
     ) -> Result<Option<T>, StorageError> {
+        // The members of a group are only in the files, and the index must be unlocked to read
+        // them. The wanted runs are therefore copied.
         let (files, journal) = {
             let index = self.index();
             let is_grouped = |run: &Run| run.level() > 0 && wanted(run);
@@ -93,14 +95,12 @@ impl Shared {
                     let runs = journal.runs.iter().filter(|run| wanted(run));
                     let name = journal.name.clone();
                     let runs = runs.cloned().collect();
-                    (
-                        files.clone(),
-                        Some(Journal {
-                            name,
-                            runs,
-                            ..*journal
-                        }),
-                    )
+                    let excerpt = Journal {
+                        name,
+                        runs,
+                        ..*journal
+                    };
+                    (files.clone(), Some(excerpt))
                 }
                 (Some(journal), _) => return Ok(Some(read(journal))),
                 (None, _) => match index.files_for(number) {
@@ -109,6 +109,7 @@ impl Shared {
                 },
             }
         };
+
         let journal = Box::pin(complete(files, number, journal, wanted)).await?;
         Ok(journal.as_ref().map(read))
     }
@@ -215,10 +216,13 @@ impl Shared {
                 Some(files) => Box::pin(files.on_miss(on_miss).names(&scan)).await?,
                 None => Vec::new(),
             };
+
+            // A checkpoint during the read may have moved names from memory to newer files.
             let index = self.index();
             if index.paging.version != version {
                 continue;
             }
+
             // The files may have further names, which precede some of those in memory.
             let (read, rest) = match page.get(scan.limit - 1) {
                 Some(last) if scan.is_backward => {
@@ -227,6 +231,8 @@ impl Shared {
                 Some(last) => (scan.clone().at_most(last), Some(scan.after(last))),
                 None => (scan, None),
             };
+
+            // Memory overrides the files, also for deleted names.
             page.retain(|name| !index.hides(name));
             page.extend(index.scan(&read));
             drop(index);
@@ -235,11 +241,13 @@ impl Shared {
                 page.reverse();
             }
             names.append(&mut page);
+
             let Some(rest) = rest else { break };
             // Many names may have been deleted since the last checkpoint.
             let limit = limit.max(self.page_size().min(rest.limit.saturating_mul(2)));
             scan = Scan { limit, ..rest };
         }
+
         names.truncate(limit);
         Ok(names)
     }
@@ -253,7 +261,8 @@ impl Shared {
         loop {
             let index = self.index();
             if version.replace(index.paging.version) != Some(index.paging.version) {
-                (usage, first) = (index.paging.usage.clone(), 0);
+                usage = index.paging.usage.clone();
+                first = 0;
             }
             let from = first;
             for (number, journal) in index.journals_from(from).take(4 * PAGE) {

@@ -72,57 +72,50 @@ fn take_list<T>(bytes: &mut &[u8], item: fn(&mut &[u8]) -> Option<T>) -> Option<
     (0..take(bytes)?).map(|_| item(bytes)).collect()
 }
 
-pub(super) fn encode(it: &Checkpoint, trees: &[Arc<Tree>]) -> Vec<u8> {
+pub(super) fn encode(checkpoint: &Checkpoint, trees: &[Arc<Tree>]) -> Vec<u8> {
     let body = &mut Vec::new();
     put(body, FORMAT);
-    put_bytes(body, &it.store.0.to_le_bytes());
-    put_all(
-        body,
-        [
-            it.history,
-            it.position,
-            it.next_number,
-            it.oldest,
-            it.journals,
-        ],
-    );
-    put(body, it.segments.len() as u64);
-    for it in &it.segments {
-        put_all(
-            body,
-            [
-                it.segment.into(),
-                it.position,
-                it.frame_bytes,
-                it.file_length,
-            ],
-        );
-    }
-    put(body, it.types.len() as u64);
-    for (number, name, home) in &it.types {
-        put_bytes(body, name.as_bytes());
-        put_all(body, [*number, *home].map(u64::from));
-    }
-    put(body, it.usage.0.len() as u64);
-    for (&segment, it) in &it.usage.0 {
-        put_all(body, [segment.into(), it.entries, it.bytes, it.name_bytes]);
-    }
+    put_checkpoint(body, checkpoint);
+
     put(body, trees.len() as u64);
-    for it in trees {
-        put_all(
-            body,
-            [
-                it.id,
-                it.root.offset,
-                it.root.length,
-                it.entries,
-                it.tombstones,
-            ],
-        );
+    for tree in trees {
+        put(body, tree.id);
+        put_all(body, [tree.root.offset, tree.root.length]);
+        put_all(body, [tree.entries, tree.tombstones]);
     }
+
     let mut bytes = crc32c::crc32c(body).to_le_bytes().to_vec();
     put_bytes(&mut bytes, body);
     bytes
+}
+
+fn put_checkpoint(body: &mut Vec<u8>, checkpoint: &Checkpoint) {
+    put_bytes(body, &checkpoint.store.0.to_le_bytes());
+    put(body, checkpoint.history);
+    put(body, checkpoint.position);
+    put(body, checkpoint.next_number);
+    put(body, checkpoint.oldest);
+    put(body, checkpoint.journals);
+
+    put(body, checkpoint.segments.len() as u64);
+    for covered in &checkpoint.segments {
+        put(body, covered.segment.into());
+        put(body, covered.position);
+        put(body, covered.frame_bytes);
+        put(body, covered.file_length);
+    }
+
+    put(body, checkpoint.types.len() as u64);
+    for (number, name, home) in &checkpoint.types {
+        put_bytes(body, name.as_bytes());
+        put_all(body, [*number, *home].map(u64::from));
+    }
+
+    put(body, checkpoint.usage.0.len() as u64);
+    for (&segment, needed) in &checkpoint.usage.0 {
+        put(body, segment.into());
+        put_all(body, [needed.entries, needed.bytes, needed.name_bytes]);
+    }
 }
 
 pub(super) fn decode(bytes: &[u8]) -> Option<(Checkpoint, Vec<Arc<Tree>>)> {

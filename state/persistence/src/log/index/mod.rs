@@ -223,7 +223,8 @@ impl Index {
     /// Records the number and the name of a journal, as read from a table.
     pub(crate) fn define(&mut self, number: u64, name: Arc<str>, home: u32) {
         let journal = self.mention(number, home);
-        (journal.name, journal.home) = (name.clone(), home);
+        journal.name = name.clone();
+        journal.home = home;
         self.numbers.insert(name, number);
     }
 
@@ -326,12 +327,14 @@ impl Index {
     /// are void.
     pub(crate) fn begin(&mut self, segment: u32, position: u64) {
         self.begun.insert(segment, position);
-        (self.frames, self.current_bytes) = (Vec::new(), 0);
+        self.frames = Vec::new();
+        self.current_bytes = 0;
     }
 
     /// Records the position and the offset at which the next frame will start.
     pub(crate) fn advance(&mut self, position: u64, offset: u64) {
-        (self.position, self.current_bytes) = (position, offset - header::LENGTH);
+        self.position = position;
+        self.current_bytes = offset - header::LENGTH;
         if offset >= self.frames.last().map_or(0, |last| last.1) + FRAME_SPACING {
             self.frames.push((position, offset));
         }
@@ -413,6 +416,7 @@ impl Index {
             Kind::Erased => return self.erase(mark),
             _ => {}
         }
+
         let journal = self.mention(mark.subject, mark.segment);
         let is_new_here = std::mem::replace(&mut journal.touched_in, mark.segment) != mark.segment;
         match mark.kind {
@@ -432,6 +436,8 @@ impl Index {
             Kind::Deleted => journal.delete(mark.sequence),
             Kind::Type | Kind::Retired | Kind::Erased => {}
         }
+
+        // The segment's table lists each changed journal once.
         if is_new_here {
             self.touched.journals.push(mark.subject);
         }
@@ -507,33 +513,44 @@ impl Journal {
     /// is a compaction copy of them and their segments will be retired.
     pub(crate) fn add_run(&mut self, run: Run) {
         self.last = self.last.max(run.end - 1);
+
         // The new run nearly always comes last.
         if self.runs.last().is_some_and(|last| last.end > run.first) {
-            let others = std::mem::take(&mut self.runs);
-            for other in others {
-                let behind = other.first.max(run.end);
-                if behind < other.end {
-                    self.runs.push(Run {
-                        first: behind,
-                        is_cut: other.is_cut || behind > other.first,
-                        ..other.clone()
-                    });
-                }
-                let before = other.end.min(run.first);
-                if other.first < before {
-                    self.runs.push(Run {
-                        end: before,
-                        ..other
-                    });
-                }
-            }
-            self.runs.sort_unstable_by_key(|run| run.first);
+            self.cut_overlaps(&run);
         }
+
         let at = self.runs.partition_point(|other| other.first < run.first);
         // Most journals have one run, and a vector would start with space for four.
         self.runs.reserve_exact(self.runs.is_empty().into());
         self.runs.insert(at, run);
+
+        // The events of a copy may have been deleted in the meantime.
         self.delete(self.deleted);
+    }
+
+    /// Removes the events of `run` from the existing runs. That can split a run in two.
+    fn cut_overlaps(&mut self, run: &Run) {
+        let others = std::mem::take(&mut self.runs);
+        for other in others {
+            let after = other.first.max(run.end);
+            if after < other.end {
+                self.runs.push(Run {
+                    first: after,
+                    is_cut: other.is_cut || after > other.first,
+                    ..other.clone()
+                });
+            }
+
+            let before = other.end.min(run.first);
+            if other.first < before {
+                self.runs.push(Run {
+                    end: before,
+                    ..other
+                });
+            }
+        }
+
+        self.runs.sort_unstable_by_key(|run| run.first);
     }
 
     /// Inserts a snapshot in order, and keeps the newest two.

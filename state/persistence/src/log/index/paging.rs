@@ -264,14 +264,17 @@ impl Index {
     /// encoded.
     pub(super) fn changes(&self) -> Changes {
         assert!(self.touched.journals.is_empty(), "the segment is finished");
+
         let mut changes = Changes::default();
         for (number, journal, filed) in self.changed() {
+            // Groups are formed in a copy, because memory must stay as it is if the write fails.
             let mut runs = std::borrow::Cow::from(&journal.runs);
             if runs.len() >= groups::FAN_OUT {
                 groups::form(runs.to_mut(), journal.deleted, |group, members| {
                     changes.add(&group_key(number, group), |into| put_runs(into, members));
                 });
             }
+
             changes.add(&journal_key(number), |into| {
                 put_journal(into, journal, filed, &runs)
             });
@@ -281,6 +284,9 @@ impl Index {
                 });
             }
         }
+
+        // An empty value is a tombstone. Tombstones come last, because the first entry of a key
+        // counts, and a name or a group may have been created again.
         let paging = &self.paging;
         let names = paging.erased_names.iter().map(|name| name_key(name));
         let numbers = paging.erased.iter().map(|number| journal_key(*number));
@@ -290,6 +296,7 @@ impl Index {
         {
             changes.add(&key, |_| {});
         }
+
         changes
     }
 
@@ -305,15 +312,18 @@ impl Index {
             groups::form(&mut journal.runs, journal.deleted, |_, members| {
                 self.paging.usage.count_members(Sign::Plus, members);
             });
-            (journal.change, journal.filed) = (Change::None, filed);
+            journal.change = Change::None;
+            journal.filed = filed;
             if !self.paging.keeps(&journal.name) {
                 self.evict(number);
             }
         }
         let paging = &mut self.paging;
         self.pins.detach(&std::mem::take(&mut paging.erased));
-        (paging.erased_names, paging.opened_groups) = Default::default();
-        (paging.files, paging.end) = (Some(files), self.next_number);
+        paging.erased_names = BTreeSet::new();
+        paging.opened_groups = Vec::new();
+        paging.files = Some(files);
+        paging.end = self.next_number;
         paging.version += 1;
     }
 }

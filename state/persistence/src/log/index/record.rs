@@ -99,7 +99,8 @@ pub(super) fn take_journal(mut bytes: &[u8]) -> Option<Journal> {
             is_state: take(bytes)? == 1,
         });
     }
-    (journal.tail, journal.runs) = (journal.last, take_runs(bytes)?);
+    journal.tail = journal.last;
+    journal.runs = take_runs(bytes)?;
     Some(journal)
 }
 

@@ -67,6 +67,7 @@ impl Survey {
     ) -> Result<(Segments, IndexWriter), OpenError> {
         let mut files = files.to_vec();
         let mut problem = None;
+
         if may_resume && files.iter().any(|file| file.name.is_index()) {
             let disk = Disk::new(self.reader.clone(), cache.clone(), false);
             let mut writer = IndexWriter::new(disk, &files);
@@ -80,12 +81,17 @@ impl Survey {
                 Err(Unusable::Outdated) => None,
                 Err(Unusable::Invalid(reason)) => Some(reason),
                 Err(Unusable::Failed(error)) => {
+                    // A rebuild helps only if the index is damaged. Any other error fails the open.
                     writer.disk.recheck(storage).await;
                     Some(writer.disk.damage.get().ok_or(error)?.to_string())
                 }
             };
-            (*self, files) = (unused, storage.io().list().await?);
+
+            // The attempt may have filled a part of the index, and created or removed index files.
+            files = storage.io().list().await?;
+            *self = unused;
         }
+
         if let Some(reason) = &problem {
             crate::log_limited!(warn, reason, "rebuilding the index of a store from its log");
         }
@@ -98,12 +104,14 @@ impl Survey {
             writer: &mut writer,
         };
         let segments = self.run_from(&files, members, None, Some(spill)).await?;
+
         if writer.unsaved.is_some() && self.index.has_files() {
             // The index has filled the disk, and the log needs that space to open.
             writer.remove_all(storage).await?;
             *self = unused;
             return Ok((self.run(&files).await?, writer));
         }
+
         Ok((segments, writer))
     }
 
@@ -146,7 +154,8 @@ impl Survey {
 
     async fn restore(&mut self, checkpoint: &Checkpoint, files: Files) -> Result<(), StorageError> {
         let index = &mut self.index;
-        (index.next_number, index.oldest) = (checkpoint.next_number, checkpoint.oldest);
+        index.next_number = checkpoint.next_number;
+        index.oldest = checkpoint.oldest;
         for covered in &checkpoint.segments {
             index.begin(covered.segment, covered.position);
             index.finish(covered.segment, covered.frame_bytes);
@@ -155,8 +164,10 @@ impl Survey {
             self.types.define(*number, name.clone(), *home);
         }
         let paging = &mut index.paging;
-        (paging.files, paging.end) = (Some(files.clone()), checkpoint.next_number);
-        (paging.usage, paging.evicted) = (checkpoint.usage.clone(), checkpoint.journals as usize);
+        paging.files = Some(files.clone());
+        paging.end = checkpoint.next_number;
+        paging.usage = checkpoint.usage.clone();
+        paging.evicted = checkpoint.journals as usize;
         for (number, journal) in files.resident().await? {
             index.load(number, journal);
         }
@@ -172,6 +183,8 @@ impl Survey {
     ) -> Result<(), Unusable> {
         let mut lengths = lengths(files);
         let oldest = self.index.oldest;
+
+        // A covered segment must have its recorded length, unless it was retired since.
         let mut last = 0;
         for covered in &checkpoint.segments {
             last = covered.segment.into();
@@ -182,10 +195,13 @@ impl Survey {
                 self.index.drop_finished(covered.segment);
             }
         }
+
+        // An earlier segment that the checkpoint does not list must be a leftover of a retirement.
         for (&segment, _) in lengths.range(..last) {
             require(segment < oldest, "it lacks a log file")?;
             strays.push(segment);
         }
+
         let mut usage = self.index.usage();
         // These names are waiting to be written again.
         usage.0.remove(&0);
@@ -254,28 +270,17 @@ impl Survey {
         if !writer.share.is_exceeded() {
             return Ok(());
         }
+
         // A missing table is written later, but can only be encoded from memory.
-        for it in self
-            .untabled
-            .iter_mut()
-            .filter(|segment| segment.touched.table.is_none())
-        {
-            let mut body = Vec::new();
-            table::encode(
-                &self.index,
-                &self.types,
-                it.number as u32,
-                &it.touched,
-                0,
-                &mut body,
-            );
-            it.touched.table = Some(body);
-        }
+        self.encode_missing_tables();
+
         let journals = self.index.len();
         crate::log_limited!(info, journals, files_left, "building the index of a store");
         writer.sweep_or_warn(*storage).await;
         let index = Mutex::new(take(&mut self.index));
         writer.save(*storage, &index, None).await?;
+
+        // The index is complete without the merge, so a full disk only ends the merge.
         if let Some(mut merge) = Merge::start(&index, false).await? {
             while let Some(step) = merge.next().await? {
                 self.cancellation.check()?;
@@ -285,8 +290,21 @@ impl Survey {
                 }
             }
         }
+
         self.index = unlocked(index);
         Ok(())
+    }
+
+    fn encode_missing_tables(&mut self) {
+        for segment in &mut self.untabled {
+            let touched = &mut segment.touched;
+            if touched.table.is_none() {
+                let number = segment.number as u32;
+                let mut body = Vec::new();
+                table::encode(&self.index, &self.types, number, touched, 0, &mut body);
+                touched.table = Some(body);
+            }
+        }
     }
 }
 
@@ -296,14 +314,18 @@ impl IndexWriter {
         &mut self,
         files: &[FileInfo],
     ) -> Result<(Arc<Checkpoint>, Files), Unusable> {
+        // The files are sorted by name, and the generation in a name has a fixed width.
         for FileInfo { name, length } in files.iter().rev() {
             if manifest::generation_of(name).is_none() {
                 continue;
             }
+
+            // A crash can leave a partial manifest. The previous one is then still valid.
             let bytes = self.disk.read(name, 0, *length).await?;
             let Some((checkpoint, trees)) = manifest::decode(&bytes) else {
                 continue;
             };
+
             let needed: Vec<_> = trees
                 .iter()
                 .map(|tree| FileInfo {
@@ -313,6 +335,7 @@ impl IndexWriter {
                 .collect();
             if needed.iter().all(|file| files.contains(file)) {
                 let checkpoint = Arc::new(checkpoint);
+                // A new writer treats all index files as obsolete.
                 self.obsolete.retain(|(obsolete, _)| {
                     obsolete != name && needed.iter().all(|file| file.name != *obsolete)
                 });
@@ -320,6 +343,7 @@ impl IndexWriter {
                 return Ok((checkpoint, Files::new(&self.disk, trees)));
             }
         }
+
         Err(Unusable::Invalid(
             "an index file is missing or damaged".into(),
         ))
@@ -350,8 +374,8 @@ impl Deferred {
             } else {
                 0
             };
-            let records;
-            (records, rest) = rest.split_at(length as usize);
+            let (records, later) = rest.split_at(length as usize);
+            rest = later;
             (*mark, records)
         })
     }

@@ -138,7 +138,9 @@ impl Model {
                 journal.delete(expected)
             }
             1 => {
-                (new.last, new.events, new.snapshot) = (1, Vec::new(), Some((1, byte)));
+                new.last = 1;
+                new.events = Vec::new();
+                new.snapshot = Some((1, byte));
                 let deletion = store.transaction().delete(&journal, expected);
                 if name.starts_with("state") {
                     deletion.put(&journal, expected, value).commit()

@@ -116,8 +116,11 @@ impl IndexWriter {
         index: &Mutex<Index>,
         checkpoint: Option<Checkpoint>,
     ) -> Result<(), StorageError> {
-        let (changes, mut builder) = (index.locked().changes(), new_builder(&self.disk)?);
+        let changes = index.locked().changes();
+        let mut builder = new_builder(&self.disk)?;
         changes.build(&mut builder);
+
+        // Even without changed journals, a checkpoint needs a new manifest.
         let file = tree::file_of(builder.tree.id);
         let mut trees = trees_of(index);
         let mut written = Ok(());
@@ -130,6 +133,8 @@ impl IndexWriter {
                 .publish(storage, checkpoint.map(Arc::new), &trees)
                 .await;
         }
+
+        // Journals may be evicted only once the files that have them are durable.
         self.unsaved = written.clone().err();
         match written {
             Ok(()) => index.locked().saved(Files::new(&self.disk, trees)),
@@ -139,6 +144,7 @@ impl IndexWriter {
             }
             Err(error) => return Err(error),
         }
+
         // Also after a failure, so that not every commit starts a segment for a retry.
         index.locked().paging.changed_bytes = 0;
         self.share.set(0);
@@ -175,6 +181,7 @@ impl IndexWriter {
         let result = match step {
             Step::Append { bytes, .. } if bytes.is_empty() => Ok(()),
             Step::Append { id, offset, bytes } => {
+                // Only one merge runs at a time, so any earlier output is left over.
                 if *offset == 0 {
                     self.abandon_merge();
                     self.merging = Some(*id);
@@ -188,10 +195,16 @@ impl IndexWriter {
             Step::Sweep => {
                 self.abandon_merge();
                 self.sweep(storage).await?;
+
+                // After a failed checkpoint, the files may still have deleted names. A purge must
+                // not report success then.
                 let unsaved = self.unsaved.clone().filter(|_| index.locked().has_files());
                 return unsaved.map_or(Ok(()), Err);
             }
         };
+
+        // On a full disk, removing the unfinished output frees space. Any other error stops the
+        // log.
         match &result {
             Err(error) if error.kind == StorageErrorKind::Full => self.abandon_merge(),
             Err(_) => return result,

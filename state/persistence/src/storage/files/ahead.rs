@@ -86,9 +86,16 @@ pub(super) struct Ahead {
 struct Work {
     path: PathBuf,
     mode: Mode,
-    /// The unfinished file and its length. It is locked while a piece is written.
-    begun: Mutex<Option<(File, u64)>>,
+    /// It is locked while a piece is written.
+    begun: Mutex<Option<Unfinished>>,
     order: Mutex<Order>,
+}
+
+/// A file whose first `written` bytes are filled with zeros.
+#[derive(Debug)]
+struct Unfinished {
+    file: File,
+    written: u64,
 }
 
 #[derive(Debug, Default)]
@@ -125,9 +132,11 @@ impl Ahead {
     /// renamed, because the next one uses the same temporary name.
     pub(super) fn order(&mut self, length: u64) {
         if self.ordered == 0 {
-            (self.ordered, self.allowed) = (length, 0);
+            self.ordered = length;
+            self.allowed = 0;
             let mut order = self.work.order.locked();
-            (order.length, order.allowed) = (length, 0);
+            order.length = length;
+            order.allowed = 0;
         }
     }
 
@@ -158,7 +167,8 @@ impl Ahead {
         let mut begun = self.work.begun.locked();
         *begun = None;
         let mut order = self.work.order.locked();
-        (order.length, order.made) = (self.ordered, None);
+        order.length = self.ordered;
+        order.made = None;
         drop(order);
         // If the removal fails, the next owner removes the file.
         let _ = fs::remove_file(&self.work.path);
@@ -206,30 +216,39 @@ impl Work {
     /// Writes the next piece. Returns `false` if none is allowed now; the task must stop then.
     fn write_piece(&self) -> bool {
         let mut begun = self.begun.locked();
-        let written = begun.as_ref().map_or(0, |(_, written)| *written);
+        let written = begun.as_ref().map_or(0, |begun| begun.written);
+
         let mut order = self.order.locked();
         let length = order.length;
-        let piece = order.allowed.min(written + PIECE);
-        if length == 0 || piece <= written {
+        let piece_end = order.allowed.min(written + PIECE);
+        if length == 0 || piece_end <= written {
+            // This happens under the same lock as the check, so `filled` starts a new task if it
+            // allows more.
             order.has_task = false;
             return false;
         }
+
+        // Appends take this lock, and must not wait for the I/O below.
         drop(order);
         let grown = begun
             .take()
-            .map_or_else(|| create(&self.path, self.mode), |(file, _)| Ok(file));
+            .map_or_else(|| create(&self.path, self.mode), |begun| Ok(begun.file));
         let grown = grown.and_then(|file| {
-            write_zeros(&file, written, piece)?;
-            if piece == length {
+            write_zeros(&file, written, piece_end)?;
+            if piece_end == length {
                 file.sync_all()?;
             } else {
                 file.sync_data()?;
             }
             Ok(file)
         });
+
         let made = match grown {
-            Ok(file) if piece < length => {
-                *begun = Some((file, piece));
+            Ok(file) if piece_end < length => {
+                *begun = Some(Unfinished {
+                    file,
+                    written: piece_end,
+                });
                 return true;
             }
             Ok(file) => Ok(Made {
@@ -239,8 +258,11 @@ impl Work {
             }),
             Err(error) => Err(not_made(&self.path, length, error)),
         };
+
+        // A failure also ends the request. `take` returns the error.
         let mut order = self.order.locked();
-        (order.length, order.made) = (0, Some(made));
+        order.length = 0;
+        order.made = Some(made);
         true
     }
 }

@@ -26,7 +26,7 @@ const EPOCH: &str = "EPOCH.";
 pub(super) struct Claim {
     lock: Lock,
     epoch: Epoch,
-    token: PathBuf,
+    epoch_file: PathBuf,
 }
 
 /// Unlocks explicitly, because a child process shares the open file between `fork` and `exec`.
@@ -86,21 +86,13 @@ impl Claim {
     ) -> Result<Self, StorageError> {
         let found = epochs(directory)?;
         let highest = found.iter().map(|(epoch, _)| *epoch).max();
-        let mut epoch = Epoch(highest.unwrap_or_default().max(floor).0 + 1);
-        let token = loop {
-            let token = directory.join(format!("{EPOCH}{epoch}"));
-            match mode.writing().create_new(true).open(&token) {
-                Ok(_) => break token,
-                // A concurrent claim has taken this epoch first.
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => epoch.0 += 1,
-                Err(error) => {
-                    let attempt = format!("create {}", token.display());
-                    return Err(StorageError::io(attempt, error));
-                }
-            }
-        };
+        let first = Epoch(highest.unwrap_or_default().max(floor).0 + 1);
+        let (epoch, epoch_file) = create_epoch_file(directory, first, mode)?;
+
         // Make the new file durable before removing the older ones, so that one always exists.
         sync_directory(directory)?;
+
+        // Removing the file of an earlier writer fences that writer.
         for (_, older) in found {
             match fs::remove_file(&older) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
@@ -111,7 +103,12 @@ impl Claim {
             }
         }
         sync_directory(directory)?;
-        Ok(Self { lock, epoch, token })
+
+        Ok(Self {
+            lock,
+            epoch,
+            epoch_file,
+        })
     }
 
     pub(super) fn epoch(&self) -> Epoch {
@@ -121,7 +118,27 @@ impl Claim {
     /// Returns whether another process has claimed the directory since. It opens the file instead
     /// of reading its attributes, because an open makes a network file system query its server.
     pub(super) fn is_lost(&self) -> bool {
-        matches!(File::open(&self.token), Err(error) if error.kind() == io::ErrorKind::NotFound)
+        File::open(&self.epoch_file).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+    }
+}
+
+/// Creates the file of the first free epoch from `epoch` on. Returns that epoch and the path.
+fn create_epoch_file(
+    directory: &Path,
+    mut epoch: Epoch,
+    mode: Mode,
+) -> Result<(Epoch, PathBuf), StorageError> {
+    loop {
+        let epoch_file = directory.join(format!("{EPOCH}{epoch}"));
+        match mode.writing().create_new(true).open(&epoch_file) {
+            Ok(_) => return Ok((epoch, epoch_file)),
+            // A concurrent claim has taken this epoch first.
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => epoch.0 += 1,
+            Err(error) => {
+                let attempt = format!("create {}", epoch_file.display());
+                return Err(StorageError::io(attempt, error));
+            }
+        }
     }
 }
 

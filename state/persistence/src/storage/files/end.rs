@@ -52,7 +52,8 @@ impl EndFile {
         if self.synced.as_ref() != Some(&end.file) {
             let synced = file.sync_data();
             synced.map_err(|error| failed("fdatasync of", directory, error))?;
-            (self.synced, self.is_dirty) = (Some(end.file.clone()), false);
+            self.synced = Some(end.file.clone());
+            self.is_dirty = false;
         }
         Ok(())
     }

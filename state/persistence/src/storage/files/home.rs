@@ -83,13 +83,19 @@ impl Home {
             .ok()
             .and_then(|text| parse(&text));
         let here = fs::metadata(directory.join(HOME)).ok();
-        let original = record.as_ref().and_then(|record| look(record, &here));
+        let original = record
+            .as_ref()
+            .and_then(|record| inspect_original(record, &here));
         let identity = here.as_ref().and_then(identity_of);
         let verdict = judge(record.as_ref(), identity, original);
+
+        // A renamed directory is still the original, but its record needs the new path. Otherwise a
+        // later copy could not find it.
         let is_stale = match (&record, fs::canonicalize(directory)) {
             (Some(record), Ok(here)) => record.directory != here,
             _ => true,
         };
+
         match (verdict, record) {
             (Residence::Twin, Some(record)) => {
                 let attempt = format!(
@@ -120,7 +126,8 @@ impl Home {
             })?;
             sync_directory(directory)?;
         }
-        (self.is_copy, self.is_stale) = (false, false);
+        self.is_copy = false;
+        self.is_stale = false;
         Ok(())
     }
 }
@@ -130,7 +137,7 @@ pub(super) fn exists(directory: &Path) -> bool {
     fs::exists(&directory.join(HOME))
 }
 
-fn look(record: &Record, here: &Option<Metadata>) -> Option<Original> {
+fn inspect_original(record: &Record, here: &Option<Metadata>) -> Option<Original> {
     let found = fs::metadata(record.directory.join(HOME)).ok()?;
     let is_here = here.as_ref().is_some_and(|here| is_same(here, &found));
     let lock = File::open(record.directory.join(LOCK));

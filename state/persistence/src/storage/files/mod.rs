@@ -151,7 +151,7 @@ impl Files {
     }
 
     fn opened(&mut self, name: &FileName) -> Result<&mut OpenFile, StorageError> {
-        self.check_right(name)?;
+        self.check_writable(name)?;
         self.open.change(&self.directory, name)
     }
 
@@ -161,7 +161,7 @@ impl Files {
         }
     }
 
-    fn check_right(&self, name: &FileName) -> Result<(), StorageError> {
+    fn check_writable(&self, name: &FileName) -> Result<(), StorageError> {
         let kind = match (&self.claim, self.has_failed) {
             (Some(_), false) => return Ok(()),
             (Some(_), true) => StorageErrorKind::Failed,
@@ -188,6 +188,23 @@ impl Files {
         let earlier = self.resumed.take().filter(|earlier| earlier.file == *file);
         let limit = earlier.map_or(reserved, |earlier| earlier.limit);
         self.resumed = Some(Resumed::new(file.clone(), length, limit));
+        Ok(())
+    }
+
+    /// Creates a file without preallocation. The next sync makes it durable.
+    fn create_empty(&mut self, file: &FileName, path: &Path) -> Result<(), StorageError> {
+        let created = self
+            .mode
+            .writing()
+            .create_new(true)
+            .open(path)
+            .map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
+        self.is_directory_dirty = true;
+        self.open.add(file, created, 0);
+
+        // A file that stays empty must be synced too.
+        self.opened(file)?;
+        self.close_unless_cached();
         Ok(())
     }
 
@@ -228,6 +245,7 @@ impl Storage for Files {
                 error,
             )
         };
+
         let mut files = Vec::new();
         for entry in fs::read_dir(&self.directory).map_err(failed)? {
             let entry = entry.map_err(failed)?;
@@ -249,33 +267,27 @@ impl Storage for Files {
             };
             files.push(FileInfo { name, length });
         }
+
+        // `Storage::list` promises this order, which a directory does not have.
         files.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(files)
     }
 
     fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
-        self.check_right(file)?;
+        self.check_writable(file)?;
         let path = self.path(file);
         // Never replace an existing file. A caller that reuses a file number must get an error.
         if fs::exists(&path) {
             let attempt = format!("create {}, which exists already", path.display());
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
+
         // The preallocated file is for the log, which is synced far more often.
         let Some(ahead) = self.ahead.as_mut().filter(|_| !file.is_index()) else {
-            let created = self
-                .mode
-                .writing()
-                .create_new(true)
-                .open(&path)
-                .map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
-            self.is_directory_dirty = true;
-            self.open.add(file, created, 0);
-            // A file that stays empty must be synced too.
-            self.opened(file)?;
-            self.close_unless_cached();
+            self.create_empty(file, &path)?;
             return Ok(self.length);
         };
+
         let made = match ahead.take() {
             // The disk was full during the preallocation. There may be space now, so try again.
             Err(error) if error.kind == StorageErrorKind::Full => None,
@@ -285,22 +297,26 @@ impl Storage for Files {
             Some(made) => made,
             None => ahead.make_now(self.length, FIRST_LENGTH)?,
         };
+
+        // The next file is requested after the rename, because it may use the same temporary name.
         let length = made.length;
         let renamed = fs::rename(&made.path, &path);
         ahead.order((2 * length).min(self.length));
         renamed.map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
+
         // Sync the rename before any write. Otherwise a power cut could leave data in the file
         // under its temporary name.
         if let Err(error) = sync_directory(&self.directory) {
             self.has_failed = true;
             return Err(error);
         }
+
         self.open.add(file, made.file, length);
         Ok(length)
     }
 
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
-        self.check_right(file)?;
+        self.check_writable(file)?;
         let opened = self.open.change(&self.directory, file)?;
         let written = opened.file.write_all_at(bytes, offset);
         let filled = &mut opened.filled;
@@ -367,7 +383,7 @@ impl Storage for Files {
     }
 
     fn remove(&mut self, file: &FileName) -> Result<(), StorageError> {
-        self.check_right(file)?;
+        self.check_writable(file)?;
         let path = self.path(file);
         self.resumed.take_if(|resumed| resumed.file == *file);
         self.open.forget(file);
@@ -392,7 +408,7 @@ impl Storage for Files {
     }
 
     fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
-        self.check_right(&end.file)?;
+        self.check_writable(&end.file)?;
         let file = match &mut self.end {
             Some(file) => file,
             None => self.end.insert(EndFile::open(&self.directory, self.mode)?),

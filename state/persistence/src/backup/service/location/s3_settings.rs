@@ -89,18 +89,9 @@ impl Settings {
             .get(Key::S3Endpoint)
             .or(self.get(Key::Endpoint))
             .is_some();
-        let is_word = value
-            .chars()
-            .all(|c| c.is_ascii_graphic() && !"\"'".contains(c));
+        let is_word = is_word(value);
         let is_host = value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-        let url = reqwest::Url::parse(value).ok();
-        let url = url.filter(|url| is_word && url.password().is_none() && url.query().is_none());
-        let scheme = url.as_ref().map(reqwest::Url::scheme);
-        let allows_http = self
-            .get(Key::Client(ClientConfigKey::AllowHttp))
-            .is_some_and(|value| {
-                !["0", "false", "off", "no", "n"].contains(&&*value.to_ascii_lowercase())
-            });
+
         match key {
             Key::Client(ClientConfigKey::ProxyCaCertificate) => None,
             // These are overridden, and not used.
@@ -116,14 +107,7 @@ impl Settings {
             Key::AccessKeyId | Key::Token if !is_word => {
                 Some("remove the quotes, blanks and special characters")
             }
-            Key::Endpoint | Key::S3Endpoint => match scheme {
-                Some("https") => None,
-                Some("http") if allows_http => None,
-                Some("http") => {
-                    Some("the endpoint is not encrypted, so use https or set AWS_ALLOW_HTTP=true")
-                }
-                _ => Some("write https://HOST:PORT"),
-            },
+            Key::Endpoint | Key::S3Endpoint => self.endpoint_remedy(value),
             Key::MetadataEndpoint | Key::StsEndpoint | Key::ContainerCredentialsFullUri
                 if !(is_word
                     && (value.starts_with("http://") || value.starts_with("https://"))) =>
@@ -131,6 +115,27 @@ impl Settings {
                 Some("write a URL that starts with http:// or https://")
             }
             _ => None,
+        }
+    }
+
+    /// Returns how to correct the URL of the S3 endpoint, or `None` if it is usable.
+    fn endpoint_remedy(&self, value: &str) -> Option<&'static str> {
+        let url = reqwest::Url::parse(value).ok();
+        let url =
+            url.filter(|url| is_word(value) && url.password().is_none() && url.query().is_none());
+        let allows_http = self
+            .get(Key::Client(ClientConfigKey::AllowHttp))
+            .is_some_and(|value| {
+                !["0", "false", "off", "no", "n"].contains(&&*value.to_ascii_lowercase())
+            });
+
+        match url.as_ref().map(reqwest::Url::scheme) {
+            Some("https") => None,
+            Some("http") if allows_http => None,
+            Some("http") => {
+                Some("the endpoint is not encrypted, so use https or set AWS_ALLOW_HTTP=true")
+            }
+            _ => Some("write https://HOST:PORT"),
         }
     }
 
@@ -159,6 +164,13 @@ impl Settings {
             None => format!("failed to configure S3: {error}"),
         }
     }
+}
+
+/// Returns whether a value has only visible ASCII characters, and no quotes.
+fn is_word(value: &str) -> bool {
+    value
+        .chars()
+        .all(|c| c.is_ascii_graphic() && c != '"' && c != '\'')
 }
 
 /// Works like [`AmazonS3Builder::from_env`], but sends checksums unless they are turned off.
