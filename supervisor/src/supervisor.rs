@@ -60,12 +60,32 @@ impl Supervisor {
     }
 
     /// Creates a supervisor that restarts only the child that failed.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// let tree = Supervisor::one_for_one("app")
+    ///     .child(Child::actor("a", |_| async { Ok(Counter(1)) }))
+    ///     .child(Child::actor("b", |_| async { Ok(Counter(2)) }))
+    ///     .start(&system)
+    ///     .await?;
+    /// assert_eq!(tree.actor::<Msg>("b")?.ask(Msg::Total).await?, 2);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "OneForOneStrategy")]
     pub fn one_for_one(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::OneForOne)
     }
 
     /// Creates a supervisor that restarts all children when one fails. It stops them in reverse
     /// start order, and starts them in start order.
+    #[doc(alias = "AllForOneStrategy")]
     pub fn one_for_all(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::OneForAll)
     }
@@ -81,6 +101,23 @@ impl Supervisor {
     ///
     /// Each child is restarted alone. At shutdown they are stopped concurrently, with the longest
     /// of their timeouts as the deadline.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// let tree = Supervisor::dynamic("sessions").start(&system).await?;
+    /// let child = Child::actor("counter", |_| async { Ok(Counter(2)) });
+    /// let counter = tree.start_child(child).await?.actor::<Msg>()?;
+    /// assert_eq!(counter.ask(Msg::Total).await?, 2);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "simple_one_for_one", alias = "DynamicSupervisor")]
     pub fn dynamic(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::Dynamic)
     }
@@ -175,6 +212,21 @@ impl Supervisor {
     }
 
     /// Adds a child. It starts after those added before it.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// let counter = Child::actor("counter", |_| async { Ok(Counter(3)) });
+    /// let tree = Supervisor::one_for_one("app").child(counter).start(&system).await?;
+    /// assert_eq!(&*tree.actor::<Msg>("counter")?.path(), "/app/counter");
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn child(mut self, child: impl Into<Child>) -> Self {
         self.children.push(child.into());
         self
@@ -205,6 +257,21 @@ impl Supervisor {
     /// # Panics
     ///
     /// Outside a tokio runtime.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// # let counter = Child::actor("counter", |_| async { Ok(Counter(0)) });
+    /// let tree = Supervisor::one_for_one("app").child(counter).start(&system).await?;
+    /// assert!(tree.shutdown().await.is_clean());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn start(self, system: &System) -> Result<Tree, StartError> {
         crate::tree::start(self, system).await
     }

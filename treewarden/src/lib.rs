@@ -2,10 +2,13 @@
 //!
 //! - **[Supervised actors](#a-supervised-actor)** keep their state in memory, handle one message at
 //!   a time, and restart after a failure, as in Erlang/OTP.
+//! - **[Clusters](cluster/index.html)** let actors call each other by name across nodes.
 //! - **[Durable services](#a-durable-service)** store their state, messages and timers. The same
 //!   program runs alone, on PostgreSQL or as a cluster.
 //!
 //! Their [building blocks](#building-blocks) are public too.
+//! To find an item, see [Common tasks](#common-tasks) and [Items by purpose](#items-by-purpose). The
+//! search also accepts terms of Erlang, Akka, Orleans, Temporal, Restate, ractor and kameo.
 //!
 //! **Maturity: stable.** This applies to the default build. Each optional feature has the maturity
 //! of its own crate.
@@ -119,11 +122,15 @@
 //!
 //! | To | Use |
 //! |---|---|
+//! | restart an actor when it fails | [`Child::actor`](supervisor::Child::actor), [`Supervisor::one_for_one`](supervisor::Supervisor::one_for_one) |
+//! | send a message, or wait for a reply | [`tell`](runtime::ActorRef::tell), [`ask`](runtime::ActorRef::ask) |
+//! | call an actor on another node | the program in [`cluster`](cluster/index.html) (features `cluster` and `macros`) |
+//! | write and test an entity with a timer and an activity | the program in [`app`](app/index.html) (features `app` and `testkit`) |
 //! | give an actor a database pool or configuration | a factory that captures it and clones it for each incarnation |
 //! | keep state across restarts | [`Child::keeping`](supervisor::Child::keeping); see [Keeping state](#keeping-state) |
 //! | reach an actor from its sibling | [`Child::using`](supervisor::Child::using); see [Reaching a sibling](#reaching-a-sibling) |
 //! | supervise a future or a blocking function | [`Child::task`](supervisor::Child::task), [`Child::blocking`](supervisor::Child::blocking) |
-//! | replace `tokio::spawn` in an existing program | [`Tree::spawn`](supervisor::Tree::spawn); see `docs/guides/embedding.md` |
+//! | replace `tokio::spawn` in an existing program | [`Tree::spawn`](supervisor::Tree::spawn); see [Embedding in a tokio application](https://github.com/treewarden/treewarden/blob/main/docs/guides/embedding.md) |
 //! | delay a restart while a database is down | [`Child::waits_for`](supervisor::Child::waits_for) |
 //! | handle several reads concurrently | [`Shared`](runtime::Shared) |
 //! | run an actor without restarts | [`System::spawn`](runtime::System::spawn) |
@@ -136,6 +143,23 @@
 //! | list the running actors | [`System::snapshot`](runtime::System::snapshot) |
 //! | monitor circuit breakers and limits | [`protection::register`] |
 //! | log crashes and restarts | a `tracing` subscriber, and [`record_panic_locations`](runtime::record_panic_locations) for the file and line of each panic |
+//!
+//! # Items by purpose
+//!
+//! - **Writing actors:** [`Actor`](runtime::Actor), [`Context`](runtime::Context),
+//!   [`Reply`](runtime::Reply), [`Failure`](runtime::Failure).
+//! - **Running and calling actors:** [`System`](runtime::System), [`ActorRef`](runtime::ActorRef),
+//!   [`Mailbox`](runtime::Mailbox), [`Router`](runtime::Router).
+//! - **Supervision:** [`Supervisor`](supervisor::Supervisor), [`Child`](supervisor::Child),
+//!   [`Tree`](supervisor::Tree), [`Pool`](supervisor::Pool).
+//! - **Clusters:** `Node`, `NodeConfig` and `ActorHandle` in [`cluster`](cluster/index.html), and
+//!   `Singleton` in [`singleton`](singleton/index.html).
+//! - **Durable services:** [`entity`](attr.entity.html), [`App`](app/struct.App.html),
+//!   [`Entities`](app/struct.Entities.html), [`app::Context`](app/struct.Context.html),
+//!   [`View`](app/struct.View.html).
+//! - **Tests:** `Probe`, `TestCluster` and `Simulation` in [`testkit`](testkit/index.html).
+//!
+//! The [`prelude`] has the items of the first three groups. Durable services use `app::prelude`.
 //!
 //! # Reaching a sibling
 //!
@@ -213,7 +237,7 @@
 //! }
 //! ```
 //!
-//! `docs/concepts/supervision.md` describes other places for state, and what is unsafe to keep.
+//! [Supervision](https://github.com/treewarden/treewarden/blob/main/docs/concepts/supervision.md) describes other places for state, and what is unsafe to keep.
 //!
 //! # With the macro
 //!
@@ -255,7 +279,7 @@
 //! # Modules and features
 //!
 //! Depend on this crate alone, because it re-exports the others. No feature is on by default.
-//! `docs/reference/features.md` lists every feature, including the integrations with other crates.
+//! [Cargo features](https://github.com/treewarden/treewarden/blob/main/docs/reference/features.md) lists every feature, including the integrations with other crates.
 //!
 //! | Module | Feature | Contents |
 //! |---|---|---|

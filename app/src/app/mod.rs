@@ -37,6 +37,7 @@ use crate::tables::record_aborts;
 ///
 /// Add its entity types, and then start its [child](Self::child) in your supervision tree. An app
 /// takes over no runtime, signals or logging. For a new program, [`run`](Self::run) does all that.
+#[doc(alias = "silo")]
 pub struct App {
     pub(crate) wiring: Wiring,
     supervision: Supervision,
@@ -58,6 +59,26 @@ impl App {
     ///
     /// Fails if the settings are invalid or incomplete, if the data directory belongs to another
     /// app, node or deployment, or if the node cannot start.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_runtime::System;
+    /// # use treewarden_supervisor::Supervisor;
+    /// # #[tokio::main]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let dir = tempfile::tempdir()?;
+    /// let system = System::new("demo");
+    /// let mut app = App::open(&system, AppConfig::new("shop").data_dir(dir.path())).await?;
+    /// let stock = app.entities::<Stock>()?;
+    /// let tree = Supervisor::one_for_one("service").child(app.child()).start(&system).await?;
+    ///
+    /// assert_eq!(stock.of("tea").add(5).await?, 5);
+    /// tree.shutdown().await;
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn open(system: &System, config: AppConfig) -> Result<Self, AppError> {
         Self::open_boxed(system, config).await
     }
@@ -84,6 +105,18 @@ impl App {
     /// # Errors
     ///
     /// Fails if the type's [name](DurableEntity::NAME) is invalid or taken.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_app(place_order, |mut app| Box::pin(async move {
+    /// let stock = app.entities::<Stock>()?;
+    /// start(app).await?; // as shown for `App::child`
+    /// assert_eq!(stock.of("tea").add(5).await?, 5);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "ClusterSharding")]
     pub fn entities<E: DurableEntity>(&mut self) -> Result<Entities<E>, AppError> {
         self.entities_with(EntityOptions::new())
     }
@@ -164,6 +197,32 @@ impl App {
 
     /// Makes a value, such as an HTTP client, available to handlers as a
     /// [resource](crate::Context::resource). It replaces an earlier value of the same type.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// struct Prices {
+    ///     tea: u64,
+    /// }
+    ///
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// let cents = cx.resource::<Prices>().tea;
+    /// cx.persist(OrderEvent::Placed { cents });
+    /// # }
+    ///
+    /// // In the program:
+    /// # fn main() { run_app(place, |mut app| Box::pin(async move {
+    /// app.provide(Prices { tea: 450 });
+    /// let orders = app.entities::<Order>()?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// assert_eq!(order.get().await?.cents, 450);
+    /// # Ok(()) })) }
+    /// ```
     pub fn provide<T: Send + Sync + 'static>(&mut self, resource: T) {
         self.wiring.provide(Arc::new(resource));
     }
@@ -178,6 +237,21 @@ impl App {
     /// In a single process, it has started once the store is open. In a cluster, it starts at once,
     /// and the node is unready until it can serve. When the child is stopped, it hands its ranges
     /// to other nodes and closes its stores.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_app(place_order, |mut app| Box::pin(async move {
+    /// # use treewarden_supervisor::Supervisor;
+    /// let stock = app.entities::<Stock>()?;
+    /// let system = app.system().clone();
+    /// let tree = Supervisor::one_for_one("service").child(app.child()).start(&system).await?;
+    ///
+    /// assert_eq!(stock.of("tea").add(5).await?, 5);
+    /// tree.shutdown().await;
+    /// # Ok(()) })) }
+    /// ```
     pub fn child(self) -> Child {
         let mut wiring = self.wiring;
         let types: Vec<_> = self.supervision.types.keys().copied().collect();

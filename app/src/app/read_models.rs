@@ -28,6 +28,26 @@ impl App {
     ///
     /// Fails if the name is invalid or taken, or if the entity type deletes its events and the
     /// options do not [accept that](ReadModelOptions::without_deleted).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_app(place_order, |mut app| Box::pin(async move {
+    /// let stock = app.entities::<Stock>()?;
+    /// let low = app.view(&stock, "low", |row, _item, state| {
+    ///     *row = (state.count < 3).then_some(Level { count: state.count });
+    /// })?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// stock.of("tea").add(5).await?;
+    /// stock.of("coffee").add(2).await?;
+    /// low.caught_up().await?;
+    /// assert_eq!(low.get("coffee").await?, Some(Level { count: 2 }));
+    /// assert_eq!(low.get("tea").await?, None);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "projection")]
     pub fn view<E, Row>(
         &mut self,
         _entities: &Entities<E>,
@@ -51,6 +71,27 @@ impl App {
     /// # Errors
     ///
     /// Fails if the name is invalid or taken, or if the view already has 8 indexes.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_app(place_order, |mut app| Box::pin(async move {
+    /// # let stock = app.entities::<Stock>()?;
+    /// let levels = app.view(&stock, "levels", |row, _item, state| {
+    ///     *row = Some(Level { count: state.count });
+    /// })?;
+    /// let by_count = app.index(&levels, "count", |level| level.count)?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// stock.of("tea").add(5).await?;
+    /// stock.of("coffee").add(2).await?;
+    /// levels.caught_up().await?;
+    /// assert_eq!(levels.list(None, 100).await?.rows.len(), 2);
+    /// assert_eq!(by_count.find(&5_u64).await?.rows, [("tea".to_owned(), Level { count: 5 })]);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "search_attributes")]
     pub fn index<E, Row: Stored, K: IndexKey>(
         &mut self,
         view: &View<E, Row>,
@@ -107,7 +148,7 @@ impl App {
     ///
     /// The table has the name of the export, with `_` for `-`, and is created in the target's
     /// [schema](PostgresTarget::schema). Its columns are `key`, `state`, `sequence`, `committed_at`,
-    /// `error` and `key_range`. A rebuild updates it in place. See `docs/guides/sql.md`.
+    /// `error` and `key_range`. A rebuild updates it in place. See [the guide](https://github.com/treewarden/treewarden/blob/main/docs/guides/sql.md).
     ///
     /// # Errors
     ///

@@ -34,6 +34,25 @@ impl App {
     ///
     /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
     /// is wrong, and 1 after any other failure. The cause is written to standard error.
+    ///
+    /// # Examples
+    ///
+    /// ```no_run
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// use axum::{Json, Router, extract::Path, routing::post};
+    ///
+    /// #[tokio::main]
+    /// async fn main() -> std::process::ExitCode {
+    ///     App::run("shop", async |app| {
+    ///         let stock = app.entities::<Stock>()?;
+    ///         let add = async move |Path(item): Path<String>, id: IdempotencyKey| {
+    ///             stock.of(item).add(1).idempotency_key(id).await.map(Json)
+    ///         };
+    ///         Ok(Router::new().route("/stock/{item}", post(add)))
+    ///     })
+    ///     .await
+    /// }
+    /// ```
     pub async fn run(
         name: &str,
         build: impl AsyncFnOnce(&mut App) -> Result<Router, Failure>,

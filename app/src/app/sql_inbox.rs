@@ -10,7 +10,7 @@ impl App {
     ///
     /// A command takes effect exactly once if its transaction commits. It is then a
     /// [message](crate::Context::send). The app creates the function and its tables when it starts,
-    /// and works in every deployment. See `docs/guides/sql.md`.
+    /// and works in every deployment. See [Your data in your own database](https://github.com/treewarden/treewarden/blob/main/docs/guides/sql.md).
     ///
     /// # Errors
     ///

@@ -68,6 +68,33 @@ impl App {
     /// # Errors
     ///
     /// Fails if the name is invalid or taken, or if the function is already registered.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// async fn charge(_cx: ActivityContext, cents: u64) -> Result<String, ActivityError> {
+    ///     Ok(format!("paid {cents}"))
+    /// }
+    ///
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.activity("charge", charge, 500, OrderClient::charged);
+    /// # }
+    ///
+    /// // In the program:
+    /// # fn main() { run_app(place, |mut app| Box::pin(async move {
+    /// app.activity("charge", charge)?;
+    /// let orders = app.entities::<Order>()?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.payment.is_some()).await?;
+    /// assert_eq!(state.payment, Some(Outcome::Done("paid 500".to_owned())));
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "register_activity")]
     pub fn activity<I, F>(&mut self, name: &str, function: F) -> Result<(), AppError>
     where
         I: Serialize + DeserializeOwned + Send + 'static,
@@ -81,6 +108,33 @@ impl App {
     /// # Errors
     ///
     /// Also fails if an option is out of its bounds.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// async fn charge(_cx: ActivityContext, _cents: u64) -> Result<String, ActivityError> {
+    ///     Err("the bank is busy".into())
+    /// }
+    ///
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.activity("charge", charge, 500, OrderClient::charged);
+    /// # }
+    ///
+    /// // In the program:
+    /// # fn main() { run_app(place, |mut app| Box::pin(async move {
+    /// let options = ActivityOptions::new().attempts_max(1);
+    /// app.activity_with("charge", options, charge)?;
+    /// let orders = app.entities::<Order>()?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.payment.is_some()).await?;
+    /// assert!(matches!(state.payment, Some(Outcome::Failed(_))));
+    /// # Ok(()) })) }
+    /// ```
     pub fn activity_with<I, F>(
         &mut self,
         name: &str,

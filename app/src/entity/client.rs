@@ -19,6 +19,7 @@ use crate::node::Shared;
 use crate::protocol::{DELETE, IdempotencyKey, WriteToken, encode_command};
 
 /// The entities of one type, wherever they run. Clones are cheap.
+#[doc(alias = "GrainFactory", alias = "ShardRegion")]
 pub struct Entities<E> {
     shared: Arc<Shared>,
     entity: PhantomData<fn() -> E>,
@@ -34,6 +35,19 @@ impl<E: DurableEntity> Entities<E> {
 
     /// Returns the client of the entity with this key. Every key has an entity, which starts as the
     /// default value and is stored by its first change.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, .. }| Box::pin(async move {
+    /// let tea = stock.of("tea");
+    /// assert_eq!(tea.add(5).await?, 5);
+    /// assert_eq!(stock.of("coffee").count().await?, 0);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "GetGrain", alias = "entityRefFor", alias = "object_client")]
+    #[doc(alias = "get_workflow_handle")]
     pub fn of(&self, key: impl IntoKey<E::Key>) -> E::Client {
         EntityRef::new(self.shared.clone(), key.into_text()).into()
     }
@@ -42,6 +56,17 @@ impl<E: DurableEntity> Entities<E> {
     ///
     /// It succeeds if the entity does not exist, or cannot be recovered. Like any other call, it
     /// can have an idempotency key, or be sent as a durable message.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, .. }| Box::pin(async move {
+    /// stock.of("tea").add(5).await?;
+    /// stock.delete("tea").await?;
+    /// assert_eq!(stock.of("tea").count().await?, 0);
+    /// # Ok(()) })) }
+    /// ```
     pub fn delete(&self, key: impl IntoKey<E::Key>) -> Call<E, ()> {
         Call {
             to: EntityRef::new(self.shared.clone(), key.into_text()),
@@ -82,6 +107,7 @@ impl IntoKey<String> for &str {
 }
 
 /// The address of one entity. A typed client wraps it.
+#[doc(alias = "GrainReference", alias = "WorkflowHandle")]
 pub struct EntityRef<E> {
     shared: Arc<Shared>,
     key: String,
@@ -148,6 +174,16 @@ pub struct Call<E, R> {
 impl<E: DurableEntity, R> Call<E, R> {
     /// Sets a deadline for this call, instead of the app's `call_timeout`. The entity does not
     /// start a command whose deadline has passed, provided that the wall clocks of the nodes agree.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, .. }| Box::pin(async move {
+    /// let count = stock.of("tea").add(5).timeout(Duration::from_secs(30)).await?;
+    /// assert_eq!(count, 5);
+    /// # Ok(()) })) }
+    /// ```
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.options.timeout = Some(timeout);
         self
@@ -173,6 +209,18 @@ impl<E: DurableEntity, R> Call<E, R> {
     ///
     /// The call repeats itself after a lost response or a failover, until its deadline. An
     /// [`IdempotencyKey`] of a request without the header, or `None`, leaves the call without a key.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, .. }| Box::pin(async move {
+    /// let tea = stock.of("tea");
+    /// assert_eq!(tea.add(5).idempotency_key("delivery-1").await?, 5);
+    /// assert_eq!(tea.add(5).idempotency_key("delivery-1").await?, 5); // not 10
+    /// assert_eq!(tea.add(6).idempotency_key("delivery-1").await, Err(CallError::KeyReused));
+    /// # Ok(()) })) }
+    /// ```
     pub fn idempotency_key(mut self, key: impl Into<IdempotencyKey>) -> Self {
         match key.into().checked() {
             Ok(key) => self.options.idempotency_key = key,
@@ -199,6 +247,17 @@ impl<E: DurableEntity, R> Call<E, R> {
     /// # Errors
     ///
     /// Fails if the call does.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, levels, .. }| Box::pin(async move {
+    /// let (token, count) = stock.of("tea").add(5).with_token().await?;
+    /// levels.wait_for(&token).await?;
+    /// assert_eq!(levels.get("tea").await?, Some(Level { count }));
+    /// # Ok(()) })) }
+    /// ```
     pub async fn with_token(self) -> Result<(WriteToken, R), CallError>
     where
         R: DeserializeOwned + 'static,

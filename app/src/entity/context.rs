@@ -46,6 +46,7 @@ impl<E: DurableEntity> AnyEntity for Identity<E> {
 /// one of them is invalid, none takes place, and the caller gets an error.
 ///
 #[doc = include_str!("../../docs/deliveries.md")]
+#[doc(alias = "ObjectContext", alias = "WorkflowContext")]
 pub struct Context<E: DurableEntity> {
     pub(crate) identity: Arc<Identity<E>>,
     pub(crate) events: Vec<E::Event>,
@@ -65,6 +66,22 @@ impl<E: DurableEntity> Context<E> {
     }
 
     /// Returns this entity's key.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// assert_eq!(*cx.key(), 7);
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// orders.of(7).place().await?;
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "GetPrimaryKey", alias = "entityId")]
     #[must_use]
     pub fn key(&self) -> &E::Key {
         let key = self.identity.key.as_ref();
@@ -76,6 +93,26 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// It can go backward when the clock is set, or when the entity moves to another node. To use it
     /// in [`apply`](DurableEntity::apply), store it in the event.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.persist(OrderEvent::Placed { cents: 500 });
+    /// let deadline = cx.now() + Duration::from_millis(10);
+    /// cx.timer_at("expire", deadline, cx.myself().expire());
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.is_expired).await?;
+    /// assert_eq!(state.cents, 500);
+    /// # Ok(()) })) }
+    /// ```
     #[must_use]
     pub fn now(&self) -> SystemTime {
         treewarden_base::clock::now()
@@ -99,6 +136,26 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// The event of a state-stored entity is its new state. A `&mut self` command that persists one
     /// state and changes `self` to another is rejected.
+    ///
+    /// # Examples
+    ///
+    /// The entity's `apply` copies `cents` from the event to its state.
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.persist(OrderEvent::Placed { cents: 500 });
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// assert_eq!(order.get().await?.cents, 500);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "RaiseEvent")]
     pub fn persist(&mut self, event: E::Event) {
         self.events.push(event);
     }
@@ -114,6 +171,25 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// The bytes leave the disks with compaction, or with a [purge](crate::Admin::purge). The
     /// first deletion upgrades a store to a format that earlier releases refuse to open.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.delete(); // this shop keeps an order only until it is placed
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.remind().await?;
+    /// order.place().await?;
+    /// assert_eq!(order.get().await?.reminders, 0);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "ClearStateAsync", alias = "clear_all")]
     pub fn delete(&mut self) {
         if !std::mem::replace(&mut self.draft.deletes, true) {
             self.draft.effects.push(Effect::CancelTimers);
@@ -173,6 +249,25 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// Only a command without a result can be sent, because no caller would see an error. To get
     /// a reply, use [`request`](Self::request). A command can have up to 1 MiB.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.send(cx.of::<Stock>("tea").take(2));
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { stock, orders, .. }| Box::pin(async move {
+    /// let tea = stock.of("tea");
+    /// tea.add(5).await?;
+    /// orders.of(7).place().await?;
+    /// assert_eq!(tea.wait_until(|state| state.count < 5).await?.count, 3);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "signal")]
     pub fn send<T: DurableEntity>(&mut self, call: Call<T, ()>) {
         self.draft.send(T::NAME, call.into_stored());
     }
@@ -193,6 +288,28 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// The call must be to [this entity](Self::myself). An entity can have 1,000 timers, with names
     /// of up to 255 bytes.
+    ///
+    /// # Examples
+    ///
+    /// To test a long delay, use `TestCluster::advance`.
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.persist(OrderEvent::Placed { cents: 500 });
+    /// cx.timer("expire", Duration::from_millis(10), cx.myself().expire());
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.is_expired).await?;
+    /// assert_eq!(state.cents, 500);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "sleep", alias = "reminder")]
     pub fn timer(&mut self, name: impl Into<String>, delay: Duration, call: Call<E, ()>) {
         self.set_timer(name.into(), delay, None, call);
     }
@@ -201,6 +318,7 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// If several ticks were missed, for example while the app was stopped, it fires once and then
     /// returns to its schedule. The period must not be zero.
+    #[doc(alias = "RegisterOrUpdateReminder")]
     pub fn periodic_timer(&mut self, name: impl Into<String>, period: Duration, call: Call<E, ()>) {
         if period.is_zero() {
             return self.draft.reject("the period of a timer is zero");
@@ -209,6 +327,27 @@ impl<E: DurableEntity> Context<E> {
     }
 
     /// Cancels a timer, if it exists. It no longer takes effect, even if it is already due.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.timer("expire", Duration::from_millis(10), cx.myself().expire());
+    /// cx.timer("remind", Duration::from_millis(50), cx.myself().remind());
+    /// cx.cancel_timer("expire");
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.reminders > 0).await?;
+    /// assert!(!state.is_expired);
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "UnregisterReminder")]
     pub fn cancel_timer(&mut self, name: impl Into<String>) {
         let name = name.into();
         // A longer name could be that of an internal timer.
@@ -221,6 +360,31 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// The message commits with this command's events, and is delivered at least once, in any
     /// order. It can have up to 4 MiB.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// let order = *cx.key();
+    /// cx.deliver(Receipt { order });
+    /// # }
+    ///
+    /// // In the program:
+    /// # fn main() { run_app(place, |mut app| Box::pin(async move {
+    /// let (mailer, mut sent) = tokio::sync::mpsc::unbounded_channel::<u64>();
+    /// app.outbox::<Receipt>("receipts", async move |delivery| {
+    ///     mailer.send(delivery.message.order)?;
+    ///     Ok(())
+    /// })?;
+    /// let orders = app.entities::<Order>()?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// orders.of(7).place().await?;
+    /// assert_eq!(sent.recv().await, Some(7));
+    /// # Ok(()) })) }
+    /// ```
     pub fn deliver<T: Stored + 'static>(&mut self, message: T) {
         self.queue(message, None);
     }
@@ -233,11 +397,49 @@ impl<E: DurableEntity> Context<E> {
     }
 
     /// Returns the client of another entity.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// let tea = cx.of::<Stock>("tea");
+    /// cx.send(tea.take(2));
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { stock, orders, .. }| Box::pin(async move {
+    /// let tea = stock.of("tea");
+    /// tea.add(5).await?;
+    /// orders.of(7).place().await?;
+    /// assert_eq!(tea.wait_until(|state| state.count < 5).await?.count, 3);
+    /// # Ok(()) })) }
+    /// ```
     pub fn of<T: DurableEntity>(&self, key: impl IntoKey<T::Key>) -> T::Client {
         EntityRef::new(self.identity.shared.clone(), key.into_text()).into()
     }
 
     /// Returns this entity's own client.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// let remind = cx.myself().remind();
+    /// cx.timer("remind", Duration::from_millis(10), remind);
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.reminders > 0).await?;
+    /// assert_eq!(state.reminders, 1);
+    /// # Ok(()) })) }
+    /// ```
     #[must_use]
     pub fn myself(&self) -> E::Client {
         let identity = &self.identity;
@@ -249,6 +451,29 @@ impl<E: DurableEntity> Context<E> {
     /// # Panics
     ///
     /// Panics if there is none. The command then fails, and changes nothing.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// struct Prices {
+    ///     tea: u64,
+    /// }
+    ///
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// assert_eq!(cx.resource::<Prices>().tea, 450);
+    /// # }
+    ///
+    /// // In the program:
+    /// # fn main() { run_app(place, |mut app| Box::pin(async move {
+    /// app.provide(Prices { tea: 450 });
+    /// let orders = app.entities::<Order>()?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// orders.of(7).place().await?;
+    /// # Ok(()) })) }
+    /// ```
     #[must_use]
     #[track_caller]
     pub fn resource<T: 'static>(&self) -> &T {

@@ -22,6 +22,10 @@ use crate::client::Repeatable;
     note = "put `#[treewarden::entity(name = \"..\", key = ..)]` on its `impl` block",
     note = "if it is a plain actor, import `treewarden::runtime::Context` instead of `app::Context`"
 )]
+#[doc(alias = "grain", alias = "JournaledGrain")]
+#[doc(alias = "EventSourcedBehavior", alias = "DurableStateBehavior")]
+#[doc(alias = "PersistentActor", alias = "VirtualObject")]
+#[doc(alias = "workflow")]
 pub trait DurableEntity: Default + Send + Sync + 'static {
     /// The name of the entity type, such as `orders`. The journal of the key `7` is `orders/7`, so
     /// the name cannot be changed later. It follows the [rules for an app's

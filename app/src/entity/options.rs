@@ -25,6 +25,7 @@ impl EntityOptions {
     }
 
     /// Sets the time after which an idle entity is passivated. See [`Kind::idle_after`].
+    #[doc(alias = "passivation", alias = "CollectionAge")]
     pub fn idle_after(mut self, idle: impl Into<Option<Duration>>) -> Self {
         self.idle_after = Some(idle.into());
         self

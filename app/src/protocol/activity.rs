@@ -283,6 +283,18 @@ impl Record for Report {
 ///
 /// Only `Done` tells what the function has done. After any other outcome, an attempt may still have
 /// taken effect in the outside system.
+///
+/// # Examples
+///
+/// ```
+/// # use treewarden_app::Outcome;
+/// # fn main() {
+/// assert_eq!(Outcome::Done(500).into_result(), Ok(500));
+///
+/// let declined = Outcome::<u64>::Failed("the card has expired".to_owned());
+/// assert_eq!(declined.into_result(), Err("the card has expired".to_owned()));
+/// # }
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome<T> {
     /// The function has returned this value.

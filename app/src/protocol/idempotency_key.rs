@@ -15,6 +15,18 @@ const BYTES_MAX: usize = 255;
 /// 400.
 ///
 /// Text and `Option`s of text convert into it.
+///
+/// # Examples
+///
+/// [`App::run`](crate::App::run) shows the extractor.
+///
+/// ```
+/// # use treewarden_app::IdempotencyKey;
+/// # fn main() {
+/// assert_eq!(IdempotencyKey::from("delivery-1").as_str(), Some("delivery-1"));
+/// assert_eq!(IdempotencyKey::from(None::<String>).as_str(), None);
+/// # }
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IdempotencyKey(Option<String>);
 

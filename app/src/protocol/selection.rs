@@ -16,6 +16,33 @@ const BOUND_BYTES_MAX: usize = 4 << 10;
 /// The stored entities of the type `E` that a [bulk operation](crate::Context::bulk) visits.
 ///
 /// An [`IndexQuery`](crate::IndexQuery) converts into one. It can be the argument of a command.
+///
+/// # Examples
+///
+/// ```
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// // In the command `Order::place`:
+/// # fn place(cx: &mut Context<Order>) {
+/// let teas = Selection::<Stock>::prefix("tea/");
+/// cx.bulk("samples", teas, |tea| tea.take(1), OrderClient::sampled);
+/// # }
+///
+/// // In the program:
+/// # fn main() { run_app(place, |mut app| Box::pin(async move {
+/// app.bulk("samples", 100)?;
+/// let stock = app.entities::<Stock>()?;
+/// let orders = app.entities::<Order>()?;
+/// start(app).await?; // as shown for `App::child`
+///
+/// stock.of("tea/green").add(5).await?;
+/// stock.of("coffee").add(5).await?;
+/// let order = orders.of(7);
+/// order.place().await?;
+/// order.wait_until(|state| state.samples.is_some()).await?;
+/// assert_eq!(stock.of("tea/green").count().await?, 4);
+/// assert_eq!(stock.of("coffee").count().await?, 5);
+/// # Ok(()) })) }
+/// ```
 #[derive(Serialize, Deserialize)]
 #[serde(transparent, bound = "")]
 pub struct Selection<E> {

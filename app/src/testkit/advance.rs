@@ -49,6 +49,26 @@ impl<T: Send + 'static> TestCluster<T> {
     /// # Panics
     ///
     /// Panics outside a [`Simulation`].
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     let order = cluster.node(0).orders.of(7);
+    ///     order.place().await.unwrap(); // sets a timer of 24 hours
+    ///
+    ///     cluster.advance(Duration::from_hours(23)).await;
+    ///     assert!(!order.get().await.unwrap().is_expired);
+    ///     cluster.advance(Duration::from_hours(2)).await;
+    ///     assert!(order.get().await.unwrap().is_expired);
+    /// });
+    /// # }
+    /// ```
+    #[doc(alias = "time_skipping")]
     pub async fn advance(&self, duration: Duration) {
         World::expect();
         Simulation::note(format_args!("advancing by {duration:?}"));

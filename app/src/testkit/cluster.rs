@@ -46,7 +46,8 @@ type Configure = Box<dyn Fn(AppConfig) -> AppConfig + Send + Sync>;
 /// types. Nodes are numbered from 0. A method panics if it is given a node that does not exist or
 /// is in the wrong state. Dropping the cluster kills its nodes and deletes their data.
 ///
-/// `docs/guides/testing.md` has an example.
+/// [Testing](https://github.com/treewarden/treewarden/blob/main/docs/guides/testing.md) has an example.
+#[doc(alias = "TestWorkflowEnvironment", alias = "MultiNodeSpec")]
 pub struct TestCluster<T> {
     pub(super) nodes: Vec<Slot<T>>,
     pub(super) observers: Vec<Observer<T>>,
@@ -92,6 +93,20 @@ impl TestClusterBuilder {
     /// Creates the configuration of a cluster with this many nodes. One node runs as a single
     /// process, without a network. Otherwise there must be at least three, and the first three are
     /// the Raft voters.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let builder = TestClusterBuilder::new(1).configure(|config| config.disk_reserve_mib(0));
+    ///     let cluster = builder.start(Shop::new).await.unwrap();
+    ///     assert_eq!(cluster.node(0).stock.of("tea").add(5).await, Ok(5));
+    /// });
+    /// # }
+    /// ```
     pub fn new(nodes: usize) -> Self {
         let configure = Box::new(|config| config);
         Self {
@@ -178,6 +193,20 @@ impl<T: Send + 'static> TestCluster<T> {
     /// # Errors
     ///
     /// See [`TestClusterBuilder::start`].
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::TestCluster;
+    /// # #[tokio::main]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let cluster = TestCluster::start(1, |app| Ok(app.entities::<Stock>()?)).await?;
+    /// let stock = cluster.node(0);
+    /// assert_eq!(stock.of("tea").add(5).await?, 5);
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn start(
         nodes: usize,
         build: impl Fn(&mut App) -> Result<T, Failure> + Send + Sync + 'static,
@@ -186,12 +215,39 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     /// Returns what `build` has returned at this node's latest start.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     let shop: &Shop = cluster.node(0);
+    ///     assert_eq!(shop.stock.of("tea").add(5).await, Ok(5));
+    /// });
+    /// # }
+    /// ```
     #[track_caller]
     pub fn node(&self, node: usize) -> &T {
         &self.running_node(node).parts().built
     }
 
     /// Returns a node's system, for its health, metrics and operator actions.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     assert!(cluster.system(0).health().is_ready());
+    /// });
+    /// # }
+    /// ```
     #[track_caller]
     pub fn system(&self, node: usize) -> &System {
         &self.running_node(node).parts().system
@@ -206,6 +262,19 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     /// Returns the numbers of the running nodes.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     assert_eq!(cluster.running(), [0]);
+    /// });
+    /// # }
+    /// ```
     pub fn running(&self) -> Vec<usize> {
         let all = 0..self.nodes.len();
         all.filter(|&node| self.nodes[node].running.is_some())
@@ -228,6 +297,24 @@ impl<T: Send + 'static> TestCluster<T> {
 
     /// Stops a node at once, as if its process had been killed. It hands over no ranges and does
     /// not leave the cluster. Its files stay, including writes that were not synced.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let mut cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     cluster.node(0).stock.of("tea").add(5).await.unwrap();
+    ///
+    ///     cluster.kill(0);
+    ///     cluster.restart(0).await.unwrap();
+    ///     cluster.ready().await;
+    ///     assert_eq!(cluster.node(0).stock.of("tea").count().await, Ok(5));
+    /// });
+    /// # }
+    /// ```
     #[track_caller]
     pub fn kill(&mut self, node: usize) {
         Simulation::note(format_args!("node {node}: Kill"));
@@ -235,6 +322,20 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     /// Stops a node gracefully, as `SIGTERM` would. Its ranges move to the other nodes.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let mut cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     cluster.stop(0).await;
+    ///     assert!(cluster.running().is_empty());
+    /// });
+    /// # }
+    /// ```
     pub async fn stop(&mut self, node: usize) {
         Simulation::note(format_args!("node {node}: stopping"));
         self.take(node).stop().await;
@@ -357,6 +458,25 @@ impl<T: Send + 'static> TestCluster<T> {
     /// # Panics
     ///
     /// Panics with the remaining problems after two minutes.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// Simulation::new().ranges(&[8]).run(async || {
+    ///     let mut cluster = TestCluster::start(3, Shop::new).await.unwrap();
+    ///     let owner = cluster.owner("tea").expect("the cluster is ready");
+    ///     let tea = cluster.node((owner + 1) % 3).stock.of("tea");
+    ///     tea.add(5).await.unwrap();
+    ///
+    ///     cluster.kill(owner);
+    ///     cluster.ready().await;
+    ///     assert_eq!(tea.count().await, Ok(5));
+    /// });
+    /// # }
+    /// ```
     pub async fn ready(&self) {
         let deadline = Instant::now() + READY_TIMEOUT;
         loop {

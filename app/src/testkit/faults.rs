@@ -16,6 +16,20 @@ use super::simulation::{Condition, DatabaseRoute, Simulation, World};
 const NODES_MAX: usize = 5;
 
 /// A fault of one simulated node. It lasts until the node is [repaired](TestCluster::repair).
+///
+/// # Examples
+///
+/// ```
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// # use treewarden_app::testkit::*;
+/// # fn main() {
+/// simulate(async || {
+///     let mut cluster = TestCluster::start(1, Shop::new).await.unwrap();
+///     cluster.inject(0, NodeFault::Kill);
+///     assert!(cluster.running().is_empty());
+/// });
+/// # }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum NodeFault {
@@ -121,6 +135,24 @@ impl<T: Send + 'static> TestCluster<T> {
     ///
     /// [`ready`](Self::ready) and [`owner`](Self::owner) ignore a node that is paused, cannot send
     /// or receive, has lost TCP or the database, or has a disk that is full, hangs or fails.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// simulate(async || {
+    ///     let mut cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     cluster.node(0).stock.of("tea").add(5).await.unwrap();
+    ///
+    ///     cluster.inject(0, NodeFault::PowerLoss);
+    ///     cluster.repair(0).await.unwrap();
+    ///     cluster.ready().await;
+    ///     assert_eq!(cluster.node(0).stock.of("tea").count().await, Ok(5));
+    /// });
+    /// # }
+    /// ```
     #[track_caller]
     pub fn inject(&mut self, node: usize, fault: NodeFault) {
         let machine = self.machine(node).clone();

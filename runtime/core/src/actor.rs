@@ -47,6 +47,7 @@ use crate::{context::Context, exit::ExitReason, failure::Failure};
     note = "if `{Self}` is a durable entity, import `treewarden::app::Context` instead of the \
             `Context` of actors"
 )]
+#[doc(alias = "gen_server", alias = "GenServer", alias = "Behavior")]
 pub trait Actor: Sized + Send + 'static {
     /// The message type.
     type Msg: Send + 'static;
@@ -54,6 +55,7 @@ pub trait Actor: Sized + Send + 'static {
     type Error: Into<Failure> + Send;
 
     /// Runs once, before the first message. An error here is a failed start.
+    #[doc(alias = "pre_start", alias = "preStart", alias = "on_start")]
     fn started(
         &mut self,
         cx: &mut Context<Self>,
@@ -69,6 +71,8 @@ pub trait Actor: Sized + Send + 'static {
     /// messages behind it wait for the next incarnation, if there is one.
     ///
     /// A kill drops this future at its next await.
+    #[doc(alias = "handle_call", alias = "handle_cast", alias = "handle_info")]
+    #[doc(alias = "receive")]
     fn handle(
         &mut self,
         msg: Self::Msg,
@@ -80,6 +84,8 @@ pub trait Actor: Sized + Send + 'static {
     ///
     /// It runs after an orderly stop and after a handler returned an error. It does not run after a
     /// panic, a kill or a failed start, because the state cannot be trusted then.
+    #[doc(alias = "terminate", alias = "post_stop", alias = "postStop")]
+    #[doc(alias = "on_stop")]
     fn stopped(
         &mut self,
         reason: &ExitReason,

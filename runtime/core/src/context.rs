@@ -123,6 +123,7 @@ impl<A: Actor> Context<A> {
     ///
     /// The subject can also be a reference or a client of a remote actor. The events of a
     /// remote actor include the loss of its node, and can overtake its last messages.
+    #[doc(alias = "watch", alias = "watchWith")]
     pub fn monitor<N, F>(
         &self,
         subject: &(impl Monitorable<N> + ?Sized),

@@ -42,6 +42,14 @@ struct Inner {
 
 impl Failure {
     /// Creates a failure from a message.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use treewarden_runtime::Failure;
+    /// let failure = Failure::msg("the total overflows");
+    /// assert_eq!(failure.to_string(), "the total overflows");
+    /// ```
     #[track_caller]
     pub fn msg(text: impl Into<String>) -> Self {
         Self::boxed(text.into().into())

@@ -43,6 +43,7 @@ const FEED_CAPACITY: usize = 1024;
 /// # Ok(())
 /// # }
 /// ```
+#[doc(alias = "pg")]
 #[derive(Default)]
 pub struct Groups {
     groups: ShardedMap<Arc<str>, Group>,

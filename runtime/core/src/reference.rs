@@ -49,6 +49,7 @@ impl AddressState {
 ///
 /// It names an address, not an incarnation, so it stays valid when a supervisor restarts the actor.
 /// Cloning is cheap: one atomic increment. Dropping all references does not stop the actor.
+#[doc(alias = "pid")]
 pub struct ActorRef<M> {
     pub(crate) cell: Arc<Cell<M>>,
 }

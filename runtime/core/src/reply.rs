@@ -19,6 +19,7 @@ pub(crate) type Answer<T> = answer::Answer<Result<T, AskError>>;
 /// You can keep it, move it to another task or thread, or put it into another message, to answer
 /// later. If you drop it without answering, the asker gets an [`AskError`] with the cause, or
 /// [`NoReply`](AskError::NoReply) if there is no other cause.
+#[doc(alias = "RpcReplyPort", alias = "ReplySender", alias = "replyTo")]
 #[must_use = "dropping a reply tells the asker that there is none"]
 pub struct Reply<T: Send + 'static> {
     right: Right<Result<T, AskError>>,
@@ -43,6 +44,31 @@ impl<T: Send + 'static> Reply<T> {
     }
 
     /// Sends the answer. If the asker has gone away, the answer is dropped; that is not an error.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+    /// struct Oracle;
+    ///
+    /// impl Actor for Oracle {
+    ///     type Msg = Reply<u64>;
+    ///     type Error = Failure;
+    ///
+    ///     async fn handle(&mut self, reply: Reply<u64>, _: &mut Context<Self>) -> Result<(), Failure> {
+    ///         reply.send(42);
+    ///         Ok(())
+    ///     }
+    /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let oracle = system.spawn(Oracle);
+    /// assert_eq!(oracle.ask(|reply| reply).await?, 42);
+    /// # Ok(())
+    /// # }
+    /// ```
     #[inline(always)]
     pub fn send(self, answer: T) {
         // Every path consumes the reply, so `ManuallyDrop` saves the handler a destructor call.

@@ -87,6 +87,7 @@ impl<A: Actor> Context<A> {
     ///     }
     /// }
     /// ```
+    #[doc(alias = "pipeToSelf")]
     pub async fn pipe<F>(
         &mut self,
         work: F,

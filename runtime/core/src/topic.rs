@@ -54,6 +54,7 @@ pub enum SlowSubscriber {
 /// # Ok(())
 /// # }
 /// ```
+#[doc(alias = "OutputPort", alias = "PubSub")]
 pub struct Topic<T> {
     inner: Arc<Inner<T>>,
     system: System,

@@ -52,6 +52,7 @@ use crate::call_site::{CallSite, deadline, in_time, shown};
 /// store.expect_nothing(SECOND).await;
 /// # }
 /// ```
+#[doc(alias = "TestProbe")]
 pub struct Probe<M> {
     reference: ActorRef<M>,
     inbox: mpsc::UnboundedReceiver<M>,

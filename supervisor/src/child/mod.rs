@@ -102,6 +102,7 @@ where
 /// ```
 ///
 #[doc = include_str!("../../docs/children.md")]
+#[doc(alias = "child_spec", alias = "Props")]
 #[derive(Clone)]
 #[must_use = "a child does nothing until a supervisor starts it"]
 pub struct Child {

@@ -85,6 +85,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 /// ```
 ///
 #[doc = include_str!("../../docs/pools.md")]
+#[doc(alias = "poolboy", alias = "ActorPool", alias = "Factory")]
 #[derive(Clone, Debug)]
 #[must_use = "a pool does nothing until a supervisor starts it"]
 pub struct Pool {

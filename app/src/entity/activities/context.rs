@@ -23,6 +23,35 @@ use crate::protocol::{Report, Saved, Steps};
 const PROGRESS_BYTES_MAX: usize = 64 << 10;
 
 /// The context of one attempt of an [activity](crate::Context::activity).
+///
+/// # Examples
+///
+/// ```
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// async fn charge(cx: ActivityContext, cents: u64) -> Result<String, ActivityError> {
+///     if cx.attempt() == 1 {
+///         return Err("the bank is busy".into());
+///     }
+///     Ok(format!("paid {cents} in attempt {}", cx.attempt()))
+/// }
+///
+/// // In the command `Order::place`:
+/// # fn place(cx: &mut Context<Order>) {
+/// cx.activity("charge", charge, 500, OrderClient::charged);
+/// # }
+///
+/// // In the program:
+/// # fn main() { run_app(place, |mut app| Box::pin(async move {
+/// app.activity("charge", charge)?;
+/// let orders = app.entities::<Order>()?;
+/// start(app).await?; // as shown for `App::child`
+///
+/// let order = orders.of(7);
+/// order.place().await?;
+/// let state = order.wait_until(|state| state.payment.is_some()).await?;
+/// assert_eq!(state.payment, Some(Outcome::Done("paid 500 in attempt 2".to_owned())));
+/// # Ok(()) })) }
+/// ```
 pub struct ActivityContext {
     pub(crate) reporter: Arc<Reporter>,
     broadcaster: tokio::sync::Mutex<Broadcaster>,
@@ -158,6 +187,7 @@ impl ActivityContext {
     /// Fails if it does not decode as a `T`. If the function then panics, or returns this error with
     /// `?` or as the source of another one, the activity uses no attempt, and waits for a release
     /// that can decode its progress. An error that has only its text is an ordinary error.
+    #[doc(alias = "heartbeat_details")]
     pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
         let decoded = self.progress.as_deref().map(cbor::decode).transpose();
         let decoded = decoded.map_err(|error| error.to_string());

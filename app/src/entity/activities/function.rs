@@ -70,6 +70,32 @@ where
 /// With `?`, a standard error, a boxed one, an `anyhow::Error`, a `Failure` or a string converts
 /// into an error that is retried. A permanent `Failure` stays permanent. This type does not
 /// implement `Error`, because that would conflict with the conversion.
+///
+/// # Examples
+///
+/// ```
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// async fn charge(_cx: ActivityContext, _cents: u64) -> Result<String, ActivityError> {
+///     Err(ActivityError::permanent("the card has expired"))
+/// }
+///
+/// // In the command `Order::place`:
+/// # fn place(cx: &mut Context<Order>) {
+/// cx.activity("charge", charge, 500, OrderClient::charged);
+/// # }
+///
+/// // In the program:
+/// # fn main() { run_app(place, |mut app| Box::pin(async move {
+/// app.activity("charge", charge)?;
+/// let orders = app.entities::<Order>()?;
+/// start(app).await?; // as shown for `App::child`
+///
+/// let order = orders.of(7);
+/// order.place().await?;
+/// let state = order.wait_until(|state| state.payment.is_some()).await?;
+/// assert!(matches!(state.payment, Some(Outcome::Failed(_))));
+/// # Ok(()) })) }
+/// ```
 #[derive(Debug)]
 pub struct ActivityError {
     pub(crate) cause: String,
@@ -91,6 +117,7 @@ impl ActivityError {
     }
 
     /// Creates an error that ends the activity with [`Outcome::Failed`] at once.
+    #[doc(alias = "TerminalError", alias = "non_retryable")]
     pub fn permanent(cause: impl fmt::Display) -> Self {
         Self {
             is_permanent: true,

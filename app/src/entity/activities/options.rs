@@ -17,6 +17,7 @@ const CLUSTER_CONCURRENCY_MAX: usize = 1000;
 /// The retries, timeouts and limits of an [activity's function](crate::App::activity_with).
 ///
 #[doc = include_str!("../../../docs/activities.md")]
+#[doc(alias = "RetryPolicy", alias = "RunRetryPolicy")]
 #[derive(Clone, Debug)]
 #[must_use = "options do nothing until an activity is registered with them"]
 pub struct ActivityOptions {
@@ -37,6 +38,33 @@ impl ActivityOptions {
     ///
     /// **They give up after about three minutes** if each attempt fails at once. To outlast a longer
     /// outage, use [`retry_for`](Self::retry_for).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// async fn charge(_cx: ActivityContext, _cents: u64) -> Result<String, ActivityError> {
+    ///     std::future::pending().await // the bank never responds
+    /// }
+    ///
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.activity("charge", charge, 500, OrderClient::charged);
+    /// # }
+    ///
+    /// // In the program:
+    /// # fn main() { run_app(place, |mut app| Box::pin(async move {
+    /// let options = ActivityOptions::new().total_timeout(Duration::from_secs(1));
+    /// app.activity_with("charge", options, charge)?;
+    /// let orders = app.entities::<Order>()?;
+    /// start(app).await?; // as shown for `App::child`
+    ///
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.payment.is_some()).await?;
+    /// assert_eq!(state.payment, Some(Outcome::TimedOut));
+    /// # Ok(()) })) }
+    /// ```
     pub fn new() -> Self {
         let backoff = BackoffConfig::default()
             .first(Duration::from_secs(1))
@@ -62,6 +90,7 @@ impl ActivityOptions {
     /// function can run twice. Neither does an operator's retry, or an error with a
     /// [requested delay](crate::ActivityError::retry_after). New
     /// [progress](crate::ActivityContext::save_progress) resets the count.
+    #[doc(alias = "maximum_attempts", alias = "max_attempts")]
     pub fn attempts_max(mut self, attempts: u32) -> Self {
         self.attempts_max = attempts;
         self
@@ -75,6 +104,7 @@ impl ActivityOptions {
 
     /// Sets the time after which an attempt is dropped and counts as failed. The default is 10
     /// minutes.
+    #[doc(alias = "start_to_close_timeout")]
     pub fn attempt_timeout(mut self, timeout: Duration) -> Self {
         self.attempt_timeout = timeout.min(DELAY_MAX);
         self
@@ -95,6 +125,7 @@ impl ActivityOptions {
     ///
     /// An activity keeps the value with which it has started, unless it is paused. While a release
     /// cannot run the activity, the timeout is suspended, and it starts again afterwards.
+    #[doc(alias = "schedule_to_close_timeout")]
     pub fn total_timeout(mut self, timeout: Duration) -> Self {
         self.total_timeout = timeout;
         self

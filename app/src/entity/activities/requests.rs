@@ -35,6 +35,29 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// A timeout or `cancel_activity` ends only the wait: the message still takes effect, and its
     /// reply is dropped. Each request counts as one of the entity's 1,000 timers.
+    ///
+    /// # Examples
+    ///
+    /// `reserve` returns a `bool`. The command `reserved` takes an `Outcome<bool>`, and stores it as
+    /// `reservation`.
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.request(cx.of::<Stock>("tea").reserve(2), OrderClient::reserved);
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { stock, orders, .. }| Box::pin(async move {
+    /// stock.of("tea").add(5).await?;
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.reservation.is_some()).await?;
+    /// assert_eq!(state.reservation, Some(Outcome::Done(true)));
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "execute_child_workflow")]
     pub fn request<T: DurableEntity, R>(
         &mut self,
         call: Call<T, R>,

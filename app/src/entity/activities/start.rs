@@ -30,6 +30,27 @@ impl<E: DurableEntity> Context<E> {
     /// `name` is for [`cancel_activity`](Self::cancel_activity) and for operators. It has up to 255
     /// bytes, and several activities can share it. The input can have up to 1 MiB. Each activity
     /// counts as one of the entity's 1,000 timers.
+    ///
+    /// # Examples
+    ///
+    /// The command `charged` takes an `Outcome<String>`, and stores it as `payment`.
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.activity("charge", charge_card, 500, OrderClient::charged);
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.payment.is_some()).await?;
+    /// assert_eq!(state.payment, Some(Outcome::Done("paid 500".to_owned())));
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "execute_activity", alias = "side_effect")]
     pub fn activity<I, F>(
         &mut self,
         name: impl Into<String>,

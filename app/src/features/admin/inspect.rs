@@ -21,6 +21,17 @@ impl<E: DurableEntity> Entities<E> {
     /// # Errors
     ///
     /// Fails if `limit` is not from 1 to 1,000, or if a range cannot be reached.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, .. }| Box::pin(async move {
+    /// stock.of("tea").add(5).await?;
+    /// stock.of("coffee").add(2).await?;
+    /// assert_eq!(stock.keys(None, 100).await?.keys, ["coffee", "tea"]);
+    /// # Ok(()) })) }
+    /// ```
     pub async fn keys(&self, after: Option<&str>, limit: usize) -> Result<KeyPage, AdminError> {
         keys(self.shared(), E::NAME, after, limit).await
     }

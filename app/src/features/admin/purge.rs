@@ -26,7 +26,7 @@ impl Admin {
     ///
     /// It rewrites all live data, so delete many entities and then purge once. Backups, unexpired
     /// idempotent replies and undelivered messages do not change. On PostgreSQL, `VACUUM FULL` must
-    /// follow. See `docs/operations/deleting.md`.
+    /// follow. See [Listing and deleting entities](https://github.com/treewarden/treewarden/blob/main/docs/operations/deleting.md).
     ///
     /// # Errors
     ///

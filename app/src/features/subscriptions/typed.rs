@@ -38,7 +38,7 @@ pub struct Update<T> {
 ///
 /// They work on any node, continue across moves and failovers, and never activate or delay the
 /// entity. They wait during an outage, so apply a timeout if you need one. See
-/// `docs/guides/subscriptions.md`.
+/// [Subscriptions and presence](https://github.com/treewarden/treewarden/blob/main/docs/guides/subscriptions.md).
 ///
 /// If the entity has a command of the same name, write `Subscribe::subscribe(&client, 0)`.
 pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
@@ -47,6 +47,19 @@ pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
     ///
     /// The events of a state-stored entity are its states. Only the latest one is stored, so the
     /// subscription can skip states.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let mut events = order.subscribe(0);
+    /// assert_eq!(events.recv().await?.value, OrderEvent::Placed { cents: 500 });
+    /// # Ok(()) })) }
+    /// ```
+    #[doc(alias = "eventsByPersistenceId")]
     fn subscribe(&self, after: impl Into<Position>) -> Subscription<E::Event> {
         let open = |reader| stream::try_unfold((reader, None), next_event).boxed();
         let mut subscription = Subscription::new(reader(self.as_ref()), Box::new(open));
@@ -90,6 +103,25 @@ pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
     /// # Errors
     ///
     /// Fails if the subscription ends first, for example because the entity was deleted.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// // In the command `Order::place`:
+    /// # fn place(cx: &mut Context<Order>) {
+    /// cx.persist(OrderEvent::Placed { cents: 500 });
+    /// cx.timer("expire", Duration::from_millis(10), cx.myself().expire());
+    /// # }
+    ///
+    /// // In the caller:
+    /// # fn main() { run_shop(place, |Shop { orders, .. }| Box::pin(async move {
+    /// let order = orders.of(7);
+    /// order.place().await?;
+    /// let state = order.wait_until(|state| state.is_expired).await?;
+    /// assert_eq!(state.cents, 500);
+    /// # Ok(()) })) }
+    /// ```
     fn wait_until<'a>(
         &self,
         mut condition: impl FnMut(&E) -> bool + Send + 'a,
@@ -279,6 +311,18 @@ impl<T> Subscription<T> {
     /// # Cancel safety
     ///
     /// No update is lost if the future is dropped.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # fn main() { run_shop(place_order, |Shop { stock, .. }| Box::pin(async move {
+    /// let tea = stock.of("tea");
+    /// tea.add(5).await?;
+    /// let mut states = tea.states();
+    /// assert_eq!(states.recv().await?.value.count, 5);
+    /// # Ok(()) })) }
+    /// ```
     pub async fn recv(&mut self) -> Result<Update<T>> {
         self.next().await.unwrap_or(Err(SubscriptionError::Stopped))
     }

@@ -56,6 +56,21 @@ type Test<'a> = &'a (dyn Fn() -> LocalBoxFuture<'a, ()> + Sync);
 /// # Panics
 ///
 /// Panics if the test does.
+///
+/// # Examples
+///
+/// This is the body of a plain `#[test]`.
+///
+/// ```
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// # use treewarden_app::testkit::*;
+/// # fn main() {
+/// simulate(async || {
+///     let cluster = TestCluster::start(1, Shop::new).await.unwrap();
+///     assert_eq!(cluster.node(0).stock.of("tea").add(5).await, Ok(5));
+/// });
+/// # }
+/// ```
 #[track_caller]
 pub fn simulate(test: impl AsyncFn() + Sync) {
     Simulation::new().run(test);
@@ -69,7 +84,7 @@ pub fn simulate(test: impl AsyncFn() + Sync) {
 ///
 /// A seed repeats its run exactly if the test is built with `--cfg tokio_unstable`. Without that
 /// flag, a seed repeats its sequence of faults, but the order of tasks and the timing can differ.
-/// `docs/guides/simulation.md` has examples.
+/// [Deterministic simulation](https://github.com/treewarden/treewarden/blob/main/docs/guides/simulation.md) has examples.
 ///
 /// | Variable | Effect |
 /// |---|---|
@@ -117,6 +132,21 @@ impl Default for Simulation {
 
 impl Simulation {
     /// Creates a simulation that runs the seed 0.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_app::testkit::*;
+    /// # fn main() {
+    /// Simulation::new().seeds(2).run(async || {
+    ///     let cluster = TestCluster::start(1, Shop::new).await.unwrap();
+    ///     let amount = Simulation::random(1..100);
+    ///     Simulation::note(format_args!("adding {amount}"));
+    ///     assert_eq!(cluster.node(0).stock.of("tea").add(amount).await, Ok(amount));
+    /// });
+    /// # }
+    /// ```
     pub fn new() -> Self {
         Self::default()
     }

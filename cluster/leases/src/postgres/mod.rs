@@ -80,7 +80,7 @@ impl Postgres {
     /// Omitted options come from `PGPASSWORD`, `PGSSLROOTCERT` and libpq's other variables and
     /// files. Unlike `psql`, the provider verifies the server's certificate and host name with
     /// `sslmode=prefer`, `require` and `verify-ca`, unless the URL contains `uselibpqcompat=true`.
-    /// See `docs/guides/postgresql.md` for all options.
+    /// See [Storing state in PostgreSQL](https://github.com/treewarden/treewarden/blob/main/docs/guides/postgresql.md) for all options.
     ///
     /// # Errors
     ///

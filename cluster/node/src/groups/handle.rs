@@ -191,6 +191,7 @@ impl Directory {
 /// # Ok(())
 /// # }
 /// ```
+#[doc(alias = "pg", alias = "Receptionist")]
 #[derive(Clone)]
 pub struct ClusterGroups {
     pub(super) directory: Arc<Directory>,
@@ -235,6 +236,7 @@ impl ClusterGroups {
     /// # Errors
     ///
     /// See [`GroupError`]. A name whose node is unreachable stays taken until that node is down.
+    #[doc(alias = "register_name")]
     pub fn register<M: RemoteMessage>(
         &self,
         name: &str,

@@ -41,7 +41,7 @@ const POSITIVE: RangeInclusive<Duration> = Duration::from_millis(1)..=DURATION_M
 const ZERO_OR_MORE: RangeInclusive<Duration> = Duration::ZERO..=DURATION_MAX;
 
 impl NodeConfig {
-    /// Reads the configuration from a TOML file. `docs/node.toml` lists all fields.
+    /// Reads the configuration from a TOML file. [`node.toml`](https://github.com/treewarden/treewarden/blob/main/docs/node.toml) lists all fields.
     ///
     /// The fields `cluster` and `node` are required. The file may omit the key and the link
     /// security if the program adds them; [`Node::start`](super::Node::start) checks that both are

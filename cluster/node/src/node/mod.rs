@@ -107,6 +107,7 @@ const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
 /// # Ok(())
 /// # }
 /// ```
+#[doc(alias = "net_kernel", alias = "NodeServer")]
 #[derive(Debug)]
 pub struct Node {
     inner: Arc<Inner>,
@@ -409,6 +410,31 @@ impl Node {
     }
 
     /// Returns the cluster-wide names and groups.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # mod treewarden { pub use {treewarden_cluster as cluster, treewarden_macros::actor, treewarden_runtime as runtime}; }
+    /// # use treewarden::cluster::{Node, NodeConfig, node::Key};
+    /// # use treewarden::runtime::{Failure, System};
+    /// # struct Greeter;
+    /// # #[treewarden::actor(remote = "example/greeter", crate = treewarden)]
+    /// # impl Greeter {
+    /// #     #[ask]
+    /// #     fn greet(&self, name: String) -> String { format!("hello, {name}") }
+    /// # }
+    /// # #[tokio::main]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let config = NodeConfig::new("demo", "a").key(Key::generate()?).plaintext_links_on_loopback();
+    /// # let node = Node::start(&System::new("a"), config).await?;
+    /// node.groups().register("greeter", &node.system().spawn(Greeter))?;
+    ///
+    /// // On any node:
+    /// let greeter = GreeterClient::from(node.groups().named("greeter"));
+    /// assert_eq!(greeter.greet("ann".into()).await?, "hello, ann");
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn groups(&self) -> ClusterGroups {
         ClusterGroups::new(self.inner.directory.clone())
     }

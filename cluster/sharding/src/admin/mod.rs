@@ -171,7 +171,7 @@ impl Admin {
     /// sharding, including those of all replicas. The entities keep serving in the meantime.
     ///
     /// It rewrites all live data, so delete many entities and then purge once. See
-    /// `docs/operations/deleting.md` for what remains.
+    /// [Listing and deleting entities](https://github.com/treewarden/treewarden/blob/main/docs/operations/deleting.md) for what remains.
     ///
     /// # Errors
     ///

@@ -1,6 +1,6 @@
 //! Chaos experiments: a steady state, the faults to inject, and the expected outcome.
 //!
-//! Experiments are read from TOML files; `docs/operations/chaos.md` has an example.
+//! Experiments are read from TOML files; [Chaos testing](https://github.com/treewarden/treewarden/blob/main/docs/operations/chaos.md) has an example.
 //!
 //! An experiment starts only once the steady state holds, and stops as soon as it is violated. The
 //! runner renews the faults every second, so they expire if it dies.

@@ -8,7 +8,7 @@
 //! that need days of history or detect a missing node. An [`Evaluator`] can also combine the
 //! metrics of several nodes.
 //!
-//! Each alert has a section with its name in `docs/RUNBOOK.md`.
+//! Each alert has a section with its name in [Runbook](https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md).
 //!
 #![doc = include_str!("webhooks.md")]
 

@@ -256,7 +256,7 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
         ),
         "member.down" => (
             "is down, and other nodes have taken over its work".into(),
-            "Start it again, unless it was removed on purpose.",
+            "Start it again, unless it was replaced or removed on purpose.",
         ),
         "self.down" => (
             "was declared down by the cluster".into(),

@@ -59,6 +59,7 @@ pub use spawn::{Dispatcher, SpawnError, SpawnOptions};
 ///
 /// Cloning is cheap. A process can have several independent systems. Dropping the last handle stops
 /// nothing, because actors hold their system; call [`shutdown`](Self::shutdown).
+#[doc(alias = "ActorSystem")]
 #[derive(Clone)]
 pub struct System {
     pub(crate) inner: Arc<Inner>,
@@ -108,6 +109,21 @@ impl Ids {
 
 impl System {
     /// Creates a system. The name appears in snapshots and logs.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let system = System::new("shop");
+    /// assert_eq!(system.name(), "shop");
+    ///
+    /// let counter = system.spawn(Counter(2));
+    /// assert_eq!(counter.ask(Msg::Total).await?, 2);
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn new(name: impl Into<Arc<str>>) -> Self {
         Self::builder(name).build()
     }

@@ -120,6 +120,7 @@ impl<A: Actor> Context<A> {
     /// # Panics
     ///
     /// All timers panic if the actor runs on a runtime without time enabled.
+    #[doc(alias = "startSingleTimer", alias = "scheduleOnce")]
     pub fn send_after(&mut self, delay: Duration, message: A::Msg) -> Timer {
         self.send_at(later(delay), message)
     }
@@ -136,6 +137,7 @@ impl<A: Actor> Context<A> {
     /// # Panics
     ///
     /// If the period is zero.
+    #[doc(alias = "send_interval", alias = "startTimerAtFixedRate")]
     pub fn send_every(
         &mut self,
         period: Duration,

@@ -83,6 +83,7 @@ use crate::remote::{RemoteMessage, RemoteRef};
     alias = "RemoteActorRef",
     alias = "ClusterSingletonProxy"
 )]
+#[doc(alias = "RemoteActorRef")]
 pub struct ActorHandle<M>(Route<M>);
 
 enum Route<M> {
@@ -101,6 +102,7 @@ impl ClusterGroups {
     /// [`is_safe_to_retry`](crate::remote::RemoteAskError::is_safe_to_retry) is false for its error.
     ///
     /// To make that second attempt possible, an ask is encoded even if the holder is on this node.
+    #[doc(alias = "whereis_name")]
     #[must_use]
     pub fn named<M: RemoteMessage>(&self, name: &str) -> ActorHandle<M> {
         self.named_with(name, WaitLimits::default())

@@ -1,4 +1,4 @@
-//! All audit rules. Each has a section with its name in `docs/RUNBOOK.md`.
+//! All audit rules. Each has a section with its name in [Runbook](https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md).
 
 mod backups;
 mod calls;
