@@ -3,6 +3,7 @@
 //! Each node reaches PostgreSQL through its own proxy, which knows where a statement ends. The seed
 //! chooses the faults, and also the surroundings: a pooler, the latency and an old snapshot. The
 //! app has two exports and an SQL inbox, so every user of the connection layer takes part.
+//! All replicas but one have `fast_failover`.
 //!
 //! | file | subject |
 //! |---|---|
@@ -39,6 +40,8 @@ const POOLER_CONNECTIONS: usize = 80;
 pub(super) struct Wire {
     proxies: Vec<Arc<Proxy>>,
     pooler: Option<Pooler>,
+    /// The only node without the setting `fast_failover`.
+    node_without_eviction: usize,
     _snapshot: Option<OpenTransaction>,
     /// The number of messages that were committed to the inbox. Each has its number as its value.
     sent: u64,
@@ -73,6 +76,7 @@ impl Driver {
         self.wire = Some(Wire {
             proxies,
             pooler,
+            node_without_eviction: self.random.below(self.nodes().len()),
             _snapshot: snapshot,
             sent: 0,
         });
@@ -88,10 +92,16 @@ impl Driver {
 
         // The names tell the checks whose connections they see.
         let url = server(self).trusted_url_at(wire.proxies[node].port);
-        vec![
+        let mut variables = vec![
             format!("TREEWARDEN__DATABASE_URL={url}&application_name=stores-{node}"),
             format!("{TARGET_URL}={url}&application_name=target-{node}"),
-        ]
+        ];
+
+        // An earlier release does not know the setting.
+        if node != wire.node_without_eviction && self.program_of(node) == self.program {
+            variables.push("TREEWARDEN__FAST_FAILOVER=true".into());
+        }
+        variables
     }
 
     fn wire(&mut self) -> &mut Wire {
