@@ -168,6 +168,10 @@ impl DatabaseMonitor {
             problems.push(
                 HealthProblem::degraded(component, "PostgreSQL is unavailable").with_detail(detail),
             );
+        } else if let Some(cause) = status.delay {
+            // The checks only read, so they pass while the commits wait.
+            let reason = "statements have been waiting for PostgreSQL for more than 10 seconds";
+            problems.push(HealthProblem::degraded(component, reason).with_detail(cause));
         } else if let Some(cause) = status.connect_error.filter(|_| findings.error.is_none()) {
             let reason = "PostgreSQL refuses new connections; the existing ones still work";
             problems.push(HealthProblem::degraded(component, reason).with_detail(cause));
@@ -184,6 +188,7 @@ impl DatabaseMonitor {
     }
 
     fn metrics(&self) -> Vec<MetricFamily> {
+        let is_delayed = self.service.status().delay.is_some();
         let findings = self.findings.locked();
         let gauge = |name: &'static str, help, is_set: bool| {
             MetricFamily::gauge(name, help)
@@ -193,7 +198,7 @@ impl DatabaseMonitor {
             gauge(
                 "app_database_available",
                 "Whether this process can use its PostgreSQL schema.",
-                !findings.is_unavailable(),
+                !findings.is_unavailable() && !is_delayed,
             ),
             gauge(
                 "app_database_replaced",

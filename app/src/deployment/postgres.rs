@@ -116,6 +116,7 @@ impl Schema for PostgresSchema {
             replacements: status.replacements,
             rollbacks: status.rollbacks,
             connect_error: status.connect_error,
+            delay: status.delay,
             has_unanswered_requests: status.has_unanswered_requests,
         }
     }

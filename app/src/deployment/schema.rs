@@ -58,6 +58,8 @@ pub(crate) struct SchemaStatus {
     pub(crate) connect_error: Option<String>,
     /// Whether a request is being repeated because it got no response.
     pub(crate) has_unanswered_requests: bool,
+    /// Why a request has been waiting for more than ten seconds.
+    pub(crate) delay: Option<String>,
 }
 
 /// The test kit sets this. It connects to a schema by its URL and name, within a simulation.

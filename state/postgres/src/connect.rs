@@ -240,7 +240,8 @@ impl Address {
             ),
             (None, _) if text.contains("does not allow writes") => (
                 Transient,
-                "the server is a standby, so name the primary in the address, or all servers"
+                "the server is a standby or has default_transaction_read_only set, so name the \
+                 primary in the address, or all servers, or reset that setting"
                     .into(),
             ),
 

@@ -316,6 +316,27 @@ async fn outage_is_reported_while_reads_continue_and_writes_wait() {
 }
 
 #[tokio::test]
+async fn waiting_commits_are_reported_although_reads_work() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let bank = start(1, &server).await;
+    let account = bank.node(0).accounts.of(1_u32);
+    account.receive(1).await.unwrap();
+
+    // `CREATE INDEX` takes this lock.
+    let lock = server.begin("LOCK test.store_entry IN SHARE MODE");
+    let outage = async {
+        assert!(is_ready_with(bank.system(0), "have been waiting for PostgreSQL").await);
+        until_metric(bank.system(0), "app_database_available", 0.0).await;
+        drop(lock);
+    };
+    let write = account.receive(1).timeout(Duration::from_secs(600));
+    assert_eq!(tokio::join!(write.into_future(), outage).0, Ok(()));
+    until("health is ok", || bank.system(0).health().read().is_empty()).await;
+}
+
+#[tokio::test]
 async fn refused_login_is_an_outage_whose_cause_health_names() {
     let Some(server) = Server::start() else {
         return;

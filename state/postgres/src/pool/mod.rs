@@ -160,6 +160,11 @@ impl Pool {
         }
     }
 
+    /// Returns the cause if a request has been waiting for longer than [`SLOW`].
+    pub fn delay(&self) -> Option<String> {
+        self.connector().watchdog.delay()
+    }
+
     /// Logs at most one warning for all users in each interval of [`SLOW`].
     pub fn report_slow(&self, waited: Duration, cause: &str) {
         self.connector().watchdog.report_slow(waited, cause);

@@ -39,6 +39,8 @@ const UNANSWERED_MIN: u32 = 2;
 const REPEATED_WITHIN: Duration = Duration::from_secs(5);
 /// The longest silence of a repetition. It bounds the recovery from a long fault.
 const LIMIT_MAX: Duration = Duration::from_secs(32);
+/// A slow request reports itself more often than this, until it has ended.
+const DELAY_VALID_FOR: Duration = Duration::from_secs(3);
 
 /// The start time of the server, which identifies it.
 pub(super) const INSTANCE: &str =
@@ -51,8 +53,15 @@ pub(super) struct Watchdog {
     /// When the last silent statement was given up, and its limit.
     last_silence: Mutex<Option<(Instant, Duration)>>,
     last_warning: Mutex<Option<Instant>>,
+    last_delay: Mutex<Option<Delay>>,
     server_probe: Probe,
     network_probe: Probe,
+}
+
+/// A request that has been waiting for longer than [`SLOW`].
+struct Delay {
+    reported_at: Instant,
+    cause: String,
 }
 
 /// What the probes have found.
@@ -63,6 +72,8 @@ struct Server {
     /// The number of interruptions of the network that have ended.
     interruptions: AtomicU64,
     report: Mutex<Option<Report>>,
+    /// Why the last probe got no connection.
+    refusal: Mutex<Option<String>>,
     /// The processes of dead connections, each with its instance. They may hold locks.
     orphans: Mutex<Vec<(i64, Backend)>>,
 }
@@ -94,11 +105,13 @@ impl Watchdog {
                 instance: AtomicI64::new(0),
                 interruptions: AtomicU64::new(0),
                 report: Mutex::default(),
+                refusal: Mutex::default(),
                 orphans: Mutex::default(),
             }),
             generation: AtomicU64::new(0),
             last_silence: Mutex::default(),
             last_warning: Mutex::default(),
+            last_delay: Mutex::default(),
             server_probe: Probe::default(),
             network_probe: Probe::default(),
         }
@@ -136,7 +149,30 @@ impl Watchdog {
         }
     }
 
+    pub(super) fn delay(&self) -> Option<String> {
+        let last = self.last_delay.locked();
+        let delay = last.as_ref()?;
+        (delay.reported_at.elapsed() < DELAY_VALID_FOR).then(|| delay.cause.clone())
+    }
+
+    /// Explains a statement that has been running for longer than [`SLOW`].
+    fn cause_of_delay(&self) -> String {
+        match &*self.server.refusal.locked() {
+            None => "a statement has not completed; check pg_stat_activity for a lock or a wait \
+                     for a synchronous standby"
+                .into(),
+            Some(refusal) => format!(
+                "a statement has not completed, and no connection can be opened to check it: {refusal}"
+            ),
+        }
+    }
+
     pub(super) fn report_slow(&self, waited: Duration, cause: &str) {
+        *self.last_delay.locked() = Some(Delay {
+            reported_at: Instant::now(),
+            cause: cause.into(),
+        });
+
         let mut last = self.last_warning.locked();
         if last.is_none_or(|last| last.elapsed() >= SLOW) {
             *last = Some(Instant::now());
@@ -151,7 +187,11 @@ impl Watchdog {
 impl Server {
     /// Asks the server on a new connection, and again while there are orphans to terminate.
     async fn probe(self: Arc<Self>) {
-        while let Ok((client, socket)) = self.address.open(None).await {
+        loop {
+            let opened = self.address.open(None).await;
+            *self.refusal.locked() = opened.as_ref().err().map(ToString::to_string);
+            let Ok((client, socket)) = opened else { break };
+
             if let Ok(Err(error)) = timeout(READY, socket.track(self.ask(&client))).await {
                 tracing::debug!(error = describe(&error), "failed to probe PostgreSQL");
             }
@@ -297,7 +337,7 @@ impl Watched {
             sleep(RECHECK_EVERY).await;
             let now = Instant::now();
             if now - begun >= SLOW {
-                watchdog.report_slow(now - begun, "a statement has not completed");
+                watchdog.report_slow(now - begun, &watchdog.cause_of_delay());
             }
 
             let current = self.socket.activity.load(Relaxed);

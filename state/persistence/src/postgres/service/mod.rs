@@ -108,6 +108,8 @@ pub struct ServiceStatus {
     pub connect_error: Option<String>,
     /// Whether a request is being repeated because it got no response.
     pub has_unanswered_requests: bool,
+    /// Why a request has been waiting for more than ten seconds.
+    pub delay: Option<String>,
 }
 
 impl PostgresService {
@@ -211,6 +213,7 @@ impl PostgresService {
         let hold = state.hold.filter(|_| status.timeline.is_some());
         ServiceStatus {
             connect_error,
+            delay: pool.connections.delay(),
             has_unanswered_requests: pool.path.has_unanswered_requests(),
             refusal: status.refusal.or_else(|| hold.map(Into::into)),
             ..status
