@@ -45,6 +45,15 @@ impl<E: DurableEntity> AnyEntity for Identity<E> {
 /// Its effects are collected, and committed in one transaction after the handler has returned. If
 /// one of them is invalid, none takes place, and the caller gets an error.
 ///
+/// | To | Call |
+/// |---|---|
+/// | Store an event, or delete the entity | [`persist`](Self::persist), [`delete`](Self::delete) |
+/// | Run a command later | [`timer`](Self::timer) with [`myself`](Self::myself) |
+/// | Send a command to another entity | [`send`](Self::send) or [`request`](Self::request), with [`of`](Self::of) |
+/// | Call an outside system | [`activity`](Self::activity) for a result, or [`deliver`](Self::deliver) |
+///
+/// The following sections describe the details of deliveries.
+///
 #[doc = include_str!("../../docs/deliveries.md")]
 #[doc(alias = "ObjectContext", alias = "WorkflowContext")]
 pub struct Context<E: DurableEntity> {

@@ -131,7 +131,8 @@ use proc_macro::TokenStream;
 ///
 /// The client then wraps an `ActorHandle`. You create it with `From`, from a local or remote
 /// reference, a name, a singleton's handle or a router. It can be an argument or a reply, and can be
-/// compared, hashed and passed to `cx.monitor`.
+/// compared, hashed and passed to `cx.monitor`. Its `actor_ref()` returns that handle. Its asks fail
+/// with `RemoteAskError` instead of `AskError`, even if the actor is local.
 ///
 /// A rolling deploy can add methods, and arguments of an `Option` type. Methods and arguments are
 /// identified by their names. Other changes need a new method, or a new `version`.
