@@ -145,6 +145,9 @@ impl DatabaseMonitor {
         let status = self.service.status();
         let findings = self.findings.locked();
         let component = &*format!("app/{}/database", self.app);
+        // Neither an existing connection nor a new one works.
+        let is_shut_out = findings.error.is_some() && status.connect_error.is_some();
+
         let mut problems = Vec::new();
 
         // One cause can meet several of these conditions, so only the most severe is reported.
@@ -158,7 +161,7 @@ impl DatabaseMonitor {
                 .as_deref()
                 .unwrap_or("it needs the Raft store and PostgreSQL");
             problems.push(HealthProblem::not_ready(component, reason).with_detail(detail));
-        } else if findings.is_unavailable() {
+        } else if findings.is_unavailable() || is_shut_out {
             // Active entities still serve reads, and other nodes probably have the same problem.
             let detail = findings
                 .error
@@ -172,7 +175,7 @@ impl DatabaseMonitor {
             // The checks only read, so they pass while the commits wait.
             let reason = "statements have been waiting for PostgreSQL for more than 10 seconds";
             problems.push(HealthProblem::degraded(component, reason).with_detail(cause));
-        } else if let Some(cause) = status.connect_error.filter(|_| findings.error.is_none()) {
+        } else if let Some(cause) = status.connect_error {
             let reason = "PostgreSQL refuses new connections; the existing ones still work";
             problems.push(HealthProblem::degraded(component, reason).with_detail(cause));
         }

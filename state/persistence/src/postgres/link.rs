@@ -172,8 +172,10 @@ impl Link {
             // The failure may pass, so the request is repeated until its time is up.
             let waited = failing_since.get_or_insert_with(Instant::now).elapsed();
             let mut timeout = self.retry_timeout;
-            if failure.is_outage() {
-                is_again |= !failure.is_unconnected();
+            is_again |= failure.is_outage() && !failure.is_unconnected();
+            // The statements of a verification succeed, and each would log the end of an outage.
+            let is_verifying = matches!(failure, Failure::Unverified(_)) || failure.is_of_guard();
+            if failure.is_outage() && !is_verifying {
                 pool.report_unavailable(&failure, timeout);
             } else if waited >= SLOW {
                 pool.connections
