@@ -36,6 +36,8 @@ impl AppConfig {
         // This fails for a path that is not UTF-8.
         let settings = serde_json::to_value(settings).map_err(AppError::invalid)?;
         let line = |(name, value): (&String, &Value)| {
+            // `isize::MAX` is the default of `idempotency_keys_max`, and means that there is no
+            // limit.
             if value.is_null() || *value == json!(isize::MAX) {
                 format!("# {name} is not set\n")
             } else {

@@ -177,6 +177,8 @@ impl Attempt {
                     _ => self.suspicion,
                 };
             let slot = slot.await?;
+            // `admit` refuses a quarantined call. For a suspect call, it stores a crash in advance,
+            // which is withdrawn when the trial ends.
             let trial = holds.admit(&subject, suspicion).await;
             Ok((slot, trial.map_err(|held| Refusal::held(&held))?))
         };
@@ -197,6 +199,7 @@ impl Attempt {
         let call = AssertUnwindSafe(context.scope(call(slot)).instrument(span.clone()));
         let attempted = tokio::select! {
             biased;
+            // If the process aborts inside the call, `watched` records the call as the cause.
             outcome = watched(holds, subject, call.catch_unwind()) => match outcome {
                 Ok(attempted) => attempted,
                 Err(panic) => failure(Cause::Transient, format!("panic: {}", Panic::from_payload(panic))),

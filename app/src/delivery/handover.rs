@@ -115,6 +115,8 @@ pub(super) async fn finish(
     }
 }
 
+/// Registers the service with which a range's new owner receives the outcomes of the calls that an
+/// earlier owner has started.
 pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(
         wiring,

@@ -84,6 +84,7 @@ impl Holder {
         Ok(is_held.then_some(sent + HOLDER_LEASE))
     }
 
+    /// Acquires a slot, sends it to `grant`, and renews its lease until the `Slot` is dropped.
     async fn hold(
         self,
         limit: usize,

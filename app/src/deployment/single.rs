@@ -247,6 +247,7 @@ impl SingleStore {
         };
         let store = match opened {
             Err(OpenError::Storage(error)) if error.kind == StorageErrorKind::Fenced => {
+                // `taken_over` also makes every restart of this child fail.
                 return Err(self.taken_over());
             }
             opened => opened?,
@@ -341,6 +342,7 @@ impl SingleStore {
                     Some(AppendError::Fenced(error))
                 }
                 Some(error) => Some(AppendError::Failed(error)),
+                // An empty commit returns the error with which the store has failed.
                 None => store.transaction().commit().await.err(),
             };
             *self.problem.locked() = cause.as_ref().map(AppendError::to_string);

@@ -71,6 +71,7 @@ impl Guard {
         Ok(Ok(()))
     }
 
+    /// Passes a request to the actor, unless a hold (a pause or a quarantine) refuses it.
     async fn check_and_handle(
         &mut self,
         request: Request,
@@ -130,6 +131,7 @@ impl Guard {
             } else {
                 Suspicion::Call
             };
+            // A trial is a run of suspect work, for which `admit` stores a crash in advance.
             match holds.admit(&subject, suspicion).await {
                 Ok(admitted) => trial = Some(admitted),
                 Err(held) => return refuse(request, refusal(&held, is_delivery)),

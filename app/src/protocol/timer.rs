@@ -55,6 +55,8 @@ impl Timer {
         let is_due = self.delay.is_zero() && self.period.is_none();
         let delay_ms = millis(self.delay) + u64::from(!is_due);
 
+        // Release 0.1.2 would run a schedule's command once and drop the schedule. It finds an
+        // undecodable command in its place, and keeps retrying.
         let schedule = self.cron.map(|cron| Recurring {
             cron: *cron,
             set_ms: now_ms,

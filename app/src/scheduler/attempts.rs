@@ -54,6 +54,7 @@ impl Scheduler {
             }
 
             self.note_attempt(id, now);
+            // This postpones a record whose inherited retry time has not come yet.
             if self.continue_wait(id, now) {
                 continue;
             }

@@ -145,6 +145,8 @@ impl Backlog {
         } = sending;
         let get = |account| counts.accounts.get(&account);
         let least = self.capacity / SIGNIFICANT;
+        // `relays` is set if the sending command is itself a message. Only then can a full account
+        // admit the new message.
         let is_own_flow = relays == Some(flow);
         let limits = [
             Limit {

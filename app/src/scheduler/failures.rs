@@ -198,6 +198,7 @@ impl Scheduler {
             }
         }
 
+        // In the queue of timers, this lets the entity's next timer fire.
         self.policy.release(&mut self.pending, id, now);
         RecordedFailure {
             after,

@@ -199,6 +199,7 @@ impl Followed<RecentCalls> {
     pub(crate) async fn maintain(&self, call_timeout: Duration) -> Result<Infallible, Failure> {
         let retention = call_timeout.clamp(RETENTION_MIN, RETENTION_MAX);
         loop {
+            // `settle` waits for abandoned writes, and then reads the new events into the table.
             match self.settle().await {
                 // No call is repeated until the damaged records have expired.
                 Err(error) if !is_outage(&error) && !self.journal.store().has_failed() => {

@@ -51,6 +51,7 @@ enum Taken {
     Outcome(Timer, ActivityStage, Vec<u8>),
 }
 
+/// Applies one answer to the timer that awaits it, and returns the new progress or the outcome.
 fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
     let failed = |error| {
         (
@@ -172,6 +173,7 @@ impl Recorder {
         // A batch that starts at another cursor is out of date. The reply has the current cursor.
         let is_stale = batch.sent != progress.sent;
         if is_paused || batch.keys.is_empty() || is_stale {
+            // `Repeated` replies without writing, also if the batch is not a repeat.
             return Ok(Admission::Repeated(progress.encode().into()));
         }
 

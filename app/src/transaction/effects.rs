@@ -133,6 +133,7 @@ pub(super) fn admit_effects(
     for effect in effects {
         let (receiver, flow) = match effect {
             Effect::Send { receiver, command } => (&**receiver, flow(receiver, command)),
+            // An outbox has no flow, for which 0 stands.
             Effect::Deliver(outbox, _) => (&**outbox, 0),
             Effect::Timer(..)
             | Effect::TakeAnswer(_)

@@ -74,6 +74,7 @@ impl Recorder {
                 names.into_iter().find(is_earlier_run).map(String::from)
             });
             let Some(earlier) = earlier.await? else {
+                // This is the only case in which the handler runs.
                 return Ok(Admission::New);
             };
             self.state

@@ -279,6 +279,8 @@ impl Recorder {
         }
     }
 
+    /// Adds the records for `changes` to `writes`, and ends each running activity whose timer is
+    /// removed.
     pub(super) async fn record_timers(
         &mut self,
         messaging: &Messaging,
@@ -292,6 +294,8 @@ impl Recorder {
             .any(|name| ActivityTimer::parse(name).is_some());
         let is_compact = has_activity && self.use_level_3(messaging, writes);
 
+        // An activity's queued record and its running attempt end with its timer. At format level
+        // 3, the woken queue detects that the timer is gone. Earlier levels also write `Ended`.
         let ended = changes.iter().filter(|(_, timer)| timer.is_none());
         for activity in ended.filter_map(|(name, _)| running_activity(name)) {
             let queue = self.state.added_queue(messaging, &activity.queue());

@@ -176,6 +176,7 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
                 return Ok(());
             }
             if is_local {
+                // This fails if other regions could not reproduce the change by merging.
                 self.check(key, &next, &record)?;
             }
             self.write(next, record).await?;

@@ -47,6 +47,7 @@ fn stall_max(shared: &Shared) -> Duration {
     2 * shared.state.config.hand_over + Duration::from_secs(1)
 }
 
+/// Runs the sharding child. On shutdown, it first tries to move its ranges to other nodes.
 pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
     let state = &*shared.state;
     shared.is_leaving.store(false, Ordering::Relaxed);
@@ -55,6 +56,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     // A previous run that was killed may still be closing its ranges.
     state.session.send_replace(None);
     close_all(&shared, Instant::now() + state.config.hand_over).await;
+
     let kinds = shared.kinds();
     let ingress: Result<Vec<_>, Failure> = kinds.iter().map(|kind| kind.expose(&kinds)).collect();
     let _ingress = ingress?;
@@ -78,6 +80,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
             let _ = level.clone().wait_for(Option::is_some).await;
         }
         record_layout(&shared).await;
+        // A node that is set to restore a backup takes no ranges until the cluster agrees.
         backups::until_decided(&shared.catalog).await;
         session::keep(state, |deadline| close_all(&shared, deadline)).await;
     };
@@ -100,6 +103,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         () = health::monitor(&shared) => {}
         () = leaving => {}
     }
+
     let session = state.session.send_replace(None);
     close_all(&shared, Instant::now() + state.config.hand_over).await;
     if let Some(session) = session {
@@ -292,6 +296,8 @@ pub(crate) async fn leave(shared: &Shared, limit: Duration) -> usize {
     leave_unless_stalled(shared, limit, limit).await
 }
 
+/// Asks the coordinator to move this node's ranges away, and returns how many remain. The wait for
+/// the moves ends after `limit`, or after `stall` without progress.
 async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration) -> usize {
     let state = &shared.state;
     let started = Instant::now();

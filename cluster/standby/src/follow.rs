@@ -119,6 +119,7 @@ async fn copy_from(
                 // Otherwise this node has taken over in the meantime.
                 if matches!(*state, State::Copies(_)) && epoch == replica.epoch() {
                     *state = State::Idle;
+                    // This renames the diverged directory, so replication starts from scratch.
                     put_aside(replica, position).await?;
                 }
             }

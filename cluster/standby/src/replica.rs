@@ -270,6 +270,8 @@ impl Actor for Responder {
         match message {
             Message::Greet { epoch, reply } => {
                 let mut state = self.0.state().await;
+                // `observe_epoch` fences this node's store if it is the primary of an earlier
+                // epoch.
                 // This comes before the reply, so that the log grows no further in an old epoch.
                 self.0.observe_epoch(&state, epoch);
                 // Files that are not open right now may hold data that no other replica has.

@@ -101,6 +101,8 @@ impl Replica {
             State::Copies(copy) => *copy,
             _ => self.open_copy().await?,
         };
+        // `fetch` also fences the previous primary, if it is reachable. `hand_over` closes the
+        // replica, and raises the epoch of its files above those of earlier primaries.
         let copy = self.fetch(copy, epoch).await?;
         blocking(move || copy.hand_over(epoch)).await?;
 

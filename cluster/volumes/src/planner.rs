@@ -68,6 +68,7 @@ impl Planner {
     ) -> Vec<(u16, Assignment)> {
         let led: BTreeSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
         let mut nodes = Nodes::new(nodes, table);
+        // The replicas on a draining node also count as gone.
         let gone = self.gone(now, &nodes, table);
 
         // A change without a leader makes no progress, so it does not count against the limit.

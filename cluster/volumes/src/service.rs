@@ -556,6 +556,7 @@ async fn reconcile_volume<F: Future<Output = ()>>(
     }
 }
 
+/// Makes one attempt to carry out an assignment, and records it as settled if that succeeds.
 async fn complete(
     shared: Arc<Shared>,
     local: Arc<LocalReplicas>,
@@ -624,6 +625,7 @@ async fn plan(shared: Arc<Shared>) {
         let planning = async {
             loop {
                 sleep(POLL).await;
+                // This node has no greeting until it has loaded the whole assignment table.
                 if shared.greeting().is_none() {
                     continue;
                 }

@@ -202,6 +202,7 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         };
 
         let travelling = mem::take(&mut cx.travelling);
+        // A reminder carries a ticket. `start` claims it, unless the delivery was withdrawn.
         let ticket = Ticket::of(travelling.get());
         if ticket.as_ref().is_some_and(|ticket| !ticket.start()) {
             let reason = DeadLetterReason::Stale;

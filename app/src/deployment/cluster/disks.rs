@@ -15,6 +15,8 @@ use crate::node::{Disk, Fault};
 
 const POLL: Duration = Duration::from_millis(250);
 
+/// Publishes the state of this node's disk to the cluster, and reacts to the disk faults of all
+/// nodes.
 pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -> Infallible {
     let mut probation = Probation::default();
     let mut triage = Triage::default();
@@ -51,6 +53,7 @@ pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -
             });
         }
 
+        // If this node leads the Raft store and is being evacuated, it transfers the leadership.
         disks::evacuate_voter(&raft, &triage.poll(&raft)).await;
         tokio::time::sleep(POLL).await;
     }

@@ -81,6 +81,7 @@ impl Batches {
     }
 }
 
+/// Executes the queued requests in batches, with one database statement for each batch.
 async fn run(
     schema: Arc<dyn Schema>,
     mut queue: mpsc::Receiver<Waiting>,

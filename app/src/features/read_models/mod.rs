@@ -143,6 +143,8 @@ impl ReadModels {
                 };
                 let target = Arc::new(target(ranges, store.clone()));
                 let shared = target.clone();
+                // Besides enforcing the timeout, the guard quarantines an event that keeps crashing
+                // the process.
                 let guard = Guard::new(&app, &name, ranges, &store, handler_timeout);
                 let (run, handle) = projection.clone().run(
                     &app.system,

@@ -113,6 +113,7 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
         let shared = shared.clone();
         let counts = counts.clone();
         async move {
+            // Dropping `serving` ends all subscriptions.
             let serving = Serving(Arc::new(Hub {
                 shared: shared.clone(),
                 runtime: Handle::current(),

@@ -53,6 +53,7 @@ impl Timers {
         let record = envelope(event.payload)?;
         let timer = TimerSet::of_envelope(&record)?;
         let id = id_of(&record, sequence);
+        // Internal timers stay in memory. Other timers may be evicted to rows on disk.
         let may_leave = !is_internal(&timer.name);
         let name: TimerName = (timer.entity.into(), timer.name.into());
 

@@ -239,6 +239,8 @@ impl<'a> Mover<'a> {
 impl DiskTimers {
     /// Moves the oldest distant timers from the scheduler into rows.
     async fn evict(&self) -> Result<(), Failure> {
+        // `steady` reloads the lanes if they are stale. Its read guard is dropped at once, because
+        // `commit` takes the write lock.
         drop(self.steady().await?);
         let candidates = self.timers.with(|queue, _| {
             let oldest = queue.tracker().candidates.iter().take(MOVED_MAX);
@@ -261,6 +263,7 @@ impl DiskTimers {
             let timer = TimerSet::of_envelope(&record).map_err(Failure::boxed)?;
             let due_ms = record.queued_ms;
             let Some(lane) = lanes.add(&timer, due_ms, deadline, Now::read()) else {
+                // No lane fits this timer, so it stays in memory and is no longer a candidate.
                 self.timers.with(|queue, _| queue.tracker().remove(id));
                 continue;
             };
@@ -319,6 +322,8 @@ impl DiskTimers {
 
     /// Moves the first rows of a lane into the scheduler.
     async fn return_rows(&self, number: u8, lane: Lane) -> Result<(), Failure> {
+        // This reloads stale lanes. The read guard is dropped because `commit` takes the write
+        // lock.
         drop(self.steady().await?);
         let mut lanes = self.lanes.locked().clone();
 
@@ -368,6 +373,7 @@ impl DiskTimers {
             transaction = self.rows.delete(transaction, &row);
             lanes.remove(place);
             self.timers.with(|queue, _| {
+                // An inherited timer waits at most its whole delay after the store was opened.
                 if let Some(delay_ms) = timer
                     .delay_ms
                     .filter(|_| place.id <= queue.inherited.last_id)

@@ -68,6 +68,8 @@ impl KeyIndex {
             .copied()
     }
 
+    /// Makes the table skip the keys whose digests are stored in blocks. If the blocks do not match
+    /// the keys, it deletes all blocks, and the worker rebuilds them.
     async fn skip_indexed(&self) -> Result<(), Failure> {
         let journal = &self.blocks.journal;
         let first = self.keys.journal.first_sequence();

@@ -140,6 +140,8 @@ impl Holds {
         Box::pin(self.examine(subject(), suspicion)).await
     }
 
+    /// Decides whether work is held, runs as a recorded trial, or runs without a record
+    /// (`Trial::default()`).
     async fn examine(
         self: &Arc<Self>,
         subject: Subject,
@@ -175,6 +177,8 @@ impl Holds {
         }
     }
 
+    /// Starts a trial by storing a record that counts a crash in advance. `record.is_quarantined()`
+    /// thus means that a crash in this trial would quarantine the work.
     async fn begin(
         self: &Arc<Self>,
         subject: &Subject,

@@ -178,6 +178,8 @@ impl<R: AsyncRuntime> Core<R> {
         &self.0
     }
 
+    /// Bootstraps a Raft store with the ID `store`. `join` only records that ID durably on this
+    /// voter.
     pub(crate) async fn initialize(
         &self,
         voters: BTreeMap<VoterId, String>,

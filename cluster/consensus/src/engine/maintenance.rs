@@ -78,6 +78,7 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
     for overdue in overdue {
         let command = Command::Expire {
             name: overdue.name,
+            // The expiry has no effect if a command after this log index has extended the lease.
             touched: overdue.touched,
         };
         // If this term has ended, the proposal fails and the next leader restarts the timers.

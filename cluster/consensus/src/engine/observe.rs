@@ -104,6 +104,7 @@ impl<R: AsyncRuntime> Parts<R> {
         };
         self.publish(status);
 
+        // A newer term discards the lease timers of the previous one.
         let leader_term = metrics.vote.leader_id;
         self.applied
             .lock()

@@ -90,6 +90,7 @@ pub(crate) fn recover_from(
         .to_bytes()
         .map_err(|error| OpenError::Failed(error.to_string()))?;
     let kept = DurableState {
+        // The lowest bit is set because the ID 0 means "no store".
         store: Some(fresh_seed() | 1),
         vote: Some(Vote {
             term: last.term,

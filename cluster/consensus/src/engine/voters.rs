@@ -63,6 +63,8 @@ impl<R: AsyncRuntime> Core<R> {
         for (id, name) in &change.add {
             let member = Member {
                 name: name.clone(),
+                // Only the first voters of a store carry a base. 0 leaves the store's base
+                // unchanged.
                 token_base: 0,
             };
             let result = parts.add_learner(*id, member).await;

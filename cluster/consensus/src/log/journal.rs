@@ -266,6 +266,7 @@ impl Journal {
         self.offset = buffer.len() as u64;
         self.full_at = length.max(GROWTH * self.offset);
 
+        // `prove` appends an empty frame, which records that the first frame was synced.
         // This precedes the removal of older files, so that a damaged first frame cannot be
         // mistaken for an unfinished one.
         self.prove()?;

@@ -81,6 +81,7 @@ impl Scan {
         };
 
         let Some(first) = format::frame_at(&bytes, 0) else {
+            // A frame is proven if a later frame records its sync, which rules out a torn write.
             if format::is_proven(&bytes, 0, 1) {
                 note_damage(0, &"its first frame is corrupt");
             }

@@ -75,6 +75,7 @@ impl<R: AsyncRuntime> Group<R> {
             let silences = heard.filter_map(|(id, at)| Some((*id, at.as_ref()?.elapsed())));
 
             let mut detector = self.disk.detector.locked();
+            // A disk is on probation while it is stalled, and for a short time afterwards.
             let had_stalled = detector.is_on_probation();
             detector.beat(self.log.pending_write(), machine, silences);
             let is_stalled = detector.is_stalled();

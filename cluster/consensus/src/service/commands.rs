@@ -269,6 +269,7 @@ impl Voter {
             }
 
             if status.leader != Some(id) {
+                // The version consists of the token base and the applied index.
                 let applied = greeting.store.as_ref().map(|store| store.version.1);
                 return follows(applied.unwrap_or_default());
             }

@@ -127,6 +127,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
         Found::Damaged(damage) => return Err(RecoverError::Folder(identity::unusable(&damage))),
     };
 
+    // `salvage` claims each log, and fails if its voter is running.
     // The claims last until the recovery is complete, so that the voter cannot start meanwhile.
     let ids = [Some(identity.id), identity.replaces].into_iter().flatten();
     let logs = ids.map(|id| log_dir(dir, id)).filter(|log| log.is_dir());

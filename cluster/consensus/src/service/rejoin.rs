@@ -88,6 +88,7 @@ pub(super) async fn open(
                      --i-lost-the-majority` to continue with the readable part of its log"
                 )));
             }
+            // This durably gives the node a new voter ID. The damaged files are kept.
             identity = retire(consensus, Some(&identity), &damage).await?;
             open_engine(consensus, &identity).await?
         }

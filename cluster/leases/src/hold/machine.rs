@@ -12,6 +12,11 @@
 //! | One third | Renew until that succeeds. Each request times out after another third. |
 //! | Three quarters | The holder must stop. |
 //! | 98% | Another owner can acquire the lease, if this clock is 2% slow. |
+//!
+//! The table shows the defaults. After `await_slow_requests`, renewal starts at one quarter, the
+//! holder must stop at 95%, and a renewal times out only then.
+//!
+//! A response after the end of the lease cannot revive it, but its token is saved for the release.
 
 use std::fmt;
 use std::time::Duration;

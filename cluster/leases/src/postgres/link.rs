@@ -59,6 +59,7 @@ impl Link {
             Ok(Err(error)) => {
                 let why = format!("{place}: {error}");
                 let is_refused = matches!(error, PoolError::Connect(error) if error.kind() != ConnectErrorKind::Transient);
+                // A refusal needs an operator only if no connection has ever succeeded.
                 let is_outage = !is_refused || self.has_connected.load(Relaxed);
                 Err(if is_outage {
                     Failure::passing(why)

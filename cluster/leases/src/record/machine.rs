@@ -94,6 +94,7 @@ impl Acquire {
     ) -> Next<V> {
         match answer {
             Answer::Stored(None) => {
+                // `is_over` counts a round. After too many rounds, the lease is reported as held.
                 if self.is_over() {
                     Next::Done(Err(Failure::Held))
                 } else {

@@ -134,6 +134,8 @@ struct Cut {
 }
 
 impl Cut {
+    /// Pauses the writes on all `nodes` and resumes them, to get views of their stores from one
+    /// moment.
     async fn make(shared: &Shared, nodes: Vec<NodeId>, limit: Duration) -> Result<Self, String> {
         let number = fresh_seed();
         let state = shared.state.clone();

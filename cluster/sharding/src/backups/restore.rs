@@ -108,6 +108,8 @@ impl Catalog {
         Ok(origin.await?.as_ref())
     }
 
+    /// Returns the cluster's origin: the backup that it has started from, if any. If the Raft store
+    /// records no origin yet, this node proposes one.
     async fn decide(&self) -> Result<Option<RestoreSource>, Failure> {
         let config = &self.state.config;
         let wish = self.backups.restore.wish.locked().clone();
@@ -149,6 +151,7 @@ impl Catalog {
         }
     }
 
+    /// Returns the origin to record. `wish` is the backup that this node is set to restore.
     async fn propose(
         &self,
         wish: Option<&RestoreSource>,

@@ -41,6 +41,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         old: &Owner,
         asker: &NodeName,
     ) -> bool {
+        // To flush a previous owner is to wait until it confirms that all earlier messages have
+        // reached their entities.
         let ingress = self.ingress(old, range);
         let flush = |reply| {
             let asker = asker.clone();

@@ -69,6 +69,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }
     }
 
+    /// Takes a range over from its previous owners, and opens it with the fencing token `token`.
     async fn take(&self, range: Range, token: u64) {
         let Some(me) = self.state.session() else {
             return;
@@ -94,6 +95,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             // The other types report what holds them up.
             self.obstacles.locked().remove(&range);
             let kind = self.attached().0.kind();
+            // This waits until the other entity types of these stores have reached this point.
             stores.arrive(kind, range, Token(token)).await;
             self.obstacles.locked().insert(range, Obstacle::Handoff);
             if had_store {
@@ -111,11 +113,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
         self.open_shards(range, token).await;
         if let Some(stores) = &self.stores {
+            // The last entity type to open the range starts its background work.
             stores.opened(range, Token(token));
         }
         self.queue(range).mark_flushed();
         self.holdings.locked().opened(range, token);
         self.changed();
+        // This asks the coordinator to poll the nodes now.
         self.state.nudge();
     }
 
@@ -146,6 +150,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 })
             };
             let request = async {
+                // `Missing` means that the previous owner does not run this entity type.
                 if self.relation(owner).await? == Relation::Missing {
                     return Ok(HandedOver::Free(HandoffSummary::default()));
                 }
@@ -307,6 +312,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let passing = self.parked(range).passing.lock().await;
         // The second round collects the messages that were in the hosts' mailboxes.
         close_all().await;
+        // The parked messages are not delivered here. They join the range's pending messages.
         self.unpark(range);
         drop(passing);
 

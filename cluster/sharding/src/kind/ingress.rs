@@ -310,6 +310,7 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         }
 
         envelope.travelling = context.map(MessageContext::once_more).into();
+        // `Taken` means that this node is taking the range over, and has not opened it yet.
         if kind.stage(range) == Stage::Taken(token) {
             let mut received = kind.received.locked();
             let received = received.entry((range, token)).or_default();

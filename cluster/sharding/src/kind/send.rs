@@ -241,6 +241,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         (next, table.version())
     }
 
+    /// Makes one attempt to route a message. `seen` is the oldest assignment version that may be
+    /// used to forward it.
     async fn attempt(
         &self,
         range: Range,
@@ -264,6 +266,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     return Attempt::Here(envelope);
                 }
                 Next::Here => {
+                    // The range is open on this node, but a restart of the entities' hosts has
+                    // closed the shard.
                     self.reopen(range).await;
                     return Attempt::Later(envelope);
                 }

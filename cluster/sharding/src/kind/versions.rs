@@ -197,6 +197,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 // A node whose sharding has stopped may still be closing its ranges. If the
                 // sharding runs now, it lacks the type or has closed them all.
                 let control = state.control(&owner.node);
+                // No assignment has a higher version, so the reply only shows that the sharding
+                // runs.
                 let than = u64::MAX;
                 let ask = control.ask(|reply| Control::Newer { than, reply });
                 ask.context(MessageContext::new()).timeout(TIMEOUT).await?;

@@ -28,6 +28,7 @@ impl Stores {
         let store = self.store(ShardId::of(key), token).await?;
         let journal = store.journal(format!("{kind}/{}", key.text()));
 
+        // Stores that no sharding uses have no guard, and so no entity types to check against.
         let Some((guard, _)) = self.guard() else {
             return Ok(journal);
         };

@@ -53,6 +53,8 @@ pub(crate) enum TableError {
 }
 
 impl Table {
+    /// Encodes the assignment. Adjacent ranges with equal ownership form one run, which refers to
+    /// owners by their index in a shared list.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut owners: Vec<Owner> = Vec::new();
         let mut number = |owner: &Owner| {

@@ -135,6 +135,7 @@ impl Disk {
             if let Some(note) = notes.min_by_key(|note| (note.length, note.index))
                 && note.length < expected.length
             {
+                // Zeros stand in for the truncated bytes until then.
                 file.blank(note);
                 disk.unflushed.insert(expected.id);
                 disk.buffered += file.buffered();
@@ -188,6 +189,7 @@ impl Disk {
             tracing::warn!(file, length = end, expected = intact, "{FILE_IS_SHORT}");
         }
         self.files.insert(id, file);
+        // If the file is too short, this marks its missing blocks as damaged.
         self.lose(id, end..intact);
     }
 

@@ -324,6 +324,7 @@ impl Folder {
         if self.epoch != epoch {
             return (Outcome::Fenced { epoch: self.epoch }, Vec::new());
         }
+        // After an invalid write, the directory refuses all writes until it is claimed again.
         if let Some(why) = &self.broken {
             return refused(why);
         }

@@ -226,6 +226,7 @@ impl LogWriter for Log {
                 while log.events.pop_front_if(is_purged).is_some() {}
                 log.purged = log.purged.max(Some(upto));
                 log.write(&Record::Purge(upto), done);
+                // This deletes the events before both the first entry and the latest checkpoint.
                 log.forget();
             }
         }

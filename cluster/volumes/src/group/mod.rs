@@ -399,6 +399,8 @@ impl<R: AsyncRuntime> Replica<R> {
         changed.unwrap_or(Ok(false))
     }
 
+    /// Takes the next step towards making `wanted` the voters. Returns `true` once that membership
+    /// is committed.
     async fn change(&self, wanted: &BTreeMap<u64, String>) -> Result<bool, Failure> {
         let raft = &self.0.group.raft;
         let server = raft.server_metrics().borrow_watched().clone();

@@ -151,6 +151,8 @@ impl Repairer {
     pub(super) async fn offer<R: AsyncRuntime>(&self, fetch: Fetch) -> Offer {
         let find = || async {
             let inner = self.machine.lock().await;
+            // A replica is whole if its files match its state, which they may not right after a
+            // snapshot or a restart.
             let has = inner.is_whole() && inner.disk.has(fetch.id, fetch.cuts, fetch.range.end);
             inner
                 .disk

@@ -23,6 +23,7 @@ fn convert(value: Cbor) -> Json {
         Cbor::Bool(value) => value.into(),
         Cbor::Text(text) => text.into(),
 
+        // A string of 16 bytes is shown as a UUID.
         Cbor::Bytes(bytes) if bytes.len() == 16 => {
             let groups = [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| hex(&bytes[group]));
             groups.join("-").into()

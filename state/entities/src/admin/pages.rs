@@ -138,6 +138,7 @@ pub async fn stored_events(
 
     if events.is_empty() && from <= last {
         // The journal has revisions and no events, so it holds a state.
+        // `u64::MAX` selects the newest state.
         let state = journal.snapshot(u64::MAX).await?;
         events.extend(state.map(|state| StoredEvent {
             sequence: state.sequence,

@@ -54,6 +54,7 @@ where
             Recovery::Down(time) => {
                 extra.rests_until = Some(now + time);
                 resident.stage = Stage::Down;
+                // This discards the queued messages, and rejects further ones.
                 self.take_down(resident);
                 time
             }

@@ -390,6 +390,8 @@ where
         }
     }
 
+    /// Resumes the handlers that were woken, and serves the run queue. Raising the alarm requests
+    /// another turn. A host is crowded if it has reached its limit on waiting handlers.
     fn take_turn(&mut self) {
         self.lifecycle.begin_turn();
         // The alarm is lowered before polling, so that a wake during this turn raises it again.
@@ -467,6 +469,7 @@ where
         if is_closing && !resident.has_queue() {
             self.lifecycle.forget_failures(resident);
         }
+        // This removes the entity if it has no state left, which may finish closing its shard.
         self.after(handler.hash);
     }
 

@@ -117,6 +117,7 @@ impl KeyCheck {
         store: &Store,
         key: &K,
     ) -> Result<bool, Failure> {
+        // The record is stored as a snapshot, and `u64::MAX` selects the newest one.
         let stored = store
             .journal(journal_of(&self.kind))
             .snapshot(u64::MAX)
@@ -124,6 +125,7 @@ impl KeyCheck {
         let Some(stored) = stored else {
             // A type that cannot parse keys gives no evidence.
             if key_of::<K>(&key.text()).is_some() {
+                // This fails if the names of the journals point to another key type.
                 self.infer::<K, E>(store).await?;
             }
             return Ok(false);

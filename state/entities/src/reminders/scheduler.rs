@@ -282,6 +282,8 @@ where
     }
 
     async fn handle(&mut self, command: Command, cx: &mut Context<Self>) -> Result<(), Failure> {
+        // Each command first records the outcomes of finished deliveries, which is all that
+        // `Settle` needs.
         self.settle(cx.system());
 
         let may_wait = !matches!(command, Command::Timer | Command::Settle);

@@ -308,6 +308,7 @@ impl Copying<'_, '_> {
         })
     }
 
+    /// Records this run as a cut (a finished backup), and writes the new manifest durably.
     fn finish(
         &mut self,
         mut manifest: Manifest,

@@ -102,6 +102,7 @@ impl Reading<'_> {
                     end.position = position;
                     end.written_ms = found.head.time_ms;
                 }
+                // In this kind of entry, `sequence` is the oldest segment that the log still needs.
                 if entry.kind == Kind::Retired {
                     end.oldest = end.oldest.max(entry.sequence);
                 }
@@ -190,6 +191,8 @@ impl Reading<'_> {
     ) -> Result<(), BackupError> {
         let mut source = Buffered::new(self.reader.clone(), file_of(kept.segment), PIECE);
         let mut malformed_at = None;
+        // The bound is a log position. Entries from there on are void: they are not part of the
+        // log.
         let bound = Some(self.end_of(kept));
         let scanned = block_on(scan(
             header.place(),
@@ -208,6 +211,7 @@ impl Reading<'_> {
             // No entry is void, so the end must equal that in the manifest, whose checksum covers
             // all frames.
             (Ok(end), None) if bound == Some(kept.end.position) => {
+                // `seals` advances over the trailing frames that have no entries.
                 let end = seals(header.place(), &mut source, end.expected, kept.end);
                 let end = end.map_err(|error| missing(kept.segment, error))?;
                 if end == kept.end {

@@ -36,6 +36,7 @@ pub(crate) struct Written {
     pub(crate) skipped: Option<FileName>,
 }
 
+/// Restores the backup up to `moment` into `storage`, as a store with a new ID.
 pub(crate) fn run(
     backup: &mut dyn Storage,
     mut storage: Box<dyn Storage>,
@@ -53,6 +54,7 @@ pub(crate) fn run(
     };
     let last = reading.segment_of(moment)?;
     let mut end = reading.end(last, moment)?;
+    // The members are the segments that the restored log needs, from the oldest to `last`.
     let members = reading.members(last, &end, moment)?;
     if end.written_ms == 0 {
         // The last segment has no entries.
@@ -65,6 +67,9 @@ pub(crate) fn run(
         return Err(BackupError::NotEmpty { file: file.name });
     }
     let store = new_store_id()?;
+
+    // `mark` claims the storage, and creates a marker that prevents a partial restore from being
+    // opened.
     mark(&mut *storage).map_err(BackupError::Store)?;
     let mut writing = Writing {
         shared: Arc::new(Shared::new(store, storage.reader())),
@@ -83,6 +88,8 @@ pub(crate) fn run(
     }
     let bytes = writing.bytes;
     storage.sync().map_err(BackupError::Store)?;
+
+    // `finish` opens the log once to start its new history, and then removes the marker.
     finish(storage)?;
     Ok(Written {
         store,

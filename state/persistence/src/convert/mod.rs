@@ -245,11 +245,14 @@ impl<'a> Conversion<'a> {
         }
         self.copy(store.position(), Phase::Paused).await?;
         self.complete_header(shared);
+
+        // Dropping this revokes the opening, whether the commit succeeds, fails or is cancelled.
         let mut revoke = RevokeOnDrop {
             backend: self.backend,
             kind: StorageErrorKind::Failed,
         };
         store.stop_writing();
+        // The marker is the switch: until it exists, only the log counts.
         let commit = Commit {
             creates_marker: true,
             is_beside_log: true,
@@ -306,6 +309,7 @@ impl<'a> Conversion<'a> {
         header.position = header.position.max(1);
     }
 
+    /// Copies the log to rows, from the position that the header records up to `end`.
     async fn copy(&mut self, end: u64, phase: Phase) -> Result<(), ConvertError> {
         let shared = &self.store.inner.shared;
         let queue = &self.store.inner.queue;
@@ -448,6 +452,7 @@ impl Translated {
         Some(())
     }
 
+    /// Translates an entry of the log to rows. Returns `None` if it is malformed.
     fn add_entry(&mut self, shared: &Shared, entry: &LogEntry<'_>) -> Option<()> {
         let new = &mut self.new;
         let number = entry.subject;

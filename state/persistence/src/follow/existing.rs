@@ -127,6 +127,7 @@ impl Existing {
             if self.unlisted.start > resumed {
                 crate::pool::yield_now().await;
             }
+
             let Range { start, end } = self.unlisted.clone();
             let mut numbers = Vec::new();
             let rest = &mut self.rest;
@@ -138,17 +139,20 @@ impl Existing {
                 .page(start, &mut add)
                 .await
                 .map_err(ReadError::from)?;
+
             if rest.iter().any(|rest| rest.state.is_some()) && !filter.has_states(shared).await? {
                 rest.retain(|journal| journal.state.is_none());
             }
             if let Some(first) = rest.first_mut().filter(|first| first.journal == resumed) {
                 first.next = sequence.max(first.next);
             }
+
             // Read the log after the journals, so that it covers every event that they have.
             self.appended.read(shared, start..end).await?;
             rest.retain_mut(|journal| self.appended.cut(journal) > 0);
             rest.reverse();
             (self.unlisted.start, self.uncovered) = (next.unwrap_or(end), rest.len());
+
             let later = self.appended.firsts.split_off(&self.unlisted.start);
             for (number, first) in std::mem::replace(&mut self.appended.firsts, later) {
                 // The earlier events of a deleted journal cannot be read, so its later ones are
@@ -161,6 +165,8 @@ impl Existing {
         Ok(())
     }
 
+    /// Returns how many existing events and states are left to read. With index files, the result
+    /// is extrapolated from the first `SAMPLE` unlisted journals.
     async fn count(&self, shared: &Shared, filter: &Filter) -> Result<u64, ReadError> {
         let listed: u64 = self.rest.iter().map(|rest| rest.end - rest.next).sum();
         let sample = if shared.index().has_files() {
@@ -214,6 +220,7 @@ impl Existing {
                 self.uncovered -= prefetch.covered;
                 self.prefetched = prefetch.run(shared).await?;
             }
+
             let Some(rest) = self.rest.last_mut() else {
                 break;
             };
@@ -251,6 +258,7 @@ impl Existing {
                 self.rest.pop();
                 continue;
             }
+
             let begin = || Cursor::new(rest.journal, rest.next).with(&self.prefetched);
             let cursor = self.cursor.get_or_insert_with(begin);
             self.memory.clear();
@@ -275,6 +283,7 @@ impl Existing {
                 }
                 Err(error) => return Err(error.into()),
             };
+
             self.memory.truncate_at(rest.end);
             for (index, (sequence, record)) in self.memory.events().enumerate() {
                 let origin = self
@@ -292,6 +301,7 @@ impl Existing {
                     &record,
                 );
             }
+
             seen += self.memory.len().max(1);
             self.left = self.left.saturating_sub(next.min(rest.end) - rest.next);
             rest.next = next;

@@ -49,6 +49,7 @@ impl Follower {
                 cursor: cursor.to_string(),
             });
         }
+
         let needed = match cursor.stage {
             Stage::Start => shared.index().position,
             stage => stage.position(),
@@ -67,6 +68,8 @@ impl Follower {
             stage => stage,
         };
         let cursor = Cursor { stage };
+
+        // An earlier follower may have left its reader in the bookmark for reuse.
         let parked = bookmark.take_parked();
         let parked = parked.and_then(|parked| parked.downcast::<Reading>().ok());
         let parked = parked.filter(|parked| parked.fits(&follow, &cursor));

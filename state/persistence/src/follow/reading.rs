@@ -144,6 +144,9 @@ impl Reading {
                 }
             })
             .await?;
+
+            // The visitor cannot do I/O, so missing facts are loaded here. The next iteration then
+            // reads the same frame again.
             match problem {
                 None => return Ok(()),
                 Some(Problem::Undecided) => {
@@ -205,6 +208,7 @@ fn add_frame(
     let new = || frame.entries().filter(|(position, _)| *position >= next);
     let is_change =
         |entry: &Entry<'_>| matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;
+
     // The names come first, so that a frame is added as a whole or not at all.
     let mut journals = Vec::new();
     let mut unnamed = Vec::new();
@@ -221,11 +225,14 @@ fn add_frame(
     if !unnamed.is_empty() {
         return Err(Problem::Unnamed(unnamed));
     }
+
     let mut journals = journals.into_iter();
     let mut open_transaction = None;
     let before = batch.len();
     let time_ms = frame.head.time_ms;
     for (position, entry) in new() {
+        // A transaction is identified by the position of its first entry. `is_more` means that the
+        // next entry belongs to it too.
         let transaction = open_transaction.unwrap_or(position);
         open_transaction = entry.is_more.then_some(transaction);
         if entry.kind == Kind::Erased {

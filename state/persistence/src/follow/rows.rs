@@ -34,6 +34,7 @@ pub(super) async fn read_changes(
     if position >= end {
         return Ok(position);
     }
+
     let changes = Request::Changes {
         positions: position..end,
         prefix: filter.follow.prefix(),
@@ -44,6 +45,7 @@ pub(super) async fn read_changes(
         .read(Query(changes))
         .await
         .map_err(ReadError::from)?;
+    // This fails if a sweep may have deleted entries that the query should have returned.
     retained(shared, position)?;
     found
         .entries
@@ -56,6 +58,7 @@ pub(super) async fn read_changes(
         .iter()
         .map(|journal| (journal.number, &journal.name))
         .collect();
+
     for entry in &found.entries {
         let Some(&name) = names.get(&entry.journal) else {
             continue;
@@ -153,6 +156,9 @@ impl ExistingRows {
             }
             seen += entries.len();
             span.first += entries.len() as u64;
+
+            // The next entry is missing. That is an error if the store no longer retains the
+            // position at which this reader began.
             if entries.is_empty() {
                 retained(shared, self.begun)?;
                 span.first = after_gap(table, filter, name, *span).await?;
@@ -182,11 +188,13 @@ impl ExistingRows {
             let page = heads(&*table.backend, select, self.begun)
                 .await
                 .map_err(ReadError::from)?;
+
             let end = shared.index().next_number;
             let last = page
                 .last()
                 .filter(|(row, _)| row.created < self.begun && row.number + 1 < end);
             (self.unlisted, self.estimate) = (last.map(|(row, _)| (row.number + 1, 0)), 0);
+
             for (row, head) in page {
                 if row.is_erased_before(self.begun) || !filter.follow.has_journal(&row.name) {
                     continue;
@@ -210,6 +218,7 @@ impl ExistingRows {
                     self.listed.push_back((row.name, span));
                 }
             }
+
             if let Some((next, _)) = self.unlisted {
                 self.estimate = self.left().saturating_mul(end - next) / (next - first);
             }

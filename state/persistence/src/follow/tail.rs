@@ -88,10 +88,13 @@ impl Tail {
         let mut piece = Vec::new();
         let mut wanted = PIECE_MIN;
         while self.position < end {
+            // `go_on` moves to the next segment if this one is exhausted, and returns the position
+            // at which the resulting segment ends.
             let stop = self.go_on(shared)?.min(end);
             if self.position >= stop {
                 continue;
             }
+
             piece.resize(wanted, 0);
             let file = file_of(self.segment.into());
             let read = match shared.reader.read_at(&file, self.offset, &mut piece).await {
@@ -100,6 +103,7 @@ impl Tail {
                 }
                 read => read.map_err(ReadError::from)?,
             };
+
             let is_end = read < wanted;
             let mut rest = &piece[..read];
             let before = self.offset;
@@ -127,6 +131,7 @@ impl Tail {
                     return Ok(());
                 }
             }
+
             let longest = if self.offset == before {
                 // One frame is longer than the whole buffer.
                 usize::MAX

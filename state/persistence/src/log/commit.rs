@@ -106,6 +106,7 @@ impl Log {
             if error.kind == StorageErrorKind::Full {
                 return refuse_writes(transactions, &AppendError::Full(error));
             }
+            // `end` stops the log, so all later writes are refused too.
             let refusal = self.end(error).await.refusal();
             return refuse_all(transactions, &refusal);
         }
@@ -305,6 +306,7 @@ impl Log {
         self.segment.previous = checksum;
         self.segment.has_entries |= count > 0;
         self.position += u64::from(count);
+        // After a crash, only a later frame or segment proves that these entries were durable.
         self.is_unproven = count > 0;
         Ok(())
     }

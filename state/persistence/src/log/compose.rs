@@ -121,6 +121,7 @@ impl<'l> Composer<'l> {
         if write.kind == Kind::Journal {
             journal.last = write.sequence;
             journal.tail = write.sequence;
+            // Here `count` is a flag that marks the skipped events as deleted.
             if write.count > 0 {
                 journal.deleted = write.sequence;
             }

@@ -107,14 +107,19 @@ impl Log {
                 }
             }
         }
+
+        // The claim fences the previous owner.
         let floor = epoch_floor(opening.token);
         let mut epoch = claim_unless(cancellation, &mut *storage, floor).await?;
+        // A standby replica may have left an unfinished batch or a gap. Settling them truncates or
+        // removes segments.
         batch::settle(&mut *storage).await?;
         let files = gap::settle(&mut *storage).await?;
         // The previous owner may have converted the store since the first listing.
         refuse_as_log(&files)?;
         if let Some(token) = opening.token {
             token::check(&files, token)?;
+            // This records the fencing token in the storage, for the checks of later opens.
             token::leave(&mut *storage, &files, token).await?;
         }
         let mut survey = Survey::of(&mut *storage, opening.on_damage).await?;
@@ -135,6 +140,8 @@ impl Log {
         };
         let headers = &segments.headers;
         let end = &segments.end;
+        // The last frame is *unproven* if no later frame shows that it was synced. It may be only
+        // in the page cache, so `write_first_frame` writes its entries again.
         let unproven = end.as_ref().and_then(|end| end.unproven.as_ref());
 
         let newest = headers.iter().map(|header| header.epoch).max();
@@ -148,6 +155,7 @@ impl Log {
                 .claim(Epoch(newest.unwrap_or_default()))
                 .await?;
         }
+
         let position = match (unproven, end) {
             (Some(unproven), _) => unproven.head.position,
             (None, Some(end)) => end.expected.position,
@@ -172,6 +180,7 @@ impl Log {
             oldest: survey.index.oldest,
             histories: last.map_or_else(Vec::new, |last| last.histories.clone()),
         };
+
         let is_copy = storage.is_copy();
         // A storage with timelines logs a new one once for all its stores.
         if is_copy && survey.reader.revocable().is_none() {
@@ -182,12 +191,14 @@ impl Log {
         let kept = unproven.map_or(0, |unproven| unproven.head.count.into());
         let start = (position + kept, survey.has_given_up || begins_history);
         history::open(&mut header.histories, start, history::LOG_OPENINGS)?;
+
         let is_labeled = files.iter().any(|file| file.name.as_str() == INTERNAL);
         if opening.is_internal && !is_labeled {
             let label = FileName::new(INTERNAL).expect("a valid name");
             storage.io().create(&label).await?;
             storage.io().truncate(&label, 0).await?;
         }
+
         // Unused index files must not take the space of the new segment, also after a rollback.
         if let Some(indexer) = &mut indexer {
             indexer.sweep_or_warn(&mut *storage).await;
@@ -200,6 +211,7 @@ impl Log {
         }
         let segment = segment?;
         storage.io().barrier().await?;
+
         let Survey {
             reader,
             mut index,
@@ -243,6 +255,7 @@ impl Log {
             now_ms,
         };
         log.write_first_frame(unproven).await?;
+
         let mut remove = segments.strays;
         remove.extend(segments.given_up);
         remove.extend(log.shared.index().take_retired());

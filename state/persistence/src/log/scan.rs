@@ -125,6 +125,7 @@ pub(crate) async fn scan(
 
     let torn = loop {
         if bound == Some(expected.position) {
+            // The value of the loop is the size of the torn tail in bytes.
             break 0;
         }
 

@@ -59,6 +59,7 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
     };
 
     for damage in &survey.damages {
+        // This makes the next open read the tables of all segments.
         shared.distrust_index();
         report(damage);
     }

@@ -176,6 +176,7 @@ impl Survey {
         if let Some(unproven) = end.as_ref().and_then(|end| end.unproven.as_ref()) {
             self.prepare_frame(unproven.body()).await?;
         }
+        // If the log was ended at damage, the later segments no longer belong to it.
         let given_up = headers.split_off(used);
 
         // The first segment's predecessor may be absent only if it was retired.
@@ -184,6 +185,7 @@ impl Survey {
         self.check_end(files, headers.last().zip(end.as_ref()), missing.is_none())?;
         if let Some(missing) = missing {
             let damage = Damage::new(missing, 0, "later log files build on it");
+            // `note` fails the survey unless the mode is `OnDamage::EndThere`.
             self.note(damage.of_kind(DamageKind::Missing))?;
         }
 
@@ -303,6 +305,7 @@ impl Survey {
             self.lengths.insert(number, file.length);
             let mut source = Buffered::new(self.reader.clone(), file_of(number), FRONT);
             let header = Header::decode(source.at(0, header::LENGTH as usize).await?);
+            // A segment is *used* if a frame was written after its header.
             let is_used = match &header {
                 Ok(header) => {
                     let first = frame_at(header.place(), &mut source, header::LENGTH).await?;
@@ -314,6 +317,7 @@ impl Survey {
                         let store = *store.get_or_insert(header.store);
                         if store != header.store || header.segment != number {
                             let damage = other_store(&file.name, store, header.store);
+                            // `note` fails the survey unless the mode is `OnDamage::EndThere`.
                             self.note(damage)?;
                             continue;
                         }
@@ -481,6 +485,9 @@ impl Survey {
     }
 
     /// Adds the proven entries of a segment to the index without using its table.
+    ///
+    /// An entry is *proven* if a later frame or the next segment shows that it was durable. `bound`
+    /// is the first position of the next segment, if there is one.
     async fn read_entries(
         &mut self,
         header: &Header,
@@ -512,6 +519,7 @@ impl Survey {
             Ok(end) => end,
             Err(ScanError::Storage(error)) => return Err(error.into()),
             Err(ScanError::Damaged { expected, next }) => {
+                // This fails unless `OnDamage` allows giving up the rest of the log.
                 self.end_at_damage(number, expected, next)?
             }
         };

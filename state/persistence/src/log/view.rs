@@ -101,6 +101,7 @@ impl View {
             let mut body = Found::body(unproven);
             while let Some((entry, length)) = Entry::take(&mut body) {
                 let segment = last.segment as u32;
+                // This changes only the index and the types in memory.
                 let _ = take_over(&mut index, &mut types, &entry, segment, offset);
                 offset += length as u64;
             }

@@ -81,6 +81,8 @@ fn done(mut rows: Vec<Row>, right: Right) -> Result<Row, Failure> {
     })
 }
 
+/// Fences the previous writer: raises the store's epoch above both its current value and `floor`,
+/// and sets its stamp to `stamp`.
 pub(super) async fn claim(
     attempt: &Attempt,
     floor: i64,
@@ -89,7 +91,10 @@ pub(super) async fn claim(
     let link = &attempt.link;
     let none = Right::default();
     let claim = |action| Action::new(action, "", floor).call(link, none, stamp);
+
     let rows = match (link.reclaiming_member(), attempt.locked_since) {
+        // The service is a single process, not a cluster, and has claimed its store before. That
+        // store has the empty name. The process must not fence another one that has replaced it.
         (Some(member), _) => {
             let call = link.guarded(claim("claim"))?;
             let client = link.server.pool.get().await?;
@@ -109,6 +114,7 @@ pub(super) async fn claim(
                 .await?
         }
     };
+
     let row = done(rows, none)?;
     let epoch = row.try_get("log_epoch")?;
     let home = Home::new(row.try_get("here")?, row.try_get("log_home")?);

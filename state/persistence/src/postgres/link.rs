@@ -120,6 +120,7 @@ impl Link {
         running.await.map_err(panicked)?
     }
 
+    /// Runs a request, and retries it with backoff after transient failures.
     async fn repeat(self: Arc<Self>, mut request: Request) -> Result<Reply, Failure> {
         let pool = &self.server.pool;
         let mut is_again = false;
@@ -131,6 +132,8 @@ impl Link {
         loop {
             let attempt = async {
                 let guard = match &self.member {
+                    // A *member* is a store of a service. `prepare` verifies the database if
+                    // necessary, which can revoke the claims of all stores of the service.
                     Some(member) => Some(member.prepare().await?),
                     None => None,
                 };
@@ -160,11 +163,14 @@ impl Link {
             if !failure.is_unconnected() || pool.connections.is_connected() {
                 self.has_answered.store(true, Relaxed);
             }
+
+            // The schema lacks the expected tables, as after a migration.
             if failure.is_outdated() && outdated < OUTDATED_MAX {
                 outdated += 1;
                 self.layout.forget().await;
                 continue;
             }
+            // Until the server has been reached, a wrong address is more likely than an outage.
             if !failure.may_pass() || !self.has_answered.load(Relaxed) {
                 return Err(failure);
             }

@@ -129,6 +129,7 @@ impl Link {
             }
             right
         };
+
         // Nearly every change is an append that its first call completes. That call needs no task,
         // so it does not wake the server's thread while a batch is in flight.
         let mut first_result = None;
@@ -139,6 +140,7 @@ impl Link {
                 return Ok(acknowledged());
             }
         }
+
         let change = change.clone();
         let changing = self.request(move |attempt| {
             let change = change.clone();
@@ -247,6 +249,7 @@ impl Link {
     }
 }
 
+/// Makes one attempt to become the store's writer, which fences the previous writer.
 async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failure> {
     let link = &attempt.link;
     let format = match &link.member {
@@ -257,6 +260,7 @@ async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failur
             .await?
             .ok_or_else(|| right::lost("the tables"))?,
     };
+
     let claimed = match format {
         Format::One => format1::claim(link, floor, stamp).await,
         Format::Two => format2::claim(&attempt, floor, stamp).await,
@@ -268,8 +272,11 @@ async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failur
         };
         right::terminate_stuck_writer(&attempt, row).await?;
     }
+
     let (right, home) = claimed?;
     if let Some((member, guard)) = link.member.as_ref().zip(attempt.guard.as_ref()) {
+        // This fails if the service has left the guard's timeline. Otherwise it revokes the
+        // previous opening of this store in this process.
         member.claimed(&link.store, guard, right)?;
     }
     Ok(Claim {

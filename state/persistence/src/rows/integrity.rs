@@ -174,6 +174,7 @@ impl Integrity {
         let waiting = Waiting(&self.waiting);
         let _running = self.running.lock().await;
         drop(waiting);
+
         let has_totals = self.state.locked().has_totals;
         if has_totals && matches!(purpose, Purpose::Totals) {
             return Ok(0);
@@ -186,6 +187,8 @@ impl Integrity {
             state.unread = 0..state.next_journal;
             state.rest = state.totals.clone();
         }
+
+        // Each page is subtracted from `rest`, so the remainder shows what the rows lack.
         let mut bytes = 0;
         while let Some(page) = self.next_page(backend).await? {
             page.iter().for_each(|(row, _)| visit(&row.name));
@@ -267,6 +270,7 @@ impl Integrity {
             prefix: prefix.into(),
         };
         // The writer must know where the page ends. A page always has its last journal.
+        // The prefix "\0" serves to filter out the other journals.
         let last = heads(backend, select("\0"), 0).await?.pop();
         let end = last.map_or(end, |(row, _)| end.min(row.number + 1));
 
@@ -294,6 +298,8 @@ impl Integrity {
         Ok(Some(page))
     }
 
+    /// Reads the entries that the journals of a page need, and returns their size in bytes. The
+    /// first missing or corrupt entry of each span is recorded as a finding, and is not an error.
     async fn read_entries(
         &self,
         backend: &dyn RowBackend,

@@ -275,6 +275,7 @@ impl MemoryRows {
 
     /// Deletes some of the garbage, and returns how many of its items are now gone.
     pub fn delete(&mut self, garbage: Garbage) -> usize {
+        // Garbage without spans is one item, which stands for all journals and entries.
         let Some(spans) = garbage.spans else {
             if garbage.key == self.key {
                 self.journals.clear();

@@ -155,6 +155,7 @@ impl ReadAhead {
         Ok(entries)
     }
 
+    /// Returns consecutive entries from the start of `span`, without verifying their checksums.
     pub(crate) async fn read_unverified(
         &mut self,
         backend: &dyn RowBackend,
@@ -310,6 +311,7 @@ impl Table {
                 // It may have been replaced and swept in the meantime.
                 next = locate(name);
                 if next == Some(span) {
+                    // `confirm` records the entry as unreadable if its journal still needs it.
                     drop(self.integrity.confirm(&*self.backend, span).await);
                     return Err(failed(missing(name, span.first)));
                 }

@@ -107,6 +107,7 @@ pub(crate) async fn retire(
         })
 }
 
+/// Deletes the rows that no reader needs from the position `floor` on.
 async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
     let mut start = table.swept.load(Relaxed);
     while start < floor {
@@ -118,6 +119,7 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
         let mut spans = Vec::new();
         for (row, head) in page {
             if row.is_erased_before(floor) {
+                // A span of this kind stands for the whole journal.
                 spans.push(Span {
                     kind: EntryKind::Erased,
                     ..Span::events(row.number, 0, END)

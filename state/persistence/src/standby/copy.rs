@@ -129,6 +129,7 @@ impl StoreReplica {
         // Incomplete files are not a log, so the replica starts again as after a gap.
         let whole = if is_incomplete { &[] } else { &files[..] };
         let mut survey = block_on(Survey::of(&mut *storage, OnDamage::Refuse))?;
+        // The members are the segments that belong to the log.
         let members = block_on(survey.members(whole))?;
         let segments = files.iter().filter_map(|file| segment_of(&file.name));
         let mut copy = Self {
@@ -175,6 +176,7 @@ impl StoreReplica {
             // it.
             let marked = self.mark.as_ref().filter(|mark| mark.file == file);
             let synced = marked.map_or(0, |mark| mark.length);
+            // The last frame with entries is unproven if no later frame shows that it was durable.
             let last = end.unproven.as_ref().filter(|_| synced != expected.offset);
             let from = last.map_or(expected.offset, |last| last.offset);
             self.storage.truncate(&file, from)?;
@@ -353,6 +355,8 @@ impl StoreReplica {
 
     /// Records a gap if the segment with this header does not continue the replica's log.
     fn note_gap(&mut self, header: &Header) -> Result<(), StandbyError> {
+        // `missing` is 0 if the segment has no predecessor. `behind` is the first segment after a
+        // gap, or 0 if the replica has no log before the gap.
         let missing = header.previous;
         let first = self.gap.map_or(0, |gap| gap.behind);
         let has_previous = missing >= first && self.segments.contains(&missing);

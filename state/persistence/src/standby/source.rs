@@ -180,6 +180,7 @@ struct Log<'l> {
 }
 
 impl Log<'_> {
+    /// Returns the next response for a replica that is at `at`, or that has no segment yet.
     fn next(&self, at: Option<&At>) -> Result<Next, StandbyError> {
         let Some(at) = at else {
             return self.begin(0);

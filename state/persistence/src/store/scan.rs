@@ -101,6 +101,8 @@ impl Store {
         let mut covered = 0;
         for (at, name) in names.into_iter().enumerate() {
             if at == covered {
+                // `usize::MAX` is a budget in bytes, which `Prefetch` lowers to its own maximum.
+                // One prefetch may therefore cover only some of the remaining states.
                 let prefetch = Prefetch::new(shared, &upcoming[at..], usize::MAX).await?;
                 covered += prefetch.covered;
                 prefetched = prefetch.run(shared).await?;

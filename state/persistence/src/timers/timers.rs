@@ -137,6 +137,7 @@ impl<M: Send + 'static> Timers<M> {
             };
             *timers.shared.schedule() =
                 schedule.ok_or_else(|| TimersError::Unreadable(unknown().into()))?;
+            // If there are timers, this starts the task that notifies the actor when they are due.
             timers.changed();
         }
         Ok(timers)

@@ -120,6 +120,7 @@ impl Connector {
                 .check_for_stores(address)
                 .map_err(PoolError::Unsuitable)?;
         }
+        // If the instance is new, the watchdog abandons requests that wait for the previous one.
         self.watchdog.note_instance(greeting.instance);
 
         let session = Session::new(&client, greeting.backend.pid).await;

@@ -205,6 +205,8 @@ impl Server {
         sleep(PROBE_EVERY).await;
     }
 
+    /// Terminates the server processes of dead connections (*orphans*), which may hold locks. Then
+    /// records which other processes are working.
     async fn ask(&self, client: &Client) -> Result<(), Error> {
         let orphans = std::mem::take(&mut *self.orphans.locked());
         let instance = client
@@ -324,6 +326,7 @@ impl Watched {
         })
     }
 
+    /// Returns when the connection counts as dead. The caller then closes it.
     async fn until_lost(&self, begun: Instant, interruptions: u64) {
         let watchdog = &*self.watchdog;
         let mut activity = self.socket.activity.load(Relaxed);
@@ -333,6 +336,7 @@ impl Watched {
             limit: watchdog.silence_limit(begun),
             pid: self.backend.locked().map(|backend| backend.pid),
         };
+        // An *instance* is the start time of a server, so it changes with a restart or a failover.
         while self.instance == watchdog.server.instance.load(Relaxed) {
             sleep(RECHECK_EVERY).await;
             let now = Instant::now();
@@ -348,6 +352,8 @@ impl Watched {
                 continue;
             }
 
+            // A network outage has ended since the request began, and the connection is still
+            // silent.
             if interruptions != watchdog.interruptions() {
                 return;
             }

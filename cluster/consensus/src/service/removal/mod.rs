@@ -156,6 +156,7 @@ impl Removing<'_> {
     /// Takes the next step. An error may be temporary, so the caller tries again.
     async fn advance(&self) -> Result<Progress, String> {
         let node = &self.consensus.inner.node;
+        // `is_leaving` means that this node is removing itself.
         if self.is_leaving() && !node.agent().metadata().is_draining() {
             return Ok(Progress::Failed("the node was returned to service".into()));
         }

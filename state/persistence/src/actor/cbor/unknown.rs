@@ -89,6 +89,7 @@ pub(super) fn check(
         probes -= 1;
         let start = suspect.value.0.as_ptr().addr() - stored.as_ptr().addr();
         let end = start + suspect.value.0.len();
+        // The field was ignored if replacing its value with `PROBE` leaves the digest unchanged.
         let probed = digest_of(&[&stored[..start], PROBE, &stored[end..]].concat());
 
         // A default such as the current time makes each decoded value differ from the others.

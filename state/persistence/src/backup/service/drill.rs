@@ -50,6 +50,8 @@ impl ServiceBackup {
         Ok(())
     }
 
+    /// Restores one part into `scratch`, reopens that store, and compares its journals with the
+    /// summaries in the backup.
     async fn drill_part(&self, index: usize, scratch: &Path) -> Result<()> {
         let (name, manifest) = self.newest();
         let id = &manifest.parts[index].id;

@@ -104,6 +104,8 @@ impl Frozen {
 
         let mark = |history: u64, position, segment| Mark {
             store: live.store.0,
+            // The constant distinguishes this mark from those of release 0.1.3, whose chains may
+            // contain a rollback.
             history: history ^ VERIFIED,
             position,
             segment,
@@ -329,6 +331,9 @@ async fn copy(
         last,
         is_state,
     } = outline.ok_or_else(|| missing(1))?;
+
+    // The backup's events are kept only if the journal continues them. Unless the caller knows that
+    // it does, the checksums must match. Otherwise the whole journal is copied again.
     let overlaps =
         |known: &Summary| known.deleted <= deleted && deleted < known.last && known.last <= last;
     let mut kept = want.known.clone().filter(overlaps);
@@ -347,6 +352,7 @@ async fn copy(
             kept = None;
         }
     }
+
     let is_reset = kept.is_none();
     let mut summary = match kept {
         Some(kept) => Summary {
@@ -382,6 +388,7 @@ async fn copy(
             body.events.push(event);
         }
     }
+
     let is_complete = summary.last == last;
     let mut has_snapshots = false;
     if is_complete {
@@ -395,6 +402,7 @@ async fn copy(
             body.snapshots = values;
         }
     }
+
     let change = Change {
         journal: want.journal.clone(),
         summary: Some(summary),

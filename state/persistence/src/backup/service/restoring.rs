@@ -373,6 +373,7 @@ impl ServiceBackup {
 async fn write(journal: Journal, folded: &Folded, body: Body) -> Result<(), AppendError> {
     let summary = &folded.summary;
     if summary.deleted > 0 && journal.last_sequence() == 0 {
+        // With `true`, the skipped sequence numbers count as deleted events.
         journal.skip_to(summary.deleted, true).await?;
     }
 

@@ -88,6 +88,7 @@ impl FrozenRows {
         if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
             let integrity = &self.table.integrity;
             let backend = &*self.table.backend;
+            // `confirm` records the damage in the store, if the journal still needs the entry.
             drop(
                 integrity
                     .confirm(backend, Span::events(row.number, 1, 1))

@@ -296,6 +296,7 @@ impl Copying<'_> {
         Ok(Some((index, part)))
     }
 
+    /// Brings one part up to `mark`: it copies the changed journals, and records the deleted ones.
     async fn update(&self, index: usize, part: &mut Part, mark: Mark) -> Result<()> {
         let before = std::mem::replace(&mut part.mark, mark);
         // Otherwise all journals are compared by their content. A later cut can follow a failover.
@@ -304,6 +305,7 @@ impl Copying<'_> {
             && doubt(self.cut, &part.id, before).await?.is_none();
         let finished_below = if is_same_log { before.segment } else { 0 };
 
+        // `fold` reads the summaries of the journals that the chain of backups already has.
         let mut known = self.backup.fold(index).await?;
         part.journals = 0;
         part.events = 0;

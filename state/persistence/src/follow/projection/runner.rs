@@ -168,10 +168,13 @@ impl Runner {
         if self.store.is_closed() {
             return Err(AppendError::Closed.into());
         }
+
+        // The projection has caught up once it reaches this position.
         let existing = *self.store.durable().borrow();
         let journal = self.skip_journal.clone();
         let to_skip = self.read(skipped::load(&journal)).await?;
         self.status.to_skip.locked().replace(to_skip);
+
         let mut projection = factory();
         let resuming = projection.resume();
         let opened = match self.call("Projection::resume", None, resuming).await {
@@ -183,10 +186,12 @@ impl Runner {
         };
         let mut follower = match opened {
             Err(why @ (FollowError::OtherHistory { .. } | FollowError::Outdated(_))) => {
+                // This empties the read model, and returns a follower at the first event.
                 self.reset(&mut projection, why).await?
             }
             opened => opened?,
         };
+
         let mut has_read = false;
         let mut has_caught_up = false;
         let mut next_wake = Instant::now();
@@ -204,6 +209,7 @@ impl Runner {
                 batch => batch?,
             };
             has_read = true;
+
             let is_idle = batch.is_empty() && !batch.is_milestone && !projection.needs_batch();
             if !is_idle {
                 self.deliver(&mut projection, Arc::new(batch)).await?;
@@ -215,9 +221,11 @@ impl Runner {
                 self.must_catch_up = false;
                 self.host.ready();
             }
+
             self.record_progress();
             follower.is_done();
             self.status.reached.send_replace(follower.reached());
+
             if is_idle {
                 match self.unless_hurried(follower.wait()).await? {
                     Some(false) => return Err(AppendError::Closed.into()),

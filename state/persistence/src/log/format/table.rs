@@ -156,6 +156,7 @@ pub(crate) fn decode(
 
     for _ in 0..take(bytes)? {
         let number = take(bytes)?;
+        // The flag 1 means that this segment names the journal, and that the name follows.
         if take(bytes)? == 1 {
             let name = std::str::from_utf8(take_bytes(bytes)?).ok()?;
             index.define(number, name.into(), segment);
@@ -248,6 +249,7 @@ pub(crate) fn mentions(start: u64, table: &[u8], visit: &mut dyn FnMut(Mention))
 
     for _ in 0..take(bytes)? {
         let number = take(bytes)?;
+        // The flag 1 means that the journal's name follows.
         if take(bytes)? == 1 {
             take_bytes(bytes)?;
         }

@@ -115,6 +115,8 @@ impl Survey {
         Ok((segments, writer))
     }
 
+    /// Restores the index from its newest checkpoint, and adds the later segments. A segment is
+    /// *covered* if the checkpoint includes it.
     async fn resume(&mut self, files: &[FileInfo], spill: Spill<'_>) -> Result<Segments, Unusable> {
         let (checkpoint, index_files) = spill.writer.read_manifest(files).await?;
         let last = checkpoint
@@ -132,6 +134,7 @@ impl Survey {
                 && history_before(&newest.histories, position) == Some(checkpoint.history)
         });
         require(is_same_log, "it belongs to another log")?;
+
         let (end, is_continued) = match headers.iter().find(|header| header.segment > last) {
             Some(next) if next.previous > last => return Err(Unusable::Outdated),
             Some(next) => (None, (next.previous, next.position) == (last, position)),
@@ -141,6 +144,7 @@ impl Survey {
             }
         };
         require(is_continued, "the log does not continue where it ends")?;
+
         self.index.format = headers[0].format;
         self.restore(&checkpoint, index_files).await?;
         // The covered segments are checked below.
@@ -203,6 +207,7 @@ impl Survey {
         }
 
         let mut usage = self.index.usage();
+        // Segment 0 stands for the journals that no entry names.
         // These names are waiting to be written again.
         usage.0.remove(&0);
         require(

@@ -64,6 +64,7 @@ impl Writer<'_> {
             (&offset as _, Type::INT8),
             (&rows as _, Type::BYTEA_ARRAY),
         ];
+
         let inserted = self.client.execute_typed(&insert, &parameters).await;
         match inserted.map_err(Failure::from) {
             Ok(inserted) if inserted == rows.len() as u64 => return Ok(()),
@@ -72,6 +73,9 @@ impl Writer<'_> {
             Err(failure) if self.is_again && failure.is_duplicate() => {}
             Err(failure) => return Err(failure),
         }
+
+        // This attempt has inserted nothing. Either the stamp has changed, an earlier attempt has
+        // committed, or the file does not end where it should.
         self.check(self.right.stamp).await?;
         let end = format!("SELECT {}", end_of(&table));
         let end: i64 = self.client.query_typed_one(&end, &[]).await?.try_get(0)?;

@@ -24,6 +24,8 @@ pub(in crate::postgres) async fn migrate(
     transaction(client, convert(client, schema)).await
 }
 
+/// Replaces the tables of format 1 with those of format 2. Returns `false` if the schema does not
+/// have format 1.
 async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     // An append locks its file's table before the store, so this order avoids a deadlock with it.
     let ids = table_ids(client, schema, "true").await?;
@@ -52,6 +54,8 @@ async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
          SET LOCAL search_path = {schema}; {TABLES}"
     );
     client.batch_execute(&replace).await?;
+
+    // The schema's only store gets the empty name.
     let insert = "INSERT INTO log (name, epoch, stamp, home, mark) VALUES ('', $1, 0, $2, $3)";
     let parameters = [
         (&epoch as _, Type::INT8),
@@ -59,6 +63,7 @@ async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
         (&mark as _, Type::BYTEA),
     ];
     client.execute_typed(insert, &parameters).await?;
+
     for file in &files {
         let name: &str = file.try_get(0)?;
         let id: i64 = file.try_get(1)?;

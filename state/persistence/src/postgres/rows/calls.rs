@@ -27,6 +27,8 @@ fn numbers_of(span: &Span) -> [i64; 5] {
     ]
 }
 
+/// Returns the arguments of the SQL function `rows_read`, and the estimated size of its response in
+/// bytes. `rows.sql` defines the numbers that each action takes.
 pub(super) fn read(
     store: &Arc<str>,
     (right, commits): (Right, i64),
@@ -64,6 +66,7 @@ pub(super) fn read(
         Request::Heads(Select::Changed(positions), before) => (
             "changed",
             vec![before, positions.start, positions.end],
+            // The number of rows is unknown, so the estimate becomes `RESPONSE_BYTES`.
             usize::MAX,
         ),
         Request::Size(..) => unreachable!("it has a dedicated query"),
@@ -102,6 +105,7 @@ pub(super) fn read(
             )
         }
     };
+
     let numbers: Vec<_> = numbers
         .into_iter()
         .map(signed)
@@ -144,6 +148,9 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
         let name = str::from_utf8(bytes(5)?)
             .map_err(|_| unexpected("a name that is not UTF-8"))?
             .into();
+
+        // The kinds up to 0 are not entries, and reuse the columns as `rows.sql` lists above
+        // `rows_read`. The kind -2 means that the store has another epoch or has lost commits.
         match row.try_get::<_, i16>(1)? {
             -4 => {
                 let text = "the store's rows in store_journal are missing; restore a backup";

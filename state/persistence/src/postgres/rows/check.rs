@@ -39,6 +39,7 @@ impl Postgres {
     }
 }
 
+/// Checks the rows of a store in one snapshot. Returns `None` if the store does not use rows.
 async fn check(
     client: &Client,
     link: &Link,
@@ -55,9 +56,12 @@ async fn check(
     let row = client
         .query_typed_one(&select, &[(&&*link.store, Type::TEXT)])
         .await?;
+
+    // A store that uses rows has an epoch, the marker file and a live head.
     let table = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
         (_, false, false) => return Ok(Ok(None)),
         (Some(epoch), true, true) => {
+            // Reads do not check the stamp.
             let right = Right { epoch, stamp: 0 };
             return Ok(rows::check(&Snapshot {
                 client,
@@ -90,6 +94,8 @@ impl Snapshot<'_> {
         if let Request::Size(key, positions) = request {
             return tables::size(self.client, schema, key, positions).await;
         }
+
+        // The 0 is the number of commits that the server must have, so any number is accepted.
         let (arguments, _) = calls::read(store, (self.right, 0), request);
         let mut values: Vec<(Box<dyn ToSql + Send + Sync>, Type)> =
             vec![(Box::new(schema.to_string()), Type::TEXT)];
@@ -109,6 +115,8 @@ impl Snapshot<'_> {
             .iter()
             .map(|(value, of)| (&**value as _, of.clone()))
             .collect();
+
+        // The function takes a batch of requests. This batch has one, with the number 0.
         let select = format!(
             "SELECT * FROM {schema}.rows_read($1, '{{0}}', $2, $3, $4, $5, $6, $7, $8, $9)"
         );

@@ -128,6 +128,8 @@ impl RowBackend for PostgresRows {
                 });
                 return measuring.await;
             }
+
+            // The read fails if the store has another epoch, or fewer than `known` commits.
             let (right, known) = self.member().acknowledged();
             let function = match query.0 {
                 Request::Changes { .. }
@@ -141,6 +143,7 @@ impl RowBackend for PostgresRows {
             let (found, commits) = self
                 .call(function, arguments, move |rows| calls::found(&rows, right))
                 .await?;
+            // This raises the number of commits that later reads require.
             self.member().has_commits(commits);
             Ok(found)
         })

@@ -107,6 +107,8 @@ async fn update_functions(client: &Client, schema: &Schema) -> Result<(), Failur
     Ok(client.batch_execute(&replace).await?)
 }
 
+/// Creates the tables for rows, or updates their functions if they exist. The inner error describes
+/// what the operator has to do first.
 pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failure> {
     let schema = &link.schema;
     let name = link.schema.name();
@@ -115,6 +117,7 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
             "the schema has tables of format 1; run `treewarden store migrate --schema {name}`"
         )));
     }
+
     let client = link.server.pool.get().await?;
     if client.watch(exist(&client, schema)).await? {
         match client.watch(update_functions(&client, schema)).await {
@@ -126,6 +129,7 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
         }
         return Ok(Ok(()));
     }
+
     let creating = transaction(&client, async {
         let lock = format!(
             "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.store_head', 0)), {DURABLY}"

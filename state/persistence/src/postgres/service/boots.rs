@@ -37,10 +37,13 @@ async fn register(link: &Link, boots: &[(String, u64)]) -> Result<Vec<(String, u
     if link.layout.current(link).await? != Some(Format::Two) {
         return Ok(Vec::new());
     }
+
     let schema = &link.schema;
     let client = link.server.pool.get().await?;
     let registering = async {
         for (name, boot) in boots {
+            // The row '$' is not a node's boot. It tells starting nodes that their peers must be
+            // registered here, so it is never pruned.
             let upsert = format!(
                 "WITH pruned AS (
                      DELETE FROM {schema}.file WHERE log = '{BOOTS}' AND name IN (
@@ -57,6 +60,7 @@ async fn register(link: &Link, boots: &[(String, u64)]) -> Result<Vec<(String, u
             ];
             client.execute_typed(&upsert, &values).await?;
         }
+
         let select = format!("SELECT name, id FROM {schema}.file WHERE log = '{BOOTS}'");
         let mut found = Vec::new();
         for row in client.query_typed(&select, &[]).await? {

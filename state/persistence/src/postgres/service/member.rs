@@ -117,12 +117,15 @@ impl Member {
         right: Right,
     ) -> Result<(), Failure> {
         let mut state = self.service.0.state.locked();
+        // The store of a single process has the empty name. `check_not_replaced` compares this
+        // claim with the store's row before the next one.
         if store.is_empty() {
             state.own_claim = Some(right);
         }
         if state.guard.as_ref().map(|current| current.timeline) != Some(guard.timeline) {
             return Err(unverified());
         }
+
         let claim = self.claim.get_or_init(|| {
             Arc::new(Tracked {
                 // A schema of format 1 has one store, so each opening can be its own timeline.
@@ -135,6 +138,7 @@ impl Member {
             })
         });
         *claim.acknowledged.locked() = Acknowledged::new(right);
+
         // The previous claim is no longer tracked, so it would miss the end of its timeline.
         if let Some(previous) = state.claims.insert(store.clone(), claim.clone())
             && !Arc::ptr_eq(&previous, claim)

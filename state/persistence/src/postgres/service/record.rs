@@ -260,6 +260,8 @@ impl<'a> Tables<'a> {
         stores: &[Arc<str>],
     ) -> Result<Confirmations, Failure> {
         let schema = self.schema;
+        // The *record* is the service's row in the table `log`. Its `mark` has a line with the
+        // server instance and the store's name for each confirmation.
         let select = format!(
             "SELECT mark, ARRAY(SELECT name::text FROM {schema}.log WHERE name LIKE 'ranges/%') \
              FROM {schema}.log WHERE name = '{RECORD}'"

@@ -72,11 +72,14 @@ impl Service {
         }
     }
 
+    /// Compares the database with what this process knows, and returns the SQL conditions under
+    /// which its statements may run.
     async fn verify(&self) -> Result<Arc<Guard>, Failure> {
         let Ok(identity) = timeout(IDENTITY_TIMEOUT, self.identity.wait()).await else {
             let text = "the cluster's ID is not known yet; check the Raft store";
             return Err(Failure::found(Failed, text));
         };
+
         let arrived = Instant::now();
         let mut verifier = self.verifier.lock().await;
         if let Some(guard) = self.state.locked().trusted_guard() {
@@ -85,6 +88,7 @@ impl Service {
         if let Some((_, failure)) = verifier.failure.as_ref().filter(|(at, _)| *at > arrived) {
             return Err(failure.clone());
         }
+
         // After an error the wait starts again, because the owner may have been cut off too.
         let challenge = verifier.challenge.take();
         let expired = challenge.filter(|(_, since)| since.elapsed() >= SILENCE);
@@ -93,14 +97,19 @@ impl Service {
             challenge: expired.map(|(number, _)| number),
             confirmations: unconfirmed_since.is_some_and(|at| at.elapsed() >= CONFIRMATION_TIMEOUT),
         };
+
+        // `inspect` also writes: it can create the tables, or start a timeline, which revokes the
+        // claims of all stores on all nodes.
         let verdict = self.inspect(identity, expired).await;
         let result = verdict.and_then(|verdict| match verdict {
             Verdict::Usable(verified) => Ok(self.enter(verified)),
+            // Tables of format 1 have no record that a guard could check.
             Verdict::Unguarded => {
                 let mut state = self.state.locked();
                 (state.is_doubted, state.status.refusal) = (false, None);
                 Ok(state.guard.insert(Arc::new(Guard::NONE)).clone())
             }
+            // `refuse` also revokes the claims of all stores of this process.
             Verdict::Refused(reason) => Err(self.refuse(reason)),
             Verdict::Unconfirmed => {
                 verifier.unconfirmed_since = unconfirmed_since.or(Some(Instant::now()));
@@ -158,6 +167,7 @@ impl Service {
             return Ok(Verdict::Refused(missing));
         }
 
+        // A *place* identifies a copy of the tables, and the server instance that has it.
         let place = tables.place().await?;
         let earlier = known.as_ref().map_or(&place, |(_, place)| place);
         if known.is_some() && tables.are_empty().await? {
@@ -176,6 +186,8 @@ impl Service {
             Relation::Other => {
                 return Ok(Verdict::Refused(record.owner.refusal_of(&identity.name)));
             }
+            // The owner has the same name and key, but another Raft store. A running owner changes
+            // the challenge's number, so the schema is taken over only if it has stayed the same.
             Relation::Rebuilt => match tables.challenge().await? {
                 number if Some(number) == expired.challenge => true,
                 number => return Ok(Verdict::Contested(number)),
@@ -197,6 +209,7 @@ impl Service {
         // a cluster may write until the writers of all stores have found their commits.
         let has_restarted = !is_replaced && place.instance != record.place.instance;
         let mut is_unconfirmed = false;
+        // A single process has an empty ID.
         if has_restarted && !identity.id.is_empty() && !is_inherited {
             let confirmations = tables.confirm(&place, &self.claimed_stores()).await?;
             if confirmations.missing > 0 {
@@ -209,6 +222,7 @@ impl Service {
             }
         }
 
+        // Starting a timeline revokes the claims of all stores, on all nodes.
         let has_ended = is_replaced || is_inherited || is_unconfirmed;
         let timeline = match (has_ended, place.succeeds(&record.place)) {
             (false, _) => record.timeline,
