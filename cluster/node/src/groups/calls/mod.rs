@@ -83,7 +83,6 @@ use crate::remote::{RemoteMessage, RemoteRef};
     alias = "RemoteActorRef",
     alias = "ClusterSingletonProxy"
 )]
-#[doc(alias = "RemoteActorRef")]
 pub struct ActorHandle<M>(Route<M>);
 
 enum Route<M> {
