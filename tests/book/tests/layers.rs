@@ -283,14 +283,7 @@ fn higher_layers_do_not_know_the_cluster() {
 fn stored_and_transmitted_types_are_in_the_protocol() {
     // `PageRequest` is read from a URL.
     let found = files_with(&["Deserialize"], &["base", "protocol"]);
-    // The decoder of the inbox derives it only in its tests.
-    assert_eq!(
-        found,
-        [
-            "features::read_models::view::query",
-            "features::sql_inbox::exact"
-        ]
-    );
+    assert_eq!(found, ["features::read_models::view::query"]);
 }
 
 #[test]
