@@ -29,8 +29,10 @@ impl Messaging {
 
         let mut requested = Vec::new();
         for state in states {
+            // Idempotency keys stay until they expire. This deletes what an interrupted expiry left.
             state.key_index.purge().await?;
             state.calls.expire_all().await?;
+            // Old receipts name their receivers. The merge keeps only the names that are needed.
             let receipts = &state.receipts;
             if receipts.journal.first_sequence() <= receipts.journal.last_sequence() {
                 receipts.catch_up().await?;

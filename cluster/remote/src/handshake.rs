@@ -206,6 +206,7 @@ async fn accept_untimed(
     };
     let body = encoded(&welcome);
     let transcript = transcript(&connection.binding, &said, &body);
+    // The proof is an authentication tag, whose cipher needs a fresh nonce.
     let proof = local.keys.prove(Side::Acceptor, &transcript, random()?);
     let frame = Frame::Welcome {
         body: &body,

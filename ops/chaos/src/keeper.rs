@@ -332,6 +332,7 @@ impl Shared {
             if !over.is_empty() || !due.is_empty() {
                 // Effects may run user code, so they run outside the lock.
                 drop(state);
+                // A fault that is also due is only marked here. `bring_back` ends it after a last turn.
                 self.end(over);
                 for (id, effect) in due {
                     self.bring_back(id, effect, now);
