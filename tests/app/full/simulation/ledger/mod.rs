@@ -132,7 +132,7 @@ async fn start(
             .index_cache_kib(cache);
         match storage {
             Storage::Disks => config,
-            // Each start of a replica decides anew, so most clusters are mixed.
+            // The seed chooses the setting at each start of a replica, so most clusters are mixed.
             Storage::Replicas => config.fast_failover(Simulation::random(0..3) > 0),
             Storage::Database => config.database_url("postgres://simulated"),
         }
