@@ -9,10 +9,11 @@ use treewarden_runtime::http::Refusal;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CallError {
-    /// The entity was not reached, did not reply in time, or has failed. An overloaded entity
-    /// refuses a call with [`AskError::Shed`], which has HTTP status 503 and `Retry-After`.
-    #[error(transparent)]
-    Ask(#[from] AskError),
+    /// The entity was not reached, did not reply in time, or has failed. A call that cannot start
+    /// in time, because of overload or a stalled handler or storage, is refused with
+    /// [`AskError::Shed`], which has HTTP status 503 and `Retry-After`.
+    #[error("{}", describe(.0))]
+    Ask(AskError),
     /// The call is invalid, and nothing was changed. For example, an argument or the reply would
     /// not decode as it was encoded. A retry fails again. HTTP status 500.
     #[error("{0}; nothing was changed")]
@@ -46,6 +47,23 @@ pub enum CallError {
     /// or [delete](crate::Entities::delete) the entity. HTTP status 502.
     #[error("failed to recover the entity: {0}; nothing was changed")]
     Unreadable(String),
+}
+
+/// Unlike a plain actor, an entity also sheds calls without any overload.
+fn describe(error: &AskError) -> &dyn std::fmt::Display {
+    match error {
+        AskError::Shed => {
+            &"the call could not start in time, because of overload or a stalled handler or \
+              storage; it was not handled, try later"
+        }
+        other => other,
+    }
+}
+
+impl From<AskError> for CallError {
+    fn from(error: AskError) -> Self {
+        Self::Ask(error)
+    }
 }
 
 impl CallError {

@@ -24,7 +24,7 @@ const SLOW_CHECK: Duration = Duration::from_secs(1);
 /// How long a rollback or a failover stays in the health and in the gauges.
 const REPORTED_FOR: Duration = Duration::from_secs(3600);
 const UNANSWERED: &str = "the server responds to checks, but other statements get no response; \
-                          check the proxies and firewalls on the route to it";
+                          check the proxies, the firewalls and the MTU on the route to it";
 
 pub(super) struct DatabaseMonitor {
     pub(super) app: String,

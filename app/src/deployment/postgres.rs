@@ -4,11 +4,12 @@ use treewarden_persistence::rows::RowOptions;
 #[cfg(feature = "cluster")]
 use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{
-    Postgres, PostgresService, Storage, StorageError, StorageErrorKind, StorageFuture,
+    Postgres, PostgresService, ServiceStatus, Storage, StorageError, StorageErrorKind,
+    StorageFuture,
 };
 
 use super::database::store_name;
-use super::schema::{Schema, SchemaStatus};
+use super::schema::Schema;
 
 pub(super) struct PostgresSchema {
     url: String,
@@ -108,16 +109,7 @@ impl Schema for PostgresSchema {
         })
     }
 
-    fn status(&self) -> SchemaStatus {
-        let status = self.service.status();
-        SchemaStatus {
-            timeline: status.timeline,
-            refusal: status.refusal,
-            replacements: status.replacements,
-            rollbacks: status.rollbacks,
-            connect_error: status.connect_error,
-            delay: status.delay,
-            has_unanswered_requests: status.has_unanswered_requests,
-        }
+    fn status(&self) -> ServiceStatus {
+        self.service.status()
     }
 }

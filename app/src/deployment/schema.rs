@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use treewarden_persistence::rows::RowOptions;
 #[cfg(feature = "cluster")]
 use treewarden_persistence::storage::cluster_table::{Entry, Request};
-use treewarden_persistence::storage::{Storage, StorageFuture};
+use treewarden_persistence::storage::{ServiceStatus, Storage, StorageFuture};
 
 /// One process's use of a schema. `PostgresService` documents the methods of the same names.
 pub(crate) trait Schema: Send + Sync {
@@ -25,7 +25,7 @@ pub(crate) trait Schema: Send + Sync {
 
     fn accept_promotion(&self) -> StorageFuture<'_, ()>;
 
-    fn status(&self) -> SchemaStatus;
+    fn status(&self) -> ServiceStatus;
 
     #[cfg(feature = "cluster")]
     fn register_boots(&self, boots: Vec<(String, u64)>) -> StorageFuture<'_, Vec<(String, u64)>>;
@@ -41,25 +41,6 @@ pub(crate) trait Schema: Send + Sync {
     fn local_ip(&self) -> futures_util::future::BoxFuture<'_, Option<std::net::IpAddr>> {
         Box::pin(async { None })
     }
-}
-
-/// What a process has learned about its schema.
-#[derive(Clone, Default)]
-pub(crate) struct SchemaStatus {
-    /// The timeline that this process uses.
-    pub(crate) timeline: Option<u64>,
-    /// Why this process must not use the schema.
-    pub(crate) refusal: Option<String>,
-    /// How often the database was replaced, whether or not commits were lost.
-    pub(crate) replacements: u64,
-    /// How often the database has lost commits of this process.
-    pub(crate) rollbacks: u64,
-    /// Why the last attempt to open a connection has failed, if it was recent.
-    pub(crate) connect_error: Option<String>,
-    /// Whether a request is being repeated because it got no response.
-    pub(crate) has_unanswered_requests: bool,
-    /// Why a request has been waiting for more than ten seconds.
-    pub(crate) delay: Option<String>,
 }
 
 /// The test kit sets this. It connects to a schema by its URL and name, within a simulation.

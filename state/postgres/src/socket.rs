@@ -36,6 +36,12 @@ impl Socket {
         output
     }
 
+    /// Closes the connection. It counts as busy from now on, because its client notices only later.
+    pub(crate) fn close(&self) {
+        self.unfinished.fetch_add(1, Relaxed);
+        self.task.abort();
+    }
+
     /// Returns whether the server may be running a statement.
     pub(crate) fn is_busy(&self) -> bool {
         self.unfinished.load(Relaxed) > 0

@@ -316,6 +316,23 @@ async fn outage_is_reported_while_reads_continue_and_writes_wait() {
 }
 
 #[tokio::test]
+async fn outage_is_reported_without_a_gap() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let bank = start(1, &server).await;
+    let system = bank.system(0);
+    server.crash();
+
+    // Health reports the first refused connection, seconds before the gauge does.
+    is_ready_with(system, "PostgreSQL").await;
+    tokio::select! {
+        () = until_metric(system, "app_database_available", 0.0) => {}
+        () = until("a gap", || system.health().read().is_empty()) => panic!("health is ok"),
+    }
+}
+
+#[tokio::test]
 async fn waiting_commits_are_reported_although_reads_work() {
     let Some(server) = Server::start() else {
         return;

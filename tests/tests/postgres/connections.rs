@@ -72,6 +72,25 @@ async fn silent_connection_is_replaced() {
 }
 
 #[tokio::test]
+async fn silent_connection_is_replaced_without_a_free_slot() {
+    let Some(server) = server() else { return };
+    server
+        .sql("ALTER ROLE trusted NOSUPERUSER CONNECTION LIMIT 2; GRANT ALL ON numbers TO trusted");
+    let proxy = Proxy::to(server.port);
+    let pool = pool(&server.trusted_url_at(proxy.port), 2);
+    tokio::try_join!(pool.get(), pool.get()).unwrap();
+
+    // The working connection must stay open, because it could not be replaced.
+    server.sql("ALTER ROLE trusted CONNECTION LIMIT 0");
+    proxy.cut(Cut::Silent);
+    soon(insert(&pool)).await.unwrap_err();
+    soon(insert(&pool)).await.unwrap();
+
+    let slots = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'trusted'";
+    until("the slot is free", || server.sql(slots) == "1").await;
+}
+
+#[tokio::test]
 async fn long_pause_and_slow_statement_complete() {
     let Some((server, pooler)) = server_with_pooler() else {
         return;

@@ -71,7 +71,7 @@ impl Proxy {
         proxy
     }
 
-    /// Cuts the connection that carries the next append or prepared statement.
+    /// Cuts the connection that carries the next append, renewal or prepared statement.
     pub(crate) fn cut(&self, cut: Cut) {
         self.cuts.lock().expect("no panic").push(cut);
     }
@@ -116,8 +116,9 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
                 .windows(11)
                 .any(|some| appends.iter().any(|append| some == *append));
             proxy.parsed.fetch_add(is_append.into(), Ordering::Relaxed);
+            let is_renewal = request.windows(17).any(|some| some == b"cluster_exchange(");
             // A prepared statement starts with the message Bind.
-            let cut = if is_append || request.starts_with(b"B\0") {
+            let cut = if is_append || is_renewal || request.starts_with(b"B\0") {
                 proxy.cuts.lock().expect("no panic").pop()
             } else {
                 None

@@ -1,11 +1,16 @@
 //! The stores of a service own their schema, and go back in time together.
 
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
 use treewarden_base::lease::Token;
 use treewarden_persistence::backup::StoreFiles;
+use treewarden_persistence::storage::cluster_table::{Request, Verb};
 use treewarden_persistence::storage::{Postgres, PostgresService};
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 use treewarden_test_support::until_async;
 
+use super::proxy::{Cut, Proxy};
 use super::server::Server;
 
 /// One process of a cluster. Unlike an app, it checks the database only when a test asks.
@@ -39,7 +44,7 @@ impl Node {
 
     async fn open_with(&self, range: u16, token: u64) -> Result<Store, OpenError> {
         // Only the test writes.
-        let options = StoreOptions::new().seal_after(std::time::Duration::from_secs(600));
+        let options = StoreOptions::new().seal_after(Duration::from_secs(600));
         options.token(Token(token)).open(self.storage(range)).await
     }
 
@@ -49,6 +54,20 @@ impl Node {
 
     async fn refusal(&self) -> String {
         self.open_with(0, 9).await.unwrap_err().to_string()
+    }
+
+    /// Sends a request to the table of the replicas, and returns the revision unless it is refused.
+    async fn request(&self, verb: Verb, revision: Option<u64>) -> Result<Option<u64>, String> {
+        let request = Request {
+            verb,
+            name: "entry".into(),
+            revision,
+            ttl: Duration::from_secs(600),
+            ..Request::default()
+        };
+        let replies = self.service.exchange(vec![request], 0).await;
+        let replies = replies.map_err(|error| error.to_string())?;
+        Ok(replies[0].first().map(|entry| entry.revision))
     }
 
     /// Returns the numbers of replacements and of rollbacks.
@@ -307,4 +326,62 @@ async fn sessions_that_round_floats_differently_agree_on_the_server() {
         assert_eq!(write(store).await.unwrap(), 1);
         assert_eq!(node.counts(), (0, 0));
     }
+}
+
+#[tokio::test]
+async fn check_revokes_an_idle_store_that_is_deleted_or_outdated() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let node = Node::new(server, "reverted");
+    let stores = [node.open(0).await, node.open(1).await, node.open(2).await];
+    server.sql(
+        "DELETE FROM reverted.log WHERE name = 'ranges/0';
+         UPDATE reverted.log SET epoch = epoch - 1 WHERE name = 'ranges/1'",
+    );
+    node.service.check().await.unwrap();
+    assert_eq!(stores.map(|store| store.has_failed()), [true, true, false]);
+}
+
+async fn replica_behind(proxy: &Proxy, server: &Server, schema: &'static str) -> Node {
+    let url = server.trusted_url_at(proxy.port);
+    let node = Node::of(url, schema, ("postgres", "id", "key"));
+    node.service.open_cluster_table(&node.url).await.unwrap();
+    node
+}
+
+#[tokio::test]
+async fn no_renewal_fails_when_its_connection_dies() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let proxy = Proxy::to(server.port);
+    let node = replica_behind(&proxy, &server, "shop").await;
+    let token = node.request(Verb::Acquire, None).await.unwrap();
+    assert!(token.is_some());
+
+    // The renewals need no new connection, whether theirs is silent or closed.
+    proxy.is_refusing.store(true, Relaxed);
+    proxy.cut(Cut::Silent);
+    for _ in 0..3 {
+        assert_eq!(node.request(Verb::Acquire, token).await, Ok(token));
+    }
+    assert_eq!(proxy.broken.load(Relaxed), 1);
+
+    let unconnected = replica_behind(&proxy, &server, "shop").await;
+    assert_eq!(unconnected.request(Verb::Acquire, token).await, Ok(token));
+}
+
+#[tokio::test]
+async fn refusal_of_a_repeated_write_is_not_reported_as_a_conflict() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let proxy = Proxy::to(server.port);
+    let node = replica_behind(&proxy, server, "repeated_write").await;
+    node.request(Verb::Write, None).await.unwrap().unwrap();
+
+    proxy.cut(Cut::Silent);
+    let error = node.request(Verb::Write, None).await.unwrap_err();
+    assert!(error.contains("outcome is unknown"), "{error}");
 }

@@ -33,6 +33,8 @@ const PEER_VALID_FOR: Duration = Duration::from_millis(1500);
 const CONFIRM_AFTER: Duration = Duration::from_millis(750);
 /// The same after an outage of all nodes, which reconnect at different times.
 const CONFIRM_AFTER_OUTAGE: Duration = Duration::from_secs(5);
+/// How long an isolation counts. A node that rejoins with a new boot must probe its links again.
+const ISOLATED_FOR: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Standing {
@@ -90,6 +92,8 @@ struct DatabaseAccess {
     /// The name of the server and of the health component.
     name: String,
     comparison: Mutex<Comparison>,
+    /// When this node was last isolated, unless it has reached the database since.
+    isolated_at: Mutex<Option<Instant>>,
 }
 
 /// Adds the health check, and returns the child that compares this node with its peers.
@@ -99,9 +103,14 @@ pub(super) fn child(peers: Arc<Peers>, monitor: Arc<DatabaseMonitor>) -> Child {
         peers,
         monitor,
         comparison: Mutex::default(),
+        isolated_at: Mutex::default(),
     });
     add_check(access.peers.node.system(), &access, |access| {
-        access.problem().into_iter().collect()
+        access
+            .problem()
+            .into_iter()
+            .chain(access.isolation())
+            .collect()
     });
     Child::task("$database-access", move |cx| access.clone().run(cx))
 }
@@ -134,6 +143,12 @@ impl DatabaseAccess {
     async fn keep_comparing(&self) -> Infallible {
         loop {
             sleep(POLL).await;
+            if !self.monitor.is_unavailable() {
+                *self.isolated_at.locked() = None;
+            } else if self.is_isolated() {
+                *self.isolated_at.locked() = Some(env::now());
+            }
+
             let before = self.comparison.locked().standing;
             let needs_peer = self.monitor.is_impaired() || before != Standing::Serving;
             let has_peer_passed = needs_peer && self.ask_peers(before).await;
@@ -169,6 +184,22 @@ impl DatabaseAccess {
         let server = self.peers.node.remote(peer, &self.name);
         let reply = server.ask(CheckDatabase).timeout(PEER_TIMEOUT).await;
         reply.ok()
+    }
+
+    /// Returns whether this node has lost its links to most peers. The sharding reports that
+    /// only if gossip has lost the peers too, but gossip needs no TCP.
+    fn is_isolated(&self) -> bool {
+        let mut peers = self.peers.node.members();
+        peers.retain(|member| member.state.is_reachable());
+        2 * self.peers.sharding.unreachable_peers().len() > peers.len()
+    }
+
+    fn isolation(&self) -> Option<HealthProblem> {
+        let isolated_at = (*self.isolated_at.locked())?;
+        (env::since(isolated_at) < ISOLATED_FOR).then(|| {
+            let reason = "this node reaches neither the database nor most other nodes";
+            HealthProblem::not_ready(&*self.name, reason).with_detail("check its network")
+        })
     }
 
     fn problem(&self) -> Option<HealthProblem> {

@@ -7,23 +7,21 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 use treewarden_base::env::net::TcpStream;
 use treewarden_base::task;
+use treewarden_cluster::NEIGHBORS;
 use treewarden_cluster::membership::{BootUid, NodeId, NodeName};
-use treewarden_cluster::{NEIGHBORS, Node};
 use treewarden_persistence::storage::cluster_table::{Request, Verb};
 use treewarden_sharding::Sharding;
 
 use super::authority::request;
-use super::batches::Batches;
-use super::links::Links;
 use super::partition::Rows;
-use super::registry::PREFIX;
-use super::trust::Trust;
+use super::registry::{PREFIX, Replica};
 
 /// The pause between two requests for an eviction.
 const REQUEST_PAUSE: Duration = Duration::from_millis(25);
@@ -42,9 +40,9 @@ pub(super) struct Watchers {
 }
 
 impl Watchers {
-    pub(super) fn new(evictor: Evictor) -> Self {
+    pub(super) fn new(replica: Arc<Replica>, sharding: Sharding) -> Self {
         Self {
-            evictor: Arc::new(evictor),
+            evictor: Arc::new(Evictor { replica, sharding }),
             running: BTreeMap::new(),
             is_starting: true,
         }
@@ -53,7 +51,7 @@ impl Watchers {
     /// Watches the serving peers that allow their eviction. Each needs an open link, so a large
     /// cluster watches only those whose names follow that of this replica.
     pub(super) fn follow(&mut self, rows: &Rows) {
-        let own = self.evictor.node.id().name;
+        let own = self.evictor.replica.node.id().name;
         let later = rows.iter().filter(|(name, _)| name.as_str() > own.as_str());
         let earlier = rows.iter().filter(|(name, _)| name.as_str() < own.as_str());
 
@@ -91,17 +89,14 @@ impl Watchers {
     }
 }
 
-pub(super) struct Evictor {
-    pub(super) node: Arc<Node>,
-    pub(super) sharding: Sharding,
-    pub(super) batches: Batches,
-    pub(super) links: Arc<Links>,
-    pub(super) trust: Arc<Trust>,
+struct Evictor {
+    replica: Arc<Replica>,
+    sharding: Sharding,
 }
 
 impl Evictor {
     fn is_own(&self, address: SocketAddr) -> bool {
-        address == self.node.agent().addr()
+        address == self.replica.node.agent().addr()
     }
 
     async fn watch(&self, peer: &NodeId, address: SocketAddr, is_starting: bool) {
@@ -110,7 +105,7 @@ impl Evictor {
         {
             self.ask_to_evict(peer).await;
         }
-        while !self.links.has_reached(peer) {
+        while !self.replica.links.has_reached(peer) {
             sleep(CONTACT_PAUSE).await;
         }
 
@@ -131,10 +126,10 @@ impl Evictor {
 
     /// Returns whether a peer is not reached in the usual way, and nothing listens at its address.
     async fn refuses_first_contact(&self, peer: &NodeId, address: SocketAddr) -> bool {
-        if !self.links.has_reached(peer) {
+        if !self.replica.links.has_reached(peer) {
             sleep(CONTACT_PAUSE).await;
         }
-        if self.links.has_reached(peer) {
+        if self.replica.links.has_reached(peer) {
             return false;
         }
 
@@ -149,8 +144,9 @@ impl Evictor {
         };
 
         // The registry reports the errors of the table.
+        let batches = &self.replica.authority.batches;
         let asking = async {
-            while !matches!(self.batches.send(evict.clone()).await, Ok(Some(_))) {
+            while !matches!(batches.send(evict.clone()).await, Ok(Some(_))) {
                 sleep(REQUEST_PAUSE).await;
             }
         };
@@ -162,7 +158,14 @@ impl Evictor {
                 replica = %peer.name,
                 "evicted a replica that this one cannot connect to, and whose renewals have stopped"
             );
-            self.trust.news.notify_one();
+            self.replica.evictions.fetch_add(1, Relaxed);
+            self.replica.policy.trust.news.notify_one();
+        } else {
+            tracing::info!(
+                target: "treewarden::app",
+                replica = %peer.name,
+                "the database has not granted the eviction of a replica"
+            );
         }
     }
 }

@@ -12,17 +12,17 @@ use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
 use treewarden_cluster::partition::{PartitionPolicy, Verdict, View};
 use treewarden_persistence::storage::cluster_table::{Request, Verb};
-use treewarden_runtime::{Failure, HealthProblem};
+use treewarden_runtime::{Failure, HealthProblem, MetricFamily};
 use treewarden_sharding::Sharding;
 use treewarden_supervisor::Child;
 
 use super::authority::{DatabaseAuthority, request};
 use super::batches::POLL_DELAY;
-use super::eviction::{Evictor, Watchers};
+use super::eviction::Watchers;
 use super::links::Links;
 use super::partition::{Partition, Rows, is_split};
 use super::trust::Trust;
-use crate::base::add_check;
+use crate::base::{add_check, add_metrics};
 use crate::deployment::schema::Schema;
 use crate::protocol::replicas::{Row, Standing};
 
@@ -68,11 +68,13 @@ impl PartitionPolicy for ByDatabase {
 
 pub(in crate::deployment) struct Replica {
     component: String,
-    node: Arc<Node>,
-    authority: DatabaseAuthority,
+    pub(super) node: Arc<Node>,
+    pub(super) authority: DatabaseAuthority,
     schema: Arc<dyn Schema>,
-    policy: ByDatabase,
-    links: Arc<Links>,
+    pub(super) policy: ByDatabase,
+    pub(super) links: Links,
+    /// How many peers this replica has evicted.
+    pub(super) evictions: AtomicU64,
     session: Duration,
     /// How long a row is valid.
     ttl: Duration,
@@ -100,7 +102,8 @@ impl Replica {
             authority,
             schema,
             policy,
-            links: Arc::default(),
+            links: Links::default(),
+            evictions: AtomicU64::new(0),
             session,
             ttl: session.max(DEFAULT_SESSION),
             revision: AtomicU64::new(0),
@@ -109,6 +112,14 @@ impl Replica {
         });
         add_check(replica.node.system(), &replica, |registry| {
             registry.problem().into_iter().collect::<Vec<_>>()
+        });
+
+        let app = app.to_owned();
+        add_metrics(replica.node.system(), &replica, move |replica| {
+            let help = "The number of peers that this replica has evicted.";
+            let count = replica.evictions.load(Relaxed) as f64;
+            let family = MetricFamily::counter("app_replica_evictions_total", help);
+            vec![family.sample([("app", app.clone().into())], count)]
         });
         replica
     }
@@ -141,7 +152,7 @@ impl Replica {
         format!("{PREFIX}{}", self.node.id().name)
     }
 
-    async fn run(&self, sharding: &Sharding) -> Infallible {
+    async fn run(self: &Arc<Self>, sharding: &Sharding) -> Infallible {
         let name = self.node.id().name.to_string();
         let started = Instant::now();
         let trust = &self.policy.trust;
@@ -152,13 +163,7 @@ impl Replica {
         let mut timeline = None;
         let mut complete_at = started;
         let mut is_urgent = true;
-        let mut watchers = Watchers::new(Evictor {
-            node: self.node.clone(),
-            sharding: sharding.clone(),
-            batches: self.authority.batches.clone(),
-            links: self.links.clone(),
-            trust: trust.clone(),
-        });
+        let mut watchers = Watchers::new(self.clone(), sharding.clone());
 
         loop {
             let own_row = || self.own_row(&rows, partition.group(), sharding);
@@ -369,7 +374,8 @@ impl Replica {
             Some(detail) => {
                 Some(problem("the replicas cannot reach each other").with_detail(detail))
             }
-            None => (!takes_part).then(|| problem("this replica has not yet joined the others")),
+            None => (!takes_part)
+                .then(|| problem("this replica is waiting for contact with the others")),
         }
     }
 }

@@ -89,12 +89,15 @@ impl Secrets {
 
     /// Every replica offers new secrets, and all of them use the first that were stored.
     pub(super) async fn from_database(app: &str, batches: &Batches) -> Result<Self, AppError> {
-        batches
-            .send(create(
-                StoredSecrets::generate(app).map_err(AppError::invalid)?,
-            ))
-            .await?;
+        let generated = StoredSecrets::generate(app).map_err(AppError::invalid)?;
+        let created = batches.send(create(generated)).await;
+
+        // The outcome of the write does not matter if any replica has stored its secrets.
         let entry = batches.send(request(Verb::Read, SECRETS, None)).await?;
+        if entry.is_none() {
+            created?;
+        }
+
         let secrets = entry.and_then(|entry| {
             let stored: StoredSecrets = serde_json::from_slice(&entry.value).ok()?;
             let in_database = Some((entry.revision, entry.value));

@@ -17,14 +17,14 @@ use treewarden_base::sync::MutexExt;
 use treewarden_persistence::rows::{MemoryRows, RowOptions};
 use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{
-    Epoch, FileName, Storage, StorageError, StorageErrorKind, StorageFuture,
+    Epoch, FileName, ServiceStatus, Storage, StorageError, StorageErrorKind, StorageFuture,
 };
 
 use super::database_storage::DatabaseStorage;
 use super::database_table::ClusterTable;
 use super::process::{machine_name, now};
 use super::world::World;
-use crate::deployment::schema::{Schema, SchemaStatus};
+use crate::deployment::schema::Schema;
 
 /// The seconds that the server's clock shows at the start of a run.
 const CLOCK_START: u64 = 1 << 32;
@@ -151,7 +151,7 @@ pub(super) fn simulated_schema(url: &str, name: &str) -> Option<Arc<dyn Schema>>
 pub(super) struct Connection {
     pub(super) world: Arc<World>,
     schema: String,
-    known: Arc<Mutex<(Timeline, SchemaStatus)>>,
+    known: Arc<Mutex<(Timeline, ServiceStatus)>>,
 }
 
 /// A timeline as one process knows it.
@@ -311,7 +311,7 @@ impl Schema for Connection {
         })
     }
 
-    fn status(&self) -> SchemaStatus {
+    fn status(&self) -> ServiceStatus {
         self.known.locked().1.clone()
     }
 }

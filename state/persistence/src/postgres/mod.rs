@@ -45,7 +45,7 @@ use self::pool::Limits;
 use self::schema::Schema;
 use self::server::Server;
 use self::service::Member;
-pub use self::service::{PostgresService, ServiceStatus};
+pub use self::service::PostgresService;
 use self::writing::Writer;
 use crate::pool::block_on;
 use crate::storage::StorageError;

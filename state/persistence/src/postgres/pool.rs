@@ -73,12 +73,14 @@ impl Connection<'_> {
         // The future of an `async fn` would keep the space for `work`, which the layer boxes.
         self.connection
             .watch(work)
-            .map(|watched| self.record(watched.unwrap_or(Err(Failure::Abandoned))))
+            .map(|watched| self.record(watched.map_err(|_| Failure::Abandoned)?))
     }
 
     fn record<T>(&self, result: Result<T, Failure>) -> Result<T, Failure> {
         match &result {
             Err(failure) if failure.is_outage() => self.connection.replace_all(),
+            // Small statements can succeed while the large ones are still lost.
+            Ok(_) if self.pool.path.has_unanswered_requests() => {}
             Ok(_) if self.pool.is_unavailable.swap(false, Relaxed) => {
                 tracing::info!(server = self.pool.place(), "PostgreSQL is available again");
             }

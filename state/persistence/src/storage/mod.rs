@@ -24,6 +24,7 @@ mod ranges;
 mod revocable;
 pub(crate) mod row_backend;
 pub(crate) mod scan;
+mod service_status;
 mod simulated;
 
 use std::fmt;
@@ -42,12 +43,14 @@ pub use self::ranges::{FileRange, RangeReader};
 #[doc(hidden)]
 pub use self::revocable::Revocable;
 use self::row_backend::RowBackend;
+#[doc(hidden)]
+pub use self::service_status::ServiceStatus;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};
 #[cfg(feature = "postgres")]
 pub use crate::postgres::Postgres;
 #[cfg(feature = "postgres")]
 #[doc(hidden)]
-pub use crate::postgres::{PostgresService, ServiceStatus};
+pub use crate::postgres::PostgresService;
 
 /// A fencing number for the writer of a storage. Each [`claim`](Storage::claim) gets a higher
 /// epoch, and fences all lower ones.

@@ -57,7 +57,10 @@ pub enum PoolError {
 
 /// A statement will get no response. Its outcome is unknown.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("the server does not respond; it was replaced or unreachable, or the connection is dead")]
+#[error(
+    "the server does not respond; it was replaced or unreachable, or the connection is dead \
+     (if this repeats, check the proxies and the MTU on the route)"
+)]
 pub struct Abandoned;
 
 /// What the connections of a pool are for.
@@ -82,7 +85,9 @@ impl Pool {
             .max_size(connections)
             .queue_mode(QueueMode::Lifo)
             .build();
-        Self(pool.expect("only a pool with timeouts can be invalid"))
+        let pool = pool.expect("only a pool with timeouts can be invalid");
+        pool.manager().watchdog.attach(pool.weak());
+        Self(pool)
     }
 
     fn connector(&self) -> &Connector {
@@ -97,6 +102,11 @@ impl Pool {
     /// Returns whether the pool has a connection, which may be in use.
     pub fn is_connected(&self) -> bool {
         self.0.status().size > 0
+    }
+
+    /// Returns whether the pool has connections, and all of them are in use.
+    pub fn is_busy(&self) -> bool {
+        self.is_connected() && self.0.status().available == 0
     }
 
     /// Returns why the server refuses new connections, if it has done so recently.
@@ -133,10 +143,7 @@ impl Pool {
     /// While the server refuses new connections, the requests share those that still work.
     async fn take_or_open(&self) -> Result<Connection, PoolError> {
         loop {
-            while self.refusal_within(REFUSAL_PAUSE).is_some()
-                && self.is_connected()
-                && self.0.status().available == 0
-            {
+            while self.refusal_within(REFUSAL_PAUSE).is_some() && self.is_busy() {
                 sleep(Duration::from_millis(2)).await;
             }
 

@@ -1,7 +1,7 @@
 //! [`Silence`]: decides whether a connection that carries no bytes is dead. Sans-I/O.
 //!
 //! A fixed timeout would either end slow statements or notice a dead connection late. So the server
-//! is asked, on a new connection, which statements it is working on.
+//! is asked, on another connection, which statements it is working on.
 
 use std::time::{Duration, SystemTime};
 
@@ -45,7 +45,8 @@ pub(super) struct Silence {
 }
 
 impl Silence {
-    pub(super) fn is_fatal(&self, report: &Report, now: Instant) -> bool {
+    pub(super) fn is_fatal(&self, report: Option<&Report>, now: Instant) -> bool {
+        let Some(report) = report else { return false };
         let own_ages = SLACK..now - self.begun + SLACK;
         let may_be_own = |process: &Working| match self.pid {
             Some(pid) => process.pid == pid,

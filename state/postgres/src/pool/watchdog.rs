@@ -9,9 +9,10 @@
 //! Probes run only while a statement is silent.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use deadpool::managed::WeakPool;
 use futures_util::StreamExt;
 use futures_util::future::{BoxFuture, Either, select};
 use futures_util::stream::FuturesUnordered;
@@ -22,8 +23,9 @@ use tokio_postgres::{Client, Error};
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 
+use super::connector::Connector;
 use super::silence::{Backend, LIMIT, Report, Silence, Working};
-use super::{Abandoned, READY};
+use super::{Abandoned, Pool, READY};
 use crate::socket::Socket;
 use crate::{Address, describe};
 
@@ -39,6 +41,8 @@ const UNANSWERED_MIN: u32 = 2;
 const REPEATED_WITHIN: Duration = Duration::from_secs(5);
 /// The longest silence of a repetition. It bounds the recovery from a long fault.
 const LIMIT_MAX: Duration = Duration::from_secs(32);
+/// How long a probe may use a connection of the pool, which can be dead too.
+const BORROWED_FOR: Duration = Duration::from_secs(3);
 /// A slow request reports itself more often than this, until it has ended.
 const DELAY_VALID_FOR: Duration = Duration::from_secs(3);
 
@@ -67,12 +71,13 @@ struct Delay {
 /// What the probes have found.
 struct Server {
     address: Address,
+    pool: OnceLock<WeakPool<Connector>>,
     /// The server that the newest connection has reached.
     instance: AtomicI64,
     /// The number of interruptions of the network that have ended.
     interruptions: AtomicU64,
     report: Mutex<Option<Report>>,
-    /// Why the last probe got no connection.
+    /// Why the last probe got no new connection.
     refusal: Mutex<Option<String>>,
     /// The processes of dead connections, each with its instance. They may hold locks.
     orphans: Mutex<Vec<(i64, Backend)>>,
@@ -102,6 +107,7 @@ impl Watchdog {
         Self {
             server: Arc::new(Server {
                 address,
+                pool: OnceLock::new(),
                 instance: AtomicI64::new(0),
                 interruptions: AtomicU64::new(0),
                 report: Mutex::default(),
@@ -115,6 +121,10 @@ impl Watchdog {
             server_probe: Probe::default(),
             network_probe: Probe::default(),
         }
+    }
+
+    pub(super) fn attach(&self, pool: WeakPool<Connector>) {
+        self.server.pool.get_or_init(|| pool);
     }
 
     pub(super) fn address(&self) -> &Address {
@@ -190,19 +200,27 @@ impl Server {
         loop {
             let opened = self.address.open(None).await;
             *self.refusal.locked() = opened.as_ref().err().map(ToString::to_string);
-            let Ok((client, socket)) = opened else { break };
-
-            if let Ok(Err(error)) = timeout(READY, socket.track(self.ask(&client))).await {
-                tracing::debug!(error = describe(&error), "failed to probe PostgreSQL");
+            let asked = match opened {
+                Ok((client, socket)) => timeout(READY, socket.track(self.ask(&client))).await.ok(),
+                Err(_) => self.ask_through_pool().await,
+            };
+            if let Some(Err(error)) = &asked {
+                tracing::debug!(error = describe(error), "failed to probe PostgreSQL");
             }
-            drop((client, socket));
 
             sleep(PROBE_EVERY).await;
-            if self.orphans.locked().is_empty() {
+            if asked.is_none() || self.orphans.locked().is_empty() {
                 return;
             }
         }
-        sleep(PROBE_EVERY).await;
+    }
+
+    /// A server without a free slot still responds on the other connections of the pool.
+    async fn ask_through_pool(&self) -> Option<Result<(), Error>> {
+        let pool = Pool(self.pool.get()?.upgrade()?);
+        let connection = timeout(PROBE_EVERY, pool.get()).await.ok()?.ok()?;
+        let asking = connection.watch(self.ask(&connection));
+        timeout(BORROWED_FOR, asking).await.ok()?.ok()
     }
 
     /// Terminates the server processes of dead connections (*orphans*), which may hold locks. Then
@@ -276,6 +294,14 @@ impl Server {
     }
 }
 
+/// Why a statement will get no response.
+#[derive(PartialEq)]
+enum Loss {
+    /// The server was replaced or unreachable.
+    Server,
+    Connection,
+}
+
 /// One connection, as the watchdog knows it.
 pub(super) struct Watched {
     pub(super) watchdog: Arc<Watchdog>,
@@ -313,11 +339,14 @@ impl Watched {
 
     fn close_when_lost(&self, begun: Instant, interruptions: u64) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            self.until_lost(begun, interruptions).await;
+            let loss = self.until_lost(begun, interruptions).await;
+            self.socket.close();
 
-            // Whatever has hit this connection has probably hit the idle ones too.
-            self.socket.task.abort();
-            self.replace_all();
+            // Whatever has hit this connection has probably hit the idle ones too. They stay only
+            // if one of them has just worked, and the server would not replace them.
+            if loss == Loss::Server || self.watchdog.server.refusal.locked().is_none() {
+                self.replace_all();
+            }
             if let Some(backend) = self.backend.locked().take() {
                 let orphans = &self.watchdog.server.orphans;
                 orphans.locked().push((self.instance, backend));
@@ -327,7 +356,7 @@ impl Watched {
     }
 
     /// Returns when the connection counts as dead. The caller then closes it.
-    async fn until_lost(&self, begun: Instant, interruptions: u64) {
+    async fn until_lost(&self, begun: Instant, interruptions: u64) -> Loss {
         let watchdog = &*self.watchdog;
         let mut activity = self.socket.activity.load(Relaxed);
         let mut silence = Silence {
@@ -355,22 +384,17 @@ impl Watched {
             // A network outage has ended since the request began, and the connection is still
             // silent.
             if interruptions != watchdog.interruptions() {
-                return;
+                return Loss::Server;
             }
-            let is_fatal = |report: &Report| silence.is_fatal(report, now);
-            if watchdog
-                .server
-                .report
-                .locked()
-                .as_ref()
-                .is_some_and(is_fatal)
-            {
+            if silence.is_fatal(watchdog.server.report.locked().as_ref(), now) {
                 *watchdog.last_silence.locked() = Some((now, silence.limit));
                 let server = watchdog.address().place();
-                return tracing::warn!(server, "replacing a silent connection to PostgreSQL");
+                tracing::warn!(server, "replacing a silent connection to PostgreSQL");
+                return Loss::Connection;
             }
             watchdog.probe_network();
             watchdog.probe_server();
         }
+        Loss::Server
     }
 }

@@ -1,6 +1,7 @@
 //! Identical replicas as real processes, on a real PostgreSQL server.
 
 mod allocations;
+mod dashboard;
 mod fleet;
 mod table;
 
@@ -10,7 +11,7 @@ use treewarden::cluster::node::Key;
 use treewarden::persistence::storage::Postgres;
 use treewarden_test_support::pooler::Pooler;
 use treewarden_test_support::postgres::Server;
-use treewarden_test_support::{free_port, soak, temp_dir, until_blocking};
+use treewarden_test_support::{free_port, http, soak, temp_dir, until_blocking};
 
 use self::fleet::{KEYS, Load, Process, serve_if_replica};
 
@@ -102,6 +103,29 @@ fn replicas_outlast_an_outage_and_a_lossy_failover() {
     for (replica, total) in replicas.iter().zip(3..) {
         assert_eq!(replica.add_to_all(1), total * KEYS);
     }
+}
+
+#[test]
+fn wait_for_a_dead_peer_after_a_restart_does_not_flood_the_log() {
+    let Some((server, url)) = server() else {
+        return;
+    };
+    let replica = Process::replica(&url).ready();
+    replica.add_to_all(1);
+
+    // No replica confirms this store after the restart, as if its owner had died.
+    server.sql("INSERT INTO shop.log (name, epoch, stamp, home) VALUES ('ranges/999', 1, 1, '')");
+    server.stop();
+    server.resume();
+    let _outcome_unknown = http::request(("127.0.0.1", replica.http), "GET /add/0/1");
+    until_blocking("the wait has ended", || {
+        replica
+            .log()
+            .contains("continuing with the database's data")
+    });
+
+    let outages = replica.log().matches("unavailable; retrying").count();
+    assert!(outages <= 3, "{outages}");
 }
 
 #[test]

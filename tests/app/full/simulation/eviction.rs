@@ -183,6 +183,10 @@ fn restarted_replica_evicts_its_predecessor() {
         cluster.restart(0).await.unwrap();
         assert!(count_all(cluster.node(0), 2).await < SECOND);
 
+        let mut metrics = cluster.system(0).metrics().read();
+        metrics.retain(|family| family.name == "app_replica_evictions_total");
+        assert_eq!(metrics[0].samples[0].value, 1.0);
+
         cluster.kill(0);
         let at_another_address = cluster.add().await.unwrap();
         assert!(count_all(cluster.node(at_another_address), 3).await < SECOND);

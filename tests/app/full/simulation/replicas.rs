@@ -564,3 +564,38 @@ fn health_names_a_latency_that_the_session_does_not_allow() {
         assert!(!problems(cluster.system(0)).contains("too slow"));
     });
 }
+
+#[test]
+fn replica_with_gossip_but_no_links_and_no_database_is_unready() {
+    simulate_small(async || {
+        let mut cluster = start(3).await;
+        cluster.inject(2, NodeFault::RejectsTcp);
+        cluster.inject(2, NodeFault::NoDatabase);
+        for _ in 0..6 {
+            sleep(8 * SECOND).await;
+            let readiness = [0, 1, 2].map(|node| is_ready(cluster.system(node)));
+            assert_eq!(readiness, [true, true, false]);
+        }
+
+        cluster.repair(2).await.unwrap();
+        cluster.ready().await;
+        count_all(cluster.node(2), 1).await;
+    });
+}
+
+#[test]
+fn call_that_waits_for_a_read_names_the_storage_as_a_cause() {
+    simulate_small(async || {
+        let builder = TestClusterBuilder::new(1).configure(|config| config.database_url(URL));
+        let mut cluster = builder.start(build).await.unwrap();
+        count_all(cluster.node(0), 1).await;
+        cluster.kill(0);
+        cluster.restart(0).await.unwrap();
+        cluster.ready().await;
+
+        cluster.database().unwrap().set_latency(10 * SECOND);
+        let read = cluster.node(0).of(0).total().timeout(4 * SECOND).await;
+        let error = read.unwrap_err().to_string();
+        assert!(error.contains("stalled handler or storage"), "{error}");
+    });
+}

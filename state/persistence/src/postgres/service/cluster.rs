@@ -1,6 +1,7 @@
 //! The [table](crate::storage::cluster_table) of an app's replicas in PostgreSQL.
 //!
 //! Its statements have a dedicated connection and thread, so a renewal never waits behind commits.
+//! If that connection is silent, they are [repeated](super::repetition) on one of the stores.
 //! Like those of the stores, they run only on the database that the service has verified.
 
 use std::sync::Arc;
@@ -13,8 +14,8 @@ use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use treewarden_base::sync::MutexExt;
-use treewarden_base::task;
 
+use super::repetition::Batch;
 use super::{Guard, PostgresService, RECORD, Service};
 use crate::postgres::failure::Failure;
 use crate::postgres::format1::{DURABLY, transaction};
@@ -37,7 +38,7 @@ const LIMITS: Limits = Limits {
 const BEGIN: &str =
     "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '2s'";
 /// A statement that takes longer is cancelled.
-const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl PostgresService {
     /// Verifies the schema, and creates or updates the table. `url` is that of the service.
@@ -62,30 +63,26 @@ impl PostgresService {
         requests: Vec<Request>,
         highest: u64,
     ) -> Result<Vec<Vec<Entry>>, StorageError> {
-        let failed = |text| self.0.error(Failure::found(Failed, text));
-        let server = self
-            .0
-            .cluster_server
-            .get()
-            .ok_or_else(|| failed("the table of the replicas is not open"))?;
+        let closed = || Failure::found(Failed, "the table of the replicas is not open");
+        let dedicated = self.0.cluster_server.get();
+        let dedicated = dedicated.ok_or_else(|| self.0.error(closed()))?;
         let trusted = self.0.state.locked().trusted_guard();
         if trusted.is_none() {
             self.check().await?;
         }
-        let service = self.0.clone();
-        let own = server.clone();
-        let running = task::spawn_on(&server.runtime, async move {
-            service.exchange(&own, &requests, highest).await
+
+        let batch = Arc::new(Batch {
+            service: self.0.clone(),
+            requests,
+            highest,
         });
-        let result = running
-            .await
-            .map_err(|_| failed("the request has panicked"))?;
+        let result = batch.execute(dedicated).await;
         result.map_err(|failure| self.0.error(failure))
     }
 }
 
 impl Service {
-    async fn exchange(
+    pub(super) async fn exchange(
         &self,
         server: &Server,
         requests: &[Request],

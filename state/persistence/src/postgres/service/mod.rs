@@ -19,11 +19,13 @@ mod instance;
 mod member;
 mod owner;
 mod record;
+mod repetition;
 mod verify;
 
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use tokio::sync::SetOnce;
 use treewarden_base::sync::MutexExt;
@@ -43,8 +45,8 @@ use super::right::Right;
 use super::schema::Format;
 use super::server::Server;
 use super::{Postgres, block_on};
-use crate::storage::StorageError;
 use crate::storage::StorageErrorKind::{Failed, NotFound};
+use crate::storage::{ServiceStatus, StorageError};
 
 /// One process's use of the schema of a service. Not part of the public API.
 #[doc(hidden)]
@@ -56,6 +58,8 @@ struct Service {
     link: Arc<Link>,
     /// The connection for the table of the replicas.
     cluster_server: OnceLock<Arc<Server>>,
+    /// How long the last successful statement on that table has taken.
+    exchange_time: Mutex<Duration>,
     /// Whether a statement on that table has failed because of the default isolation level.
     needs_isolation: AtomicBool,
     name: String,
@@ -91,27 +95,6 @@ impl State {
     }
 }
 
-/// What a process has learned about its schema. Not part of the public API.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct ServiceStatus {
-    /// The timeline that this process uses.
-    pub timeline: Option<u64>,
-    /// Why this process must not use the schema.
-    pub refusal: Option<String>,
-    /// How often the database was replaced, whether or not commits were lost.
-    pub replacements: u64,
-    /// How often the database has lost commits of this process.
-    pub rollbacks: u64,
-    /// Why the last attempt to open a connection has failed, if it was recent.
-    pub connect_error: Option<String>,
-    /// Whether a request is being repeated because it got no response.
-    pub has_unanswered_requests: bool,
-    /// Why a request has been waiting for more than ten seconds.
-    pub delay: Option<String>,
-}
-
 impl PostgresService {
     /// Creates the service of an app in the schema of `storage`, which is one of its stores. The
     /// stores of a cluster wait for [`identify`](Self::identify).
@@ -123,6 +106,7 @@ impl PostgresService {
         Ok(Self(Arc::new(Service {
             link: link.clone(),
             cluster_server: OnceLock::new(),
+            exchange_time: Mutex::default(),
             needs_isolation: AtomicBool::new(false),
             name: owner.name.clone(),
             identity: SetOnce::new_with(cluster.is_none().then_some(owner)),

@@ -349,16 +349,16 @@ impl<'a> Tables<'a> {
     }
 
     /// Returns the rights of the service's stores and of the record, or none if `guard` is false.
-    pub(super) async fn rights(&self, guard: &str) -> Result<Vec<(String, Right)>, Failure> {
+    pub(super) async fn rights(&self, guard: &str) -> Result<BTreeMap<String, Right>, Failure> {
         let select = format!(
             "SELECT name, epoch, stamp FROM {}.log WHERE {guard} AND (name = '{RECORD}' OR {OF_SERVICE})",
             self.schema
         );
-        let mut rights = Vec::new();
+        let mut rights = BTreeMap::new();
         for row in self.client.query_typed(&select, &[]).await? {
             let epoch = row.try_get(1)?;
             let stamp = row.try_get(2)?;
-            rights.push((row.try_get(0)?, Right { epoch, stamp }));
+            rights.insert(row.try_get(0)?, Right { epoch, stamp });
         }
         Ok(rights)
     }

@@ -24,6 +24,7 @@ const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(4);
 const GONE: &str = "the app's data has disappeared from the schema, or is being restored; bring \
                     back the database, or restore a backup";
 const FENCED: &str = "another process has opened the store";
+const REVERTED: &str = "the store was deleted, or replaced by an older copy";
 
 #[derive(Default)]
 pub(super) struct Verifier {
@@ -394,23 +395,35 @@ impl Service {
         let Some(condition) = &guard.instance else {
             return Ok(self.link.schema.format(client).await? == Some(Format::One));
         };
+
+        // The result has every claim that was acknowledged before the query.
+        let epoch_of = |claim: &Tracked| claim.acknowledged.locked().right.epoch;
+        let claims = self.state.locked().claims.clone();
+        let epochs: Vec<_> = claims.values().map(|claim| epoch_of(claim)).collect();
         let tables = Tables::of(client, &self.link);
         let rights = tables.rights(condition).await?;
-        let record = rights.iter().find(|(name, _)| name == RECORD);
-        let Some((_, record)) = record.filter(|(_, right)| right.stamp == guard.timeline) else {
+
+        let record = rights.get(RECORD);
+        let Some(record) = record.filter(|right| right.stamp == guard.timeline) else {
             return Ok(false);
         };
         if record.epoch % 2 == 1 {
             tables.answer_challenge().await?;
         }
-        let state = self.state.locked();
-        // A single process exits when it is fenced. If it did so while idle, its restart would
-        // fence its successor during a deployment.
-        for (name, right) in rights.iter().filter(|(name, _)| !name.is_empty()) {
-            if let Some(claim) = state.claims.get(&**name)
-                && right.epoch > claim.acknowledged.locked().right.epoch
-            {
+
+        for ((name, claim), before) in claims.iter().zip(epochs) {
+            // A single process exits when it is fenced. If it did so while idle, its restart would
+            // fence its successor during a deployment.
+            if name.is_empty() {
+                continue;
+            }
+
+            // The owner of a revoked store opens it again, which compares it with the catalog.
+            let found = rights.get(&**name).map(|right| right.epoch);
+            if found > Some(epoch_of(claim)) {
                 self.revoke(claim, Fenced, FENCED);
+            } else if found < Some(before) {
+                self.revoke(claim, Failed, REVERTED);
             }
         }
         Ok(true)

@@ -1,0 +1,101 @@
+//! [`Batch`]: keeps the leases of a replica when their dedicated connection dies.
+//!
+//! A session ends before the pool can tell a dead connection from a slow statement. So a silent
+//! batch is also sent on a connection of the stores, and the first response counts. That needs no
+//! further connection, and a slow statement still completes.
+//!
+//! A batch can safely run twice. A holder counts its lease from before the first attempt, and a
+//! write depends on a revision, so at most one attempt applies it.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use tokio::task::AbortHandle;
+use tokio::time::{Instant, timeout};
+use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+
+use super::Service;
+use super::cluster::STATEMENT_TIMEOUT;
+use crate::postgres::failure::Failure;
+use crate::postgres::server::Server;
+use crate::storage::StorageErrorKind::Failed;
+use crate::storage::cluster_table::{Entry, Request, Verb};
+
+/// It exceeds the latency that a default session allows, and leaves a second for the repetition.
+const REPEAT_AFTER: Duration = Duration::from_secs(1);
+
+type Outcome = Result<Vec<Vec<Entry>>, Failure>;
+
+/// The requests of one statement.
+pub(super) struct Batch {
+    pub(super) service: Arc<Service>,
+    pub(super) requests: Vec<Request>,
+    pub(super) highest: u64,
+}
+
+impl Batch {
+    pub(super) async fn execute(self: Arc<Self>, dedicated: &Arc<Server>) -> Outcome {
+        let delay = if dedicated.pool.connections.is_busy() {
+            // The connection still has an earlier statement, which was given up.
+            Duration::ZERO
+        } else {
+            // On a slow database, the locks of a repetition would only delay the next renewal.
+            REPEAT_AFTER.max(3 * *self.service.exchange_time.locked())
+        };
+
+        let begun = Instant::now();
+        let mut first = pin!(self.send(dedicated));
+        let second = pin!(async {
+            let sent = timeout(STATEMENT_TIMEOUT, self.send(&self.service.link.server)).await;
+            sent.ok()?.ok()
+        });
+        let replies = match timeout(delay, &mut first).await {
+            // The dead connection may still occupy the last slot of the server.
+            Ok(Err(refusal @ Failure::Connect(_))) => second.await.ok_or(refusal)?,
+            Ok(outcome) => outcome?,
+            Err(_) => self.unless_ambiguous(match select(first, second).await {
+                Either::Left((outcome, _)) => outcome?,
+                Either::Right((Some(replies), _)) => replies,
+                Either::Right((None, first)) => first.await?,
+            })?,
+        };
+
+        *self.service.exchange_time.locked() = begun.elapsed();
+        Ok(replies)
+    }
+
+    /// A refused write of one attempt is no conflict if the other attempt has applied it.
+    fn unless_ambiguous(&self, replies: Vec<Vec<Entry>>) -> Outcome {
+        let mut pairs = self.requests.iter().zip(&replies);
+        if pairs.any(|(request, reply)| request.verb == Verb::Write && reply.is_empty()) {
+            let text = "a write was repeated, and its outcome is unknown";
+            return Err(Failure::found(Failed, text));
+        }
+        Ok(replies)
+    }
+
+    /// Makes one attempt on the thread of a pool. Dropping the future cancels the statement.
+    async fn send(self: &Arc<Self>, server: &Arc<Server>) -> Outcome {
+        let batch = self.clone();
+        let own = server.clone();
+        let running = task::spawn_on(&server.runtime, async move {
+            let service = &batch.service;
+            service.exchange(&own, &batch.requests, batch.highest).await
+        });
+
+        let _attempt = AbortOnDrop(running.abort_handle());
+        let panicked = |_| Failure::found(Failed, "the request has panicked");
+        running.await.map_err(panicked)?
+    }
+}
+
+struct AbortOnDrop(AbortHandle);
+
+impl Drop for AbortOnDrop {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}

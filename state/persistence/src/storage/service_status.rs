@@ -1,0 +1,22 @@
+//! [`ServiceStatus`], which a simulated database reports too.
+
+/// What a process has learned about its schema. Not part of the public API.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ServiceStatus {
+    /// The timeline that this process uses.
+    pub timeline: Option<u64>,
+    /// Why this process must not use the schema.
+    pub refusal: Option<String>,
+    /// How often the database was replaced, whether or not commits were lost.
+    pub replacements: u64,
+    /// How often the database has lost commits of this process.
+    pub rollbacks: u64,
+    /// Why the last attempt to open a connection has failed, if it was recent.
+    pub connect_error: Option<String>,
+    /// Whether a request is being repeated because it got no response.
+    pub has_unanswered_requests: bool,
+    /// Why a request has been waiting for more than ten seconds.
+    pub delay: Option<String>,
+}
