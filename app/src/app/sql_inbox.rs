@@ -23,7 +23,7 @@ impl App {
             let error = "the app already has an SQL inbox; expose all commands in that one";
             return Err(AppError::invalid(error));
         }
-        let sender = install(&mut self.wiring, inbox)?;
+        let sender = install(&mut self.wiring, self.read_models.rivals.clone(), inbox)?;
         self.has_sql_inbox = true;
         Ok(sender)
     }

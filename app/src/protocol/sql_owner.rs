@@ -2,17 +2,20 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The name of the state with the text of an [`Owner::service`].
-pub(crate) const SERVICE_ID: &str = "sql-owner";
+/// The name of the state with the text of an [`Owner`].
+pub(crate) const OWNER: &str = "sql-owner";
 
-/// The record in the target, as words. They are empty until a service has claimed the object.
+/// The record in the target and in the owner's store, as words.
+#[derive(Clone, Default)]
 pub(crate) struct Owner {
     /// A random ID in the store of range 0. Backups and copies have it too.
     pub(crate) service: String,
-    /// A random ID that the owner's processes keep only in memory, so no copy has it.
+    /// A random ID of one claim. A process trusts only the one in its memory, which no copy has.
     pub(crate) token: String,
-    /// Identifies one copy of that store.
+    /// Identifies one copy of that store, and starts with the store's ID.
     pub(crate) site: String,
+    /// A number that rises while the owner runs.
+    pub(crate) heartbeat: u64,
 }
 
 impl Owner {
@@ -23,11 +26,20 @@ impl Owner {
             service: words.next().unwrap_or_default(),
             token: words.next().unwrap_or_default(),
             site: words.next().unwrap_or_default(),
+            heartbeat: words.next().and_then(|word| word.parse().ok()).unwrap_or(0),
         }
     }
 
     pub(crate) fn encode(&self) -> String {
-        format!("{} {} {}", self.service, self.token, self.site)
+        format!(
+            "{} {} {} {}",
+            self.service, self.token, self.site, self.heartbeat
+        )
+    }
+
+    /// Returns whether no service has claimed the object.
+    pub(crate) fn is_vacant(&self) -> bool {
+        self.service.is_empty()
     }
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct Args {
     /// Print one JSON object for each result or event
     #[arg(long, global = true, display_order = 100)]
     pub(super) json: bool,
-    /// The PostgreSQL schema of the store [default: treewarden]
+    /// The PostgreSQL schema of the store [default: treewarden, except for take-over]
     #[arg(long, global = true, value_name = "NAME", display_order = 100)]
     pub(super) schema: Option<String>,
     /// The name of the store in that schema [default: its default store]
@@ -108,6 +108,7 @@ pub(super) enum Verb {
     ///
     /// Stop the previous owner first. The new owner accepts the stores as they are,
     /// even if they are older than it remembers. The default schema is the app's.
+    /// With --target, the default is every schema, and a running owner keeps its objects.
     #[command(verbatim_doc_comment)]
     TakeOver {
         /// A PostgreSQL URL

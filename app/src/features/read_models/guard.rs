@@ -5,8 +5,8 @@
 //! so an operator can skip it. A batch that only waits for its target is not suspect.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -24,10 +24,18 @@ use crate::protocol::Subject;
 use crate::scheduler::Suspicion;
 use crate::tables::{Messaging, RangeState, watched};
 
+/// The size of a full batch, which the previous owner may have been running.
+const INHERITED_EVENTS: usize = 8192;
+
 pub(super) type Handling<'a> = BoxFuture<'a, Result<(), Failure>>;
 
 /// The steps of a batch. Only [`apply`](Self::apply) is blamed for a crash.
 pub(super) trait Steps: Send {
+    /// Limits a suspect batch, and thus the events that are tried one at a time after a kill.
+    fn suspect_events_max(&self) -> usize {
+        usize::MAX
+    }
+
     /// Waits until the batch can run.
     fn before(&mut self) -> Handling<'_> {
         Box::pin(async { Ok(()) })
@@ -47,8 +55,8 @@ pub(super) struct Guard {
     range: Arc<RangeState>,
     target: String,
     handler_timeout: Option<Duration>,
-    /// Whether the next batch may have been running when the previous owner ended.
-    is_inherited: AtomicBool,
+    /// How many of the next events may have been running when the previous owner ended.
+    inherited: AtomicUsize,
     /// The number of events that have passed one at a time.
     passed: AtomicUsize,
 }
@@ -65,7 +73,7 @@ impl Guard {
             range: shared.get::<Messaging>().range(ranges.home(), store),
             target: format!("read-model/{name}"),
             handler_timeout,
-            is_inherited: AtomicBool::new(true),
+            inherited: AtomicUsize::new(INHERITED_EVENTS),
             passed: AtomicUsize::new(0),
         })
     }
@@ -104,11 +112,14 @@ impl Guard {
             let suspects = self.suspect_events();
             let first = events.first();
             let count = events.count();
+            let batch_max = steps.suspect_events_max();
             let work = Box::pin(self.limit(steps.apply(events, cursor)));
             match first {
                 Some(first) => {
                     self.try_events(&first, count, suspects.is_some(), work)
-                        .await?
+                        .await?;
+                    let left = self.inherited.load(Relaxed).saturating_sub(batch_max);
+                    self.inherited.store(left, Relaxed);
                 }
                 None => work.await?,
             }
@@ -133,7 +144,7 @@ impl Guard {
     ) -> Result<(), Failure> {
         let suspicion = if has_crashed {
             Suspicion::Crashed
-        } else if self.is_inherited.load(Relaxed) {
+        } else if self.inherited.load(Relaxed) > 0 {
             Suspicion::Interrupted
         } else {
             Suspicion::None
@@ -155,7 +166,6 @@ impl Guard {
         let trial = trial.map_err(|held| Failure::msg(held.to_string()))?;
         let handled = watched(holds, move || subject.clone(), handling).await;
         trial.survived();
-        self.is_inherited.fetch_and(handled.is_err(), Relaxed);
         handled
     }
 
@@ -170,7 +180,7 @@ impl Guard {
 
     /// No event is left that an earlier owner can have started.
     fn caught_up(&self) {
-        self.is_inherited.store(false, Relaxed);
+        self.inherited.store(0, Relaxed);
         if self.suspect_events().is_some() {
             self.clear(|_| true);
             let holds = self.range.holds.clone();
@@ -213,7 +223,11 @@ impl<P: Projection + Steps> Projection for Guarded<P> {
     }
 
     fn batch_events_max(&self) -> usize {
-        self.1.suspect_events().map_or(usize::MAX, |_| 1)
+        match self.1.suspect_events() {
+            Some(_) => 1,
+            None if self.1.inherited.load(Relaxed) > 0 => self.0.suspect_events_max(),
+            None => usize::MAX,
+        }
     }
 
     fn needs_batch(&self) -> bool {

@@ -74,6 +74,9 @@ pub(crate) struct ReadModels {
     followers: BTreeMap<String, Arc<str>>,
     indexes: AllIndexes,
     index_checks: IndexChecks,
+    /// The SQL inbox shares it.
+    #[cfg(feature = "postgres")]
+    pub(crate) rivals: postgres::Rivals,
 }
 
 impl ReadModels {

@@ -26,7 +26,7 @@ use self::monitor::Task;
 use self::schema::Inbox;
 use crate::base::{AppError, Range};
 use crate::deployment::{StartOrder, Wiring};
-use crate::features::read_models::postgres::{Ownership, keep_claim};
+use crate::features::read_models::postgres::{Ownership, Rivals, keep_claim};
 use crate::protocol::sql_inbox::{DeferredDecoder, SERVICE};
 
 /// The connections of a process, apart from the watcher's. Read models cannot take them.
@@ -42,7 +42,11 @@ const REPAIR_EVERY: Duration = Duration::from_secs(5);
 
 /// Adds an inbox to an app. It is inlined so that only a program with an inbox compiles its tasks.
 #[inline]
-pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSender, AppError> {
+pub(crate) fn install(
+    wiring: &mut Wiring,
+    rivals: Rivals,
+    settings: SqlInbox,
+) -> Result<SqlSender, AppError> {
     let sender = settings.sender()?;
     let address = settings.target.pool.address().clone();
     let pool = Pool::new(address, CONNECTIONS, Purpose::Statements);
@@ -56,7 +60,7 @@ pub(crate) fn install(wiring: &mut Wiring, settings: SqlInbox) -> Result<SqlSend
         commands: settings.commands.clone(),
         monitor: monitor::register(&wiring.shared),
     });
-    keep_claim(wiring, inbox.clone());
+    keep_claim(wiring, rivals, inbox.clone());
 
     let exposed = settings.commands;
     let decoder = DeferredDecoder(Box::new(move |receiver, command, arguments| {

@@ -72,8 +72,9 @@ impl Inbox {
     pub(super) fn owner_row(&self) -> OwnerRow {
         OwnerRow {
             table: format!("{}.inbox_lane", self.schema),
-            columns: "app, receipt",
+            column: "app",
             condition: format!("lane = {OWNER_LANE}"),
+            neighbors: format!("lane = {OWNER_LANE}"),
         }
     }
 

@@ -1,8 +1,11 @@
 //! Watches the table for the whole app, and asks the owner of each lane with rows to transfer them.
 //!
 //! Notifications only shorten the delay. A poll finds every row that is due.
+//!
+//! PostgreSQL commits notifying transactions one at a time, each with its own flush. So after a
+//! *burst* of notifications, the watcher polls quickly, and holds a lock that mutes `send`.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::Notify;
@@ -10,6 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Client;
 use treewarden_base::backoff::grown;
 use treewarden_base::join::join_all;
+use treewarden_base::sync::MutexExt;
 use treewarden_postgres::pool::{Pool, Purpose, Share};
 use treewarden_runtime::Failure;
 
@@ -23,6 +27,12 @@ use crate::protocol::sql_inbox::{Request, SERVICE, Transferred};
 const POLL_LISTENING: Duration = Duration::from_secs(2);
 const POLL_POOLED: Duration = Duration::from_millis(1250);
 const POLL_MIN: Duration = Duration::from_millis(50);
+/// This many notifications within this time are a burst. One transaction has at most 17.
+const BURST: u32 = 32;
+const BURST_WITHIN: Duration = Duration::from_millis(500);
+/// How long a burst mutes `send`. The quick polls last longer, for transactions that are still open.
+const MUTE_FOR: Duration = Duration::from_secs(3);
+const POLL_QUICKLY_FOR: Duration = Duration::from_secs(5);
 /// How often a full lane checks its queue, and how often it searches for other receivers.
 const FULL_PAUSE: Duration = Duration::from_millis(20);
 const SKIP_EVERY: Duration = Duration::from_secs(1);
@@ -33,17 +43,47 @@ const DEAD_MAX: usize = 10_000;
 #[derive(Default)]
 struct Signals {
     lanes: [Notify; LANES as usize],
-    /// A message with a delay was sent.
-    later: Notify,
+    /// Requests a poll, after a message with a delay or a burst.
+    poll: Notify,
+    bursts: Mutex<Bursts>,
+}
+
+#[derive(Default)]
+struct Bursts {
+    count: u32,
+    counting_since: Option<Instant>,
+    last: Option<Instant>,
 }
 
 impl Signals {
+    fn count_notification(&self) {
+        let mut bursts = self.bursts.locked();
+        if bursts
+            .counting_since
+            .is_none_or(|since| since.elapsed() > BURST_WITHIN)
+        {
+            bursts.counting_since = Some(Instant::now());
+            bursts.count = 0;
+        }
+
+        bursts.count += 1;
+        if bursts.count == BURST {
+            bursts.last = Some(Instant::now());
+            self.poll.notify_one();
+        }
+    }
+
+    fn had_burst_within(&self, time: Duration) -> bool {
+        let last = self.bursts.locked().last;
+        last.is_some_and(|last| last.elapsed() < time)
+    }
+
     fn notify(&self, payload: &str) {
         let lane = payload
             .parse()
             .ok()
             .and_then(|lane: usize| self.lanes.get(lane));
-        lane.unwrap_or(&self.later).notify_one();
+        lane.unwrap_or(&self.poll).notify_one();
     }
 }
 
@@ -55,7 +95,10 @@ pub(super) async fn run(shared: &Shared, inbox: &Inbox) {
     let lanes = join_all(lanes.map(|(lane, wake)| drive(shared, inbox, lane, wake)));
 
     let notified = signals.clone();
-    let purpose = Purpose::Notifications(Arc::new(move |payload: &str| notified.notify(payload)));
+    let purpose = Purpose::Notifications(Arc::new(move |payload: &str| {
+        notified.count_notification();
+        notified.notify(payload);
+    }));
     let pool = Pool::new(inbox.pool.pool().address().clone(), 1, purpose).share();
     let polls = async {
         let mut failures = 0;
@@ -123,15 +166,35 @@ async fn watch(
     client.replace_all();
     let interval = client.watch(listen(inbox, &client)).await??;
 
+    let mut is_muted = false;
     loop {
+        if is_muted != signals.had_burst_within(MUTE_FOR) {
+            is_muted = client.watch(mute(inbox, &client, !is_muted)).await??;
+        }
+
         let polling = async { client.watch(poll(inbox, &client, signals)).await? };
         let next = timeout(TIMEOUT, polling).await??;
         inbox.monitor.note(Task::Poll, None);
         *failures = 0;
+
         sleep(POLL_MIN).await;
-        let pause = next.min(interval).saturating_sub(POLL_MIN);
-        let _ = timeout(pause, signals.later.notified()).await;
+        if !is_muted && !signals.had_burst_within(POLL_QUICKLY_FOR) {
+            let pause = next.min(interval).saturating_sub(POLL_MIN);
+            let _ = timeout(pause, signals.poll.notified()).await;
+        }
     }
+}
+
+/// Tries to take or release the lock that mutes `send`, and returns whether it is held. It ends with
+/// the connection, which is direct because it has had notifications.
+async fn mute(inbox: &Inbox, client: &Client, is_wanted: bool) -> Result<bool, Failure> {
+    let key = format!("hashtextextended('{}.send', 0)", inbox.schema);
+    let select = if is_wanted {
+        format!("SELECT pg_try_advisory_lock({key})")
+    } else {
+        format!("SELECT NOT pg_advisory_unlock({key})")
+    };
+    Ok(client.query_typed_one(&select, &[]).await?.try_get(0)?)
 }
 
 /// Subscribes to the notifications if possible, and returns the pause between two polls.

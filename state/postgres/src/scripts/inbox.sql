@@ -102,6 +102,7 @@ DECLARE
     has_names boolean;
     is_delayed boolean := coalesce(send.at > clock_timestamp(), false);
     own_lane smallint := hashtext(key_text COLLATE "C") & 15;
+    mute bigint := hashtextextended('$schema.send', 0);
     new_id bigint;
 BEGIN
     IF num_nulls(send.entity_type, send.key, send.command, content) > 0 OR send.at = 'infinity' THEN
@@ -138,8 +139,13 @@ BEGIN
     VALUES (CASE WHEN is_delayed THEN send.at ELSE '-infinity' END, own_lane,
         send.entity_type, key_text, send.command, content)
     RETURNING id INTO new_id;
+
+    -- Transactions that notify commit one at a time. The app holds this lock while it polls so often
+    -- that it needs no notifications.
     IF nullif(current_setting('treewarden.notify', true), '')::boolean IS NOT FALSE THEN
-        PERFORM pg_notify('$schema', CASE WHEN is_delayed THEN 'later' ELSE own_lane::text END);
+        IF (CASE WHEN pg_try_advisory_lock_shared(mute) THEN pg_advisory_unlock_shared(mute) END) THEN
+            PERFORM pg_notify('$schema', CASE WHEN is_delayed THEN 'later' ELSE own_lane::text END);
+        END IF;
     END IF;
     RETURN new_id;
 END

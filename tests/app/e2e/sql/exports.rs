@@ -488,6 +488,25 @@ async fn batch_that_waits_for_its_table_is_not_blamed_for_kills() {
     assert_eq!(totals(&server, app.node(0)).await, "1|3 2|3 1|2");
 }
 
+/// After a kill in a suspect batch, each of its events needs several commits.
+#[tokio::test]
+async fn suspect_batches_after_a_start_are_small() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut app = TestCluster::start(1, bank(None)).await.unwrap();
+    deposit(&app.node(0).0, &keys(300), 1).await;
+    app.stop(0).await;
+    app.restart_with(0, bank(Some(server.url()))).await.unwrap();
+    assert_eq!(
+        totals(&server, app.node(0)).await,
+        "300|300 300|300 300|300"
+    );
+
+    let largest = "SELECT count(*) FROM account_events GROUP BY xmin::text ORDER BY 1 DESC LIMIT 1";
+    assert_eq!(server.sql(largest), "128");
+}
+
 static APPLIED: AtomicU64 = AtomicU64::new(0);
 
 #[derive(Default, Serialize)]

@@ -300,6 +300,37 @@ async fn idle_inbox_is_quiet_and_a_commit_wakes_it() {
 }
 
 #[tokio::test]
+async fn burst_of_commits_mutes_notifications_for_a_while() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    let client = connect(&server.url()).await;
+    let mute = r#"hashtextextended('"treewarden".send', 0)"#;
+    let is_muted =
+        format!("SELECT count(*) > 0 FROM pg_locks WHERE objid::int8 = {mute} & 4294967295");
+    let burst = format!("BEGIN; {} COMMIT;", push("n", 10..40)).repeat(4);
+    until_async("the watcher mutes the senders", async || {
+        client.batch_execute(&burst).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        server.sql(&is_muted) == "t"
+    })
+    .await;
+    until_sql(&server, &is_muted, "f").await;
+
+    // psql prints the notifications that it receives.
+    let notifies = |numbers| {
+        let send = format!(r#"LISTEN """treewarden"""; {}"#, push("1", numbers));
+        server.sql(&send).contains("treewarden")
+    };
+    assert!(notifies(0..1));
+    let lock = format!("SELECT pg_advisory_lock({mute})");
+    client.batch_execute(&lock).await.unwrap();
+    assert!(!notifies(1..2));
+    expect(app.node(0), 1, 0..2).await;
+}
+
+#[tokio::test]
 async fn database_that_loses_deletions_and_reuses_ids_repeats_nothing() {
     let Some(server) = Server::start() else {
         return;

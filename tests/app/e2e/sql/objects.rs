@@ -8,6 +8,10 @@ use super::inbox::{EXPOSED, expect, lists, push, start};
 use super::{store_command, until_sql};
 
 const COMMANDS: &str = "SELECT count(*) > 0 FROM treewarden.inbox_command";
+/// A function with the signature of release 0.1.5.
+const FIRST_SEND: &str = "CREATE FUNCTION treewarden.send(entity_type text, key text, command text,
+        arguments jsonb DEFAULT '{}', at timestamptz DEFAULT NULL
+    ) RETURNS bigint LANGUAGE sql SECURITY DEFINER AS 'SELECT 0::bigint AS inbox_command'";
 
 fn can_send(server: &Server, role: &str) -> bool {
     let select = format!(
@@ -66,13 +70,10 @@ async fn upgrade_of_send_keeps_its_grants_and_its_users() {
     let Some(server) = Server::start() else {
         return;
     };
-    // The function has the signature of release 0.1.5.
+    server.sql("CREATE SCHEMA treewarden; GRANT USAGE ON SCHEMA treewarden TO PUBLIC");
+    server.sql(FIRST_SEND);
     server.sql(
-        "CREATE SCHEMA treewarden; GRANT USAGE ON SCHEMA treewarden TO PUBLIC;
-        CREATE FUNCTION treewarden.send(entity_type text, key text, command text,
-            arguments jsonb DEFAULT '{}', at timestamptz DEFAULT NULL
-        ) RETURNS bigint LANGUAGE sql SECURITY DEFINER AS 'SELECT 0::bigint AS inbox_command';
-        REVOKE ALL ON FUNCTION treewarden.send FROM PUBLIC;
+        "REVOKE ALL ON FUNCTION treewarden.send FROM PUBLIC;
         CREATE ROLE analyst; CREATE ROLE web; GRANT EXECUTE ON FUNCTION treewarden.send TO web;
         CREATE VIEW sending AS SELECT treewarden.send('lists', '1', 'push', '[0]')",
     );
@@ -86,6 +87,28 @@ async fn upgrade_of_send_keeps_its_grants_and_its_users() {
     .await;
     assert!(can_send(&server, "web") && !can_send(&server, "analyst"));
     server.sql("TABLE sending");
+    expect(app.node(0), 1, 0..1).await;
+}
+
+#[tokio::test]
+async fn dump_from_before_the_upgrade_is_upgraded_again() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("CREATE SCHEMA treewarden");
+    server.sql(FIRST_SEND);
+    let mut app = start(&server).await;
+    let upgraded = "SELECT to_regproc('treewarden.send_text') IS NOT NULL";
+    until_sql(&server, upgraded, "t").await;
+    app.stop(0).await;
+
+    // The restore drops only what the dump has, so the newer functions remain.
+    server.sql(FIRST_SEND);
+    server.sql("DELETE FROM treewarden.inbox_lane WHERE lane < 0");
+    app.restart(0).await.unwrap();
+    let functions = "SELECT count(*) FROM pg_proc WHERE proname = 'send'";
+    until_sql(&server, functions, "1").await;
+    server.sql(&push("1", 0..1));
     expect(app.node(0), 1, 0..1).await;
 }
 

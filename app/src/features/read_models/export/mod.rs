@@ -23,7 +23,7 @@ use treewarden_postgres::scripts::ExportTable;
 use treewarden_runtime::{Failure, HealthProblem, MetricFamily};
 use treewarden_supervisor::Child;
 
-use self::repair::{Refused, maintain};
+use self::repair::maintain;
 use self::table::{Origin, Row, Table};
 use self::values::{Encoded, Recent, State, Value, event_json, row_json, state_json};
 use super::handle::ReadModel;
@@ -85,7 +85,8 @@ struct Export {
     unreadable: AtomicU64,
     /// The number of batches with a refused row.
     refusals: AtomicU64,
-    refused: Mutex<Refused>,
+    /// Describes the rows of this process that the database still refuses.
+    refused: Mutex<Option<String>>,
     /// Why the last check of the table has failed.
     unchecked: Mutex<Option<String>>,
 }
@@ -189,13 +190,7 @@ impl Export {
         if let Some(error) = &*self.unchecked.locked() {
             problems.push(problem("the export cannot check its table").with_detail(error));
         }
-        if let Refused {
-            count: count @ 1..,
-            example,
-        } = &*self.refused.locked()
-        {
-            let detail =
-                format!("{count} in all, such as {example}; correct the entities or the table");
+        if let Some(detail) = &*self.refused.locked() {
             problems.push(problem("the database refuses rows of the export").with_detail(detail));
         }
         problems
@@ -253,7 +248,7 @@ impl Writer for Export {
         if let Some(error) = refused.first()
             && (self.refusals.fetch_add(1, Ordering::Relaxed) + 1).is_power_of_two()
         {
-            let table = self.table.name();
+            let table = &self.table.definition.name;
             tracing::warn!(target: "treewarden::app", table, error, "the database has refused a row of an export; retrying");
         }
 

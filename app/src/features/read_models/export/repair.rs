@@ -32,13 +32,6 @@ struct Stale {
     event: u64,
 }
 
-/// The rows of this process that the database still refuses.
-#[derive(Default)]
-pub(super) struct Refused {
-    pub(super) count: usize,
-    pub(super) example: String,
-}
-
 impl Export {
     fn journal(&self, store: &Store, key: &str) -> Journal {
         store.journal(format!("{}/{key}", self.entity_type))
@@ -120,7 +113,7 @@ impl Export {
             "SELECT key_range, key, max(sequence) FROM {}
             WHERE (key_range, key) >= ($1, $2) AND key_range <= {}
             GROUP BY 1, 2 ORDER BY 1, 2 LIMIT {SWEEP_KEYS}",
-            self.table.name(),
+            self.table.name()?,
             part.ranges.iter().last().expect("a store has a range")
         );
         let mut range = part.ranges.home().0.cast_signed();
@@ -166,7 +159,7 @@ impl Export {
             "SELECT cursor, generation, count(*) OVER () FROM {}
             WHERE app = '{}' AND starts_with(name, '{}') AND store = ANY (ARRAY{ranges:?}::int[])
             ORDER BY random() LIMIT {READ_TOGETHER}",
-            cursors.table(),
+            cursors.table()?,
             cursors.app,
             self.table.refusals()
         );
@@ -182,11 +175,8 @@ impl Export {
                 .iter()
                 .find(|part| part.target.ranges.iter().any(|own| own == range));
             let part = part.ok_or_else(|| Failure::msg("a note has the wrong range"))?;
-            match self
-                .correct(&part.target, &[Stale { key, event }])
-                .await
-                .map(|mut causes| causes.pop())
-            {
+            let corrected = self.correct(&part.target, &[Stale { key, event }]).await;
+            match corrected.map(|mut causes| causes.pop()) {
                 Ok(None) => passed += 1,
                 Ok(Some(cause)) => example = cause,
                 // One store that is failing or has moved must not hold back the others.
@@ -197,7 +187,9 @@ impl Export {
 
         let total: i64 = notes.first().map_or(Ok(0), |note| note.try_get(2))?;
         let count = total as usize - passed;
-        *self.refused.locked() = Refused { count, example };
+        let detail =
+            format!("{count} in all, such as {example}; correct the entities or the table");
+        *self.refused.locked() = (count > 0).then_some(detail);
         Ok(passed > 0)
     }
 }

@@ -10,6 +10,7 @@ use ring::digest::{SHA256, digest};
 use tokio::sync::OnceCell;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Error, Transaction};
+use treewarden_base::random::fresh_seed;
 use treewarden_postgres::describe;
 use treewarden_postgres::scripts::ExportTable;
 use treewarden_runtime::Failure;
@@ -18,7 +19,7 @@ use super::BATCH_BYTES;
 use super::json::NUL;
 use super::values::Value;
 use crate::base::Range;
-use crate::features::read_models::postgres::{Cursors, script_failure};
+use crate::features::read_models::postgres::{Cursors, located, script_failure};
 use crate::protocol::hex;
 
 /// The classes of errors that one row can cause: in an expression, a constraint, a view's check,
@@ -50,6 +51,17 @@ impl Row {
         }
     }
 
+    /// Returns the row that replaces a refused value. The previous value is outdated, and could
+    /// keep another entity from taking a unique value.
+    fn blank(&self, cause: &str) -> Option<Self> {
+        let error = Some(format!("the database has refused the value: {cause}"));
+        self.value.is_some().then(|| Self {
+            key: self.key.clone(),
+            value: Some(Value { json: None, error }),
+            ..*self
+        })
+    }
+
     pub(super) fn size(&self) -> usize {
         let json = self.value.as_ref().and_then(|value| value.json.as_ref());
         self.key.len() + json.map_or(0, String::len)
@@ -74,13 +86,10 @@ pub(super) fn unescape(text: &str) -> String {
 }
 
 impl Table {
-    /// Returns the qualified name, once the table has been [checked](Self::check).
-    pub(super) fn name(&self) -> String {
-        format!(
-            "{}.{}",
-            self.schema.get().expect("it is located"),
-            self.definition.name
-        )
+    /// Returns the qualified name.
+    pub(super) fn name(&self) -> Result<String, Failure> {
+        let schema = located(&self.schema)?;
+        Ok(format!("{schema}.{}", self.definition.name))
     }
 
     /// Creates what is missing, and starts a rebuild if the table has lost its rows. After the
@@ -89,13 +98,13 @@ impl Table {
         let cursors = &*self.cursors;
         let locate = || cursors.locate(&self.definition.name);
         let schema = self.schema.get_or_try_init(locate).await?;
-        let name = self.name();
+        let name = self.name()?;
         let note = format!("$file/{}", cursors.name);
         let files = format!(
             "SELECT file, file = noted FROM
             (SELECT concat(pg_relation_filenode(to_regclass($n${name}$n$))) AS file) AS present,
             (SELECT min(cursor) AS noted FROM {} WHERE app = '{}' AND name = '{note}') AS note",
-            cursors.table(),
+            cursors.table()?,
             cursors.app
         );
         if !is_start && cursors.query(&files).await?[0].try_get::<_, Option<bool>>(1)? == Some(true)
@@ -115,19 +124,18 @@ impl Table {
                 let is_same: Option<bool> = file.try_get(1)?;
                 if is_same == Some(false) || self.is_empty(transaction).await? {
                     tracing::info!(target: "treewarden::app", table = name, "building an export whose table is empty or was replaced");
-                    cursors.restart(transaction, None).await?;
+                    cursors.restart(transaction, fresh_seed().cast_signed()).await?;
                 }
                 cursors.remove_note(transaction, &note).await?;
                 let file: &str = file.try_get(0)?;
-                cursors.add_note(transaction, &note, Range(0), 0, file).await?;
-                Ok(())
+                cursors.add_note(transaction, &note, Range(0), 0, file).await
             })
         });
         checking.await
     }
 
-    async fn is_empty(&self, transaction: &Transaction<'_>) -> Result<bool, Error> {
-        let any = format!("SELECT FROM {} LIMIT 1", self.name());
+    async fn is_empty(&self, transaction: &Transaction<'_>) -> Result<bool, Failure> {
+        let any = format!("SELECT FROM {} LIMIT 1", self.name()?);
         Ok(transaction.execute_typed(&any, &[]).await? == 0)
     }
 
@@ -135,7 +143,7 @@ impl Table {
     /// suffice if this export has cursors, or if the table has no rows to lose.
     async fn refuse_foreign(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
         let ExportTable { mark, column, .. } = &self.definition;
-        let name = self.name();
+        let name = self.name()?;
         let select = format!(
             "SELECT (SELECT bool_or(relname = '{mark}')
                     FROM pg_catalog.pg_index JOIN pg_catalog.pg_class ON oid = indexrelid
@@ -144,7 +152,7 @@ impl Table {
                     @> '{{key, {column}, sequence, committed_at, error, key_range}}',
                 EXISTS (SELECT FROM {} WHERE {})
             FROM to_regclass($n${name}$n$) AS own WHERE own IS NOT NULL",
-            self.cursors.table(),
+            self.cursors.table()?,
             self.cursors.own()
         );
         let Some(found) = transaction.query_typed_opt(&select, &[]).await? else {
@@ -190,7 +198,9 @@ impl Table {
             let is_large = part.iter().map(Row::size).sum::<usize>() > BATCH_BYTES;
             if let [row] = part {
                 if let Some(cause) = self.attempt(transaction, part, origin).await? {
-                    self.blank(transaction, row, &cause, origin).await?;
+                    if let Some(blank) = row.blank(&cause) {
+                        self.attempt(transaction, &[blank], origin).await?;
+                    }
                     refused.push((row, cause));
                 }
             } else if is_large || self.attempt(transaction, part, origin).await?.is_some() {
@@ -204,10 +214,8 @@ impl Table {
         let mut causes = Vec::new();
         for (row, mut cause) in refused {
             if row.value.is_some() {
-                match self
-                    .attempt(transaction, std::slice::from_ref(row), origin)
-                    .await?
-                {
+                let alone = std::slice::from_ref(row);
+                match self.attempt(transaction, alone, origin).await? {
                     Some(again) => cause = again,
                     None => continue,
                 }
@@ -224,47 +232,26 @@ impl Table {
         Ok(causes)
     }
 
-    /// Replaces a refused value with its cause, if the database accepts that. The previous value is
-    /// outdated, and could keep another entity from taking a unique value.
-    async fn blank(
-        &self,
-        transaction: &Transaction<'_>,
-        row: &Row,
-        cause: &str,
-        origin: Origin,
-    ) -> Result<(), Error> {
-        if row.value.is_some() {
-            let error = Some(format!("the database has refused the value: {cause}"));
-            let blank = Row {
-                key: row.key.clone(),
-                value: Some(Value { json: None, error }),
-                ..*row
-            };
-            self.attempt(transaction, &[blank], origin).await?;
-        }
-        Ok(())
-    }
-
     /// Writes all of the rows, or none and returns why the database refuses one.
     async fn attempt(
         &self,
         transaction: &Transaction<'_>,
         rows: &[Row],
         origin: Origin,
-    ) -> Result<Option<String>, Error> {
+    ) -> Result<Option<String>, Failure> {
+        let name = self.name()?;
+
         // A deferred constraint would fail the whole commit.
         let begin = "SET CONSTRAINTS ALL IMMEDIATE; SAVEPOINT attempt";
         transaction.batch_execute(begin).await?;
-        let Err(error) = self.execute(transaction, rows, origin).await else {
-            return transaction
-                .batch_execute("RELEASE attempt")
-                .await
-                .map(|()| None);
+        let Err(error) = self.execute(transaction, &name, rows, origin).await else {
+            transaction.batch_execute("RELEASE attempt").await?;
+            return Ok(None);
         };
 
         let code = error.code().map_or("", |code| code.code());
         if !ROW_ERRORS.iter().any(|class| code.starts_with(class)) {
-            return Err(error);
+            return Err(error.into());
         }
         transaction
             .batch_execute("ROLLBACK TO attempt; RELEASE attempt")
@@ -275,15 +262,12 @@ impl Table {
     async fn execute(
         &self,
         transaction: &Transaction<'_>,
+        name: &str,
         rows: &[Row],
         origin: Origin,
     ) -> Result<(), Error> {
-        let ExportTable {
-            column,
-            primary_key,
-            ..
-        } = &self.definition;
-        let name = self.name();
+        let column = self.definition.column;
+        let primary_key = self.definition.primary_key;
         let is_present = origin == Origin::Present;
         let given = "unnest($1, $2, $3, $4::jsonb[], $5, $6)";
         let delete = format!(

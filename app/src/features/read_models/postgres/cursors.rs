@@ -14,7 +14,6 @@ use tokio::sync::OnceCell;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, Row, Transaction};
-use treewarden_base::random::fresh_seed;
 use treewarden_persistence::Store;
 use treewarden_persistence::follow::Cursor;
 use treewarden_postgres::pool::{Share, Work};
@@ -59,7 +58,7 @@ pub(super) struct Saved {
 }
 
 impl Saved {
-    fn read(row: &Row) -> Result<Self, Error> {
+    fn read(row: &Row) -> Result<Self, Failure> {
         Ok(Self {
             store: row.try_get(0)?,
             stores: row.try_get(1)?,
@@ -119,9 +118,9 @@ impl Cursors {
         schema.ok_or_else(|| Failure::msg("the search path is empty; use PostgresTarget::schema"))
     }
 
-    /// Returns the qualified name of the table, once it has been [prepared](Self::prepare).
-    pub(crate) fn table(&self) -> String {
-        format!("{}.{CURSORS}", self.schema.get().expect("it is located"))
+    /// Returns the qualified name of the table.
+    pub(crate) fn table(&self) -> Result<String, Failure> {
+        Ok(format!("{}.{CURSORS}", located(&self.schema)?))
     }
 
     /// Returns the condition for the rows of all stores.
@@ -129,22 +128,25 @@ impl Cursors {
         format!("app = '{}' AND name = '{}'", self.app, self.name)
     }
 
-    pub(super) fn owner_row(&self) -> OwnerRow {
-        OwnerRow {
-            table: self.table(),
-            columns: "cursor, generation",
-            condition: format!("app = '{}' AND name = '{}'", self.app, self.owner),
-        }
+    fn owner_row(&self) -> Result<OwnerRow, Failure> {
+        let app = &self.app;
+        Ok(OwnerRow {
+            table: self.table()?,
+            column: "cursor",
+            condition: format!("app = '{app}' AND name = '{}'", self.owner),
+            neighbors: format!("app = '{app}' AND starts_with(name, '{OWNER_PREFIX}')"),
+        })
     }
 
-    async fn select(&self, client: &Client, rest: &str) -> Result<Vec<Saved>, Error> {
+    async fn select(&self, client: &Client, rest: &str) -> Result<Vec<Saved>, Failure> {
         let columns = "store, stores, version, generation, cursor";
-        let select = format!(
-            "SELECT {columns} FROM {} WHERE {} {rest}",
-            self.table(),
-            self.own()
-        );
-        read_rows(client.query_typed(&select, &[]).await)
+        let table = self.table()?;
+        let select = format!("SELECT {columns} FROM {table} WHERE {} {rest}", self.own());
+        match client.query_typed(&select, &[]).await {
+            // The read model is then built from the start.
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => Ok(Vec::new()),
+            rows => rows?.iter().map(Saved::read).collect(),
+        }
     }
 
     /// Returns the row of a store. If there is none, returns that of store 0, which every
@@ -171,7 +173,7 @@ impl Cursors {
         let rest = format!("AND store = ANY (ARRAY{stores:?}::int[]) ORDER BY store FOR UPDATE");
         let rows = self.select(client, &rest).await?;
         if !rows.is_empty() {
-            self.ownership.verify(client, &self.owner_row()).await?;
+            self.ownership.verify(client, &self.owner_row()?).await?;
         }
         Ok(rows)
     }
@@ -181,12 +183,13 @@ impl Cursors {
         &self,
         transaction: &Transaction<'_>,
         rows: &[Saved],
-    ) -> Result<(), Error> {
-        let update =
-            format!(
-            "UPDATE {} SET cursor = next, version = {} FROM unnest($1, $2) AS saved (number, next)
-            WHERE {} AND store = number",
-            self.table(), self.version, self.own()
+    ) -> Result<(), Failure> {
+        let table = self.table()?;
+        let update = format!(
+            "UPDATE {table} SET cursor = next, version = {}
+            FROM unnest($1, $2) AS saved (number, next) WHERE {} AND store = number",
+            self.version,
+            self.own()
         );
         let stores: Vec<_> = rows.iter().map(|row| row.store).collect();
         let cursors: Vec<_> = rows.iter().map(|row| &*row.cursor).collect();
@@ -194,7 +197,8 @@ impl Cursors {
             (&stores as _, Type::INT4_ARRAY),
             (&cursors as _, Type::TEXT_ARRAY),
         ];
-        transaction.execute_typed(&update, &values).await.map(drop)
+        transaction.execute_typed(&update, &values).await?;
+        Ok(())
     }
 
     /// Waits for other resets, creates the table if necessary, and returns the current generation.
@@ -202,7 +206,7 @@ impl Cursors {
         &self,
         transaction: &Transaction<'_>,
     ) -> Result<Option<i64>, Failure> {
-        let create = scripts::cursors(self.schema.get().expect("it is located"));
+        let create = scripts::cursors(located(&self.schema)?);
         let lock = format!("SELECT pg_advisory_xact_lock({RESET_LOCK}); {create}");
         transaction
             .batch_execute(&lock)
@@ -216,27 +220,22 @@ impl Cursors {
     pub(crate) async fn restart(
         &self,
         transaction: &Transaction<'_>,
-        generation: Option<i64>,
+        generation: i64,
     ) -> Result<(), Failure> {
         // A commit for several stores locks them in the same order.
         let client = transaction.client();
         self.select(client, "ORDER BY store FOR UPDATE").await?;
-        self.ownership.verify(client, &self.owner_row()).await?;
+        self.ownership.verify(client, &self.owner_row()?).await?;
 
-        let Self {
-            app,
-            name,
-            stores,
-            version,
-            ..
-        } = self;
-        let table = self.table();
+        let Self { app, name, .. } = self;
+        let stores = self.stores;
+        let version = self.version;
+        let table = self.table()?;
         let replace = format!(
             "DELETE FROM {table} WHERE {};
             INSERT INTO {table} (app, name, store, stores, version, generation, cursor)
-            SELECT '{app}', '{name}', generate_series(0, {stores} - 1), {stores}, {version}, {}, '{}'",
+            SELECT '{app}', '{name}', generate_series(0, {stores} - 1), {stores}, {version}, {generation}, '{}'",
             self.own(),
-            generation.unwrap_or(fresh_seed().cast_signed()),
             Cursor::start()
         );
         Ok(transaction.batch_execute(&replace).await?)
@@ -250,30 +249,29 @@ impl Cursors {
         range: Range,
         number: u64,
         text: &str,
-    ) -> Result<bool, Error> {
+    ) -> Result<(), Failure> {
         let insert = format!(
             "INSERT INTO {} (app, name, store, stores, version, generation, cursor)
             VALUES ('{}', '{name}', {range}, 0, 0, {number}, $1) ON CONFLICT DO NOTHING",
-            self.table(),
+            self.table()?,
             self.app
         );
-        Ok(transaction
-            .execute_typed(&insert, &[(&text, Type::TEXT)])
-            .await?
-            > 0)
+        let values = [(&text as _, Type::TEXT)];
+        transaction.execute_typed(&insert, &values).await?;
+        Ok(())
     }
 
     pub(crate) async fn remove_note(
         &self,
         transaction: &Transaction<'_>,
         name: &str,
-    ) -> Result<(), Error> {
+    ) -> Result<(), Failure> {
         let delete = format!(
             "DELETE FROM {} WHERE app = '{}' AND name = '{name}'",
-            self.table(),
+            self.table()?,
             self.app
         );
-        transaction.batch_execute(&delete).await
+        Ok(transaction.batch_execute(&delete).await?)
     }
 }
 
@@ -287,19 +285,19 @@ impl Owned for Cursors {
             self.schema.get_or_try_init(|| self.locate(CURSORS)).await?;
 
             // A start does not wait for the reset of another read model.
-            let found = self.query(&self.owner_row().select()).await;
+            let row = self.owner_row()?;
+            let found = self.query(&row.select(&row.condition)).await;
             if found.unwrap_or_default().is_empty() {
                 let creating = self.transact(|transaction, _| {
                     Box::pin(async {
                         self.lock_for_reset(transaction).await?;
-                        Ok(self
-                            .add_note(transaction, &self.owner, Range(0), 0, "")
-                            .await?)
+                        self.add_note(transaction, &self.owner, Range(0), 0, "")
+                            .await
                     })
                 });
                 creating.await?;
             }
-            Ok(self.owner_row())
+            Ok(row)
         })
     }
 
@@ -325,10 +323,8 @@ pub(crate) fn script_failure(error: Error) -> Failure {
     ))
 }
 
-/// A missing table has no rows. The read model is then built from the start.
-fn read_rows(rows: Result<Vec<Row>, Error>) -> Result<Vec<Saved>, Error> {
-    match rows {
-        Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => Ok(Vec::new()),
-        rows => rows?.iter().map(Saved::read).collect(),
-    }
+/// Returns a schema, or fails if the start has not [located](Cursors::locate) it yet.
+pub(crate) fn located(schema: &OnceCell<String>) -> Result<&String, Failure> {
+    let early = || Failure::msg("the read model has not found its tables yet");
+    schema.get().ok_or_else(early)
 }

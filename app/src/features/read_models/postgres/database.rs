@@ -84,15 +84,12 @@ impl<W: Writer> Database<W> {
 
                 let mut all = Vec::new();
                 let mut rows = Vec::new();
-                for Batch {
-                    before,
-                    cursor,
-                    items,
-                } in batches
-                {
-                    if locked.contains(&before) {
-                        all.extend(items);
-                        rows.push(Saved { cursor, ..before });
+                for batch in batches {
+                    if locked.contains(&batch.before) {
+                        let mut row = batch.before;
+                        row.cursor = batch.cursor;
+                        rows.push(row);
+                        all.extend(batch.items);
                     }
                 }
 

@@ -1,5 +1,6 @@
 //! Read models in the user's PostgreSQL tables.
 
+mod claimant;
 mod cursors;
 mod database;
 mod owner;
@@ -17,9 +18,9 @@ use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
 
-pub(super) use self::cursors::{Cursors, script_failure};
+pub(super) use self::cursors::{Cursors, located, script_failure};
 pub(super) use self::database::Database;
-pub(crate) use self::owner::{Owned, OwnerRow, Ownership, keep_claim};
+pub(crate) use self::owner::{Owned, OwnerRow, Ownership, Rivals, keep_claim};
 pub(super) use self::projection::PostgresPart;
 use self::projection::watch_cursors;
 pub(super) use self::writer::Writer;
@@ -248,7 +249,7 @@ impl ReadModels {
         let shared = database.clone();
         let part = move |ranges, store| PostgresPart::new(shared.clone(), ranges, store);
         let (read_model, parts) = self.add(wiring, followee.with_times(), options, part)?;
-        keep_claim(wiring, database.cursors.clone());
+        keep_claim(wiring, self.rivals.clone(), database.cursors.clone());
 
         let id = format!("read-model-{}-cursors", options.name);
         let watched = parts.clone();

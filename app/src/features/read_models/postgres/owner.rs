@@ -1,19 +1,11 @@
 //! [`Ownership`]: keeps a second service from using an SQL inbox or a read model in PostgreSQL.
 //!
-//! Each such object has a row with its [`Owner`] and a counter. The owner of range 0 claims it for
+//! Each such object has a row with its [`Owner`]. The owner of range 0 drives a [`Claimant`] for
 //! the whole app, and each transaction that changes the object compares the token.
-//!
-//! | The service has | It is | Result |
-//! |---|---|---|
-//! | The token or the site | The owner after a failover or a restart | It continues at once. |
-//! | Only the service ID | A restore or a copy | It challenges the owner. |
-//! | None of them | Unrelated | It is refused, and can challenge after a take-over. |
-//!
-//! A challenger makes the counter odd, and a running owner makes it even. After that answer, the
-//! challenger replaces its service ID, so that it does not win during the owner's next deploy.
 
+use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -22,39 +14,36 @@ use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::{Expected, NewEvent, Store};
+use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_postgres::Address;
 use treewarden_postgres::pool::{Pool, Work};
-use treewarden_postgres::scripts::ANY_SERVICE;
 use treewarden_runtime::Failure;
 
+use super::claimant::{Claimant, Decision, Rival};
 use crate::base::Range;
 use crate::deployment::Wiring;
 use crate::node::Shared;
-use crate::protocol::sql_owner::{Claim, Owner, SERVICE_ID};
+use crate::protocol::sql_owner::{Claim, OWNER, Owner};
 use crate::protocol::{RangeErrorKind, hash};
 
 const CHECK_EVERY: Duration = Duration::from_millis(2500);
-/// An owner that leaves a challenge unanswered for this long has stopped.
-const SILENCE: Duration = Duration::from_secs(10);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
-const PENDING_PAUSE: Duration = Duration::from_millis(50);
+const PENDING_PAUSE: Duration = Duration::from_millis(100);
 
 /// The place of an owner's record. It is in a table that the object has anyway, so it needs no
 /// further privilege, and is restored together with the object.
 pub(crate) struct OwnerRow {
     pub(crate) table: String,
-    /// The columns with the record and the counter.
-    pub(crate) columns: &'static str,
+    pub(crate) column: &'static str,
     pub(crate) condition: String,
+    /// The condition for the records of all objects that the app has in the table.
+    pub(crate) neighbors: String,
 }
 
 impl OwnerRow {
-    pub(crate) fn select(&self) -> String {
-        format!(
-            "SELECT {} FROM {} WHERE {}",
-            self.columns, self.table, self.condition
-        )
+    pub(crate) fn select(&self, condition: &str) -> String {
+        let Self { table, column, .. } = self;
+        format!("SELECT {column} FROM {table} WHERE {condition}")
     }
 }
 
@@ -72,60 +61,53 @@ pub(crate) trait Owned: Send + Sync {
 
 pub(crate) struct Ownership {
     shared: Arc<Shared>,
-    /// The name of the journal with the service ID, and of the service that returns the claim.
+    /// The name of the journal with the record, and of the service that returns the claim.
     name: String,
     /// The server and the schema of the stores, unless they are in the directory.
     database: Option<String>,
     directory: PathBuf,
     pool: Pool,
     claim: Arc<Mutex<Claim>>,
-    /// Whether a record has refused this process. The loss of that record then frees nothing.
-    has_met_owner: AtomicBool,
     /// Lets the projections of all ranges share a request.
     asking: tokio::sync::Mutex<()>,
 }
 
-/// The content of an [`OwnerRow`].
-struct Found {
-    record: String,
-    counter: i64,
-}
+/// What each object of an app shows of other services.
+pub(crate) type Rivals = Arc<Mutex<BTreeMap<String, Rival>>>;
 
-struct Challenge {
-    counter: i64,
-    since: Instant,
+/// The driver of a [`Claimant`].
+struct Keeper {
+    object: Arc<dyn Owned>,
+    rivals: Rivals,
+    store: Store,
+    journal: Journal,
+    claimant: Claimant,
 }
 
 fn random_id() -> String {
     format!("{:016x}", fresh_seed())
 }
 
-/// Makes the owner of range 0 claim an object, and answer its challenges.
-pub(crate) fn keep_claim(wiring: &mut Wiring, object: Arc<dyn Owned>) {
+/// Makes the owner of range 0 claim an object, and write its heartbeats.
+pub(crate) fn keep_claim(wiring: &mut Wiring, rivals: Rivals, object: Arc<dyn Owned>) {
     let name = object.ownership().name.clone();
     let claim = object.ownership().claim.clone();
     wiring.services.add(&name, move |_, _, (): ()| {
         std::future::ready(Ok(claim.locked().clone()))
     });
 
-    wiring
-        .deployment
-        .for_each_store(name, move |ranges, store| {
-            let object = object.clone();
-            async move {
-                let ownership = object.ownership();
-                while ranges.home() == Range(0) {
-                    let Err(error) = Box::pin(ownership.keep(&*object, &store)).await;
-                    // An outage does not end a claim.
-                    if ownership.token().is_none() {
-                        let cause = format!("{error:#}");
-                        *ownership.claim.locked() = Claim::Refused { cause };
-                    }
-                    sleep(RETRY_PAUSE).await;
-                }
-                Ok(())
+    rivals.locked().insert(name.clone(), Rival::Possible);
+    let deployment = &mut wiring.deployment;
+    deployment.for_each_store(name, move |ranges, store| {
+        let object = object.clone();
+        let rivals = rivals.clone();
+        async move {
+            if ranges.home() != Range(0) {
+                return Ok(());
             }
-        });
+            Box::pin(Keeper::run(object, rivals, store)).await
+        }
+    });
 }
 
 impl Ownership {
@@ -140,12 +122,11 @@ impl Ownership {
             directory: config.dir(),
             pool: pool.clone(),
             claim: Arc::default(),
-            has_met_owner: false.into(),
             asking: tokio::sync::Mutex::default(),
         }
     }
 
-    /// Identifies this copy of an open store. A needless change only costs a challenge.
+    /// Identifies this copy of an open store. A needless change only costs a wait.
     #[allow(
         clippy::disallowed_methods,
         reason = "a simulation has no PostgreSQL target"
@@ -163,6 +144,12 @@ impl Ownership {
             store.history(),
             hash(&place, "")
         )
+    }
+
+    /// Compares the part of a site that a process knows without range 0.
+    fn is_own_database(&self, site: &str) -> bool {
+        let place = self.database.as_ref();
+        place.is_some_and(|place| site.ends_with(&format!("-{:x}", hash(place, ""))))
     }
 
     fn token(&self) -> Option<String> {
@@ -201,136 +188,39 @@ impl Ownership {
 
     /// Fails unless this service may change the object. A transaction calls it after its lock.
     pub(crate) async fn verify(&self, client: &Client, row: &OwnerRow) -> Result<(), Failure> {
-        let found = client.query_typed_opt(&row.select(), &[]).await?;
+        let select = row.select(&row.condition);
+        let found = client.query_typed_opt(&select, &[]).await?;
         let record = found.as_ref().map_or(Ok(""), |found| found.try_get(0))?;
-        let token = Owner::decode(record).token;
+        let Owner { token, site, .. } = Owner::decode(record);
 
         let mut claim = self.claim.locked();
         match &*claim {
             // A restore of the target may have removed the record.
             Claim::Held { token: own } if token.is_empty() || token == *own => return Ok(()),
-            Claim::Unchecked => return Ok(()),
+            Claim::Unchecked if token.is_empty() || self.is_own_database(&site) => return Ok(()),
             Claim::Held { .. } => *claim = Claim::Pending,
-            Claim::Pending | Claim::Refused { .. } => {}
+            Claim::Pending | Claim::Unchecked | Claim::Refused { .. } => {}
         }
         Err(Failure::msg(self.refusal()))
     }
 
-    /// Checks the record until that fails. An outage thus never counts as the owner's silence.
-    async fn keep(
-        &self,
-        object: &dyn Owned,
-        store: &Store,
-    ) -> Result<std::convert::Infallible, Failure> {
-        let row = object.prepare().await?;
-        let journal = store.journal(Range(0).journal(&self.name));
-        let save =
-            |id: &str| journal.put(Expected::Any, NewEvent::new(SERVICE_ID, 1, id.as_bytes()));
-        let mut own = Owner {
-            service: match journal.snapshot(u64::MAX).await? {
-                Some(saved) => String::from_utf8(saved.payload)?,
-                None => random_id(),
-            },
-            token: String::new(),
-            site: self.site(store),
-        };
-
-        let mut challenge = None::<Challenge>;
-        loop {
-            let found = self.read(&row).await?;
-            let owner = Owner::decode(&found.record);
-            let is_owner = owner.site == own.site || self.token().as_ref() == Some(&owner.token);
-            let is_answered = found.counter % 2 == 0;
-
-            // A lower counter is no answer: the target has lost the challenge.
-            let ended = challenge.take_if(|_| is_answered);
-            if ended.is_some_and(|ended| found.counter > ended.counter) && !is_owner {
-                own.service = random_id();
-                save(&own.service).await?;
-            }
-
-            let is_free = found.record.is_empty()
-                && (self.token().is_some()
-                    || !self.has_met_owner.load(Ordering::Relaxed)
-                        && !object.has_other_history(store).await?);
-            let has_won = challenge
-                .as_ref()
-                .is_some_and(|open| open.since.elapsed() >= SILENCE);
-
-            let claim = if is_owner || is_free || has_won {
-                own.token = if is_owner {
-                    owner.token
-                } else {
-                    self.token().unwrap_or_else(random_id)
-                };
-                if own.encode() != found.record || !is_answered {
-                    // This fails in a fenced process, which must not answer its own successor.
-                    save(&own.service).await?;
-                    self.replace(&row, &found, &own.encode(), (found.counter + 1) & !1)
-                        .await?;
-                }
-
-                if is_owner && !is_answered {
-                    let object = &self.name;
-                    tracing::warn!(target: "treewarden::app", object, "a second service has tried to use this app's PostgresTarget, and was refused");
-                }
-                challenge = None;
-                Claim::Held {
-                    token: own.token.clone(),
-                }
-            } else if owner.service == own.service || owner.service == ANY_SERVICE {
-                if challenge.is_none() {
-                    let counter = (found.counter + 1) | 1;
-                    self.replace(&row, &found, &found.record, counter).await?;
-                    let since = Instant::now();
-                    challenge = Some(Challenge { counter, since });
-                    let object = &self.name;
-                    tracing::warn!(target: "treewarden::app", object, "taking over a PostgresTarget, unless its owner responds within {SILENCE:?}");
-                }
-                Claim::Pending
-            } else {
-                self.has_met_owner
-                    .fetch_or(!found.record.is_empty(), Ordering::Relaxed);
-                Claim::Refused {
-                    cause: self.refusal(),
-                }
-            };
-
-            *self.claim.locked() = claim;
-            sleep(CHECK_EVERY).await;
-        }
-    }
-
-    async fn read(&self, row: &OwnerRow) -> Result<Found, Failure> {
+    async fn read(&self, select: &str) -> Result<Vec<String>, Failure> {
         let client = self.pool.get().await?;
-        let found = client
-            .watch(client.query_typed_one(&row.select(), &[]))
-            .await??;
-        Ok(Found {
-            record: found.try_get(0)?,
-            counter: found.try_get(1)?,
-        })
+        let rows = client.watch(client.query_typed(select, &[])).await??;
+        rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
 
-    /// Writes the row, and fails if it has changed since it was read.
-    async fn replace(
-        &self,
-        row: &OwnerRow,
-        found: &Found,
-        record: &str,
-        counter: i64,
-    ) -> Result<(), Failure> {
+    /// Writes the record, and fails if it has changed since it was read.
+    async fn replace(&self, row: &OwnerRow, found: &str, record: &str) -> Result<(), Failure> {
+        let column = row.column;
         let update = format!(
-            "UPDATE {} SET ({columns}) = ($1, {counter}) WHERE {} AND ({columns}) = ($2, {})",
-            row.table,
-            row.condition,
-            found.counter,
-            columns = row.columns
+            "UPDATE {} SET {column} = $1 WHERE {} AND {column} = $2",
+            row.table, row.condition
         );
         let mut client = self.pool.get().await?;
         let updating = client.transact(|transaction, _| {
             Box::pin(async {
-                let records = [(&record as _, Type::TEXT), (&found.record as _, Type::TEXT)];
+                let records = [(&record as _, Type::TEXT), (&found as _, Type::TEXT)];
                 match transaction.execute_typed(&update, &records).await? {
                     0 => Err(Failure::msg("another process has changed the owner")),
                     _ => Ok(()),
@@ -338,5 +228,135 @@ impl Ownership {
             })
         });
         updating.await
+    }
+}
+
+impl Keeper {
+    async fn run(object: Arc<dyn Owned>, rivals: Rivals, store: Store) -> Result<(), Failure> {
+        let ownership = object.ownership();
+        let journal = store.journal(Range(0).journal(&ownership.name));
+        let mut own = match journal.snapshot(u64::MAX).await? {
+            Some(saved) => Owner::decode(str::from_utf8(&saved.payload)?),
+            None => Owner::decode(&random_id()),
+        };
+
+        // A backup is restored into a new store, while a copy keeps the ID of its original.
+        let is_restored = own.heartbeat > 0 && !own.site.starts_with(&store.id().to_string());
+        own.site = ownership.site(&store);
+        let mut keeper = Self {
+            object: object.clone(),
+            rivals,
+            store,
+            journal,
+            claimant: Claimant::new(own, is_restored),
+        };
+
+        loop {
+            let Err(error) = keeper.keep(ownership).await;
+            keeper.claimant.interrupt();
+            // An outage does not end a claim.
+            if ownership.token().is_none() {
+                let cause = format!("{error:#}");
+                *ownership.claim.locked() = Claim::Refused { cause };
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    /// Checks the record until that fails.
+    async fn keep(&mut self, ownership: &Ownership) -> Result<Infallible, Failure> {
+        let row = self.object.prepare().await?;
+        loop {
+            let found = ownership.read(&row.select(&row.condition)).await?.pop();
+            let found = found.ok_or_else(|| Failure::msg("the owner's row was deleted"))?;
+            let owner = Owner::decode(&found);
+
+            // The owner continues even if it cannot write its heartbeat, or has lost its record.
+            if owner.site == self.claimant.own.site {
+                let token = owner.token.clone();
+                *ownership.claim.locked() = Claim::Held { token };
+            }
+            let held = ownership.token();
+            let held = held.filter(|token| owner.token.is_empty() || *token == owner.token);
+            let decision = match held {
+                Some(_) => Decision::Take,
+                None => self.contend(&row, &owner).await?,
+            };
+
+            let claim = match decision {
+                Decision::Take => {
+                    let token = held.unwrap_or_else(random_id);
+                    let mut own = self.claimant.own.clone();
+                    own.token.clone_from(&token);
+                    own.heartbeat = own.heartbeat.max(owner.heartbeat + 1);
+                    self.report(Rival::Absent);
+
+                    // The store is first, so it is never behind, and a fenced process stays silent.
+                    self.save(&own).await?;
+                    self.claimant = Claimant::new(own, false);
+                    ownership
+                        .replace(&row, &found, &self.claimant.own.encode())
+                        .await?;
+                    Claim::Held { token }
+                }
+                Decision::Wait => Claim::Pending,
+                Decision::Refuse => Claim::Refused {
+                    cause: ownership.refusal(),
+                },
+            };
+            *ownership.claim.locked() = claim;
+
+            let is_waiting = decision == Decision::Wait;
+            sleep(if is_waiting {
+                PENDING_PAUSE
+            } else {
+                CHECK_EVERY
+            })
+            .await;
+        }
+    }
+
+    /// Looks for a running owner of an object that this service does not hold.
+    async fn contend(&mut self, row: &OwnerRow, owner: &Owner) -> Result<Decision, Failure> {
+        let ownership = self.object.ownership();
+        let mut others = vec![owner.clone()];
+        if owner.is_vacant() {
+            let records = ownership.read(&row.select(&row.neighbors)).await?;
+            others.extend(records.iter().map(|record| Owner::decode(record)));
+        }
+        let now = Instant::now();
+        let mut rival = self.claimant.observe(others, now);
+
+        // A restore beside the owner is a rehearsal, and must not win during a later deploy.
+        if self.claimant.is_restored && rival == Rival::Present {
+            self.claimant.own.heartbeat = 0;
+            self.save(&self.claimant.own).await?;
+            self.claimant.is_restored = false;
+        }
+        if owner.is_vacant() && self.object.has_other_history(&self.store).await? {
+            rival = Rival::Present;
+        }
+
+        let rival = self.report(rival);
+        let decision = self.claimant.decide(owner, rival, now);
+        if decision == Decision::Take && !owner.is_vacant() {
+            let object = &ownership.name;
+            tracing::warn!(target: "treewarden::app", object, "taking over a PostgresTarget whose owner has stopped");
+        }
+        Ok(decision)
+    }
+
+    /// Records what this object shows, and returns the strongest sign among all objects.
+    fn report(&self, rival: Rival) -> Rival {
+        let mut rivals = self.rivals.locked();
+        rivals.insert(self.object.ownership().name.clone(), rival);
+        rivals.values().copied().fold(rival, Ord::max)
+    }
+
+    async fn save(&self, own: &Owner) -> Result<(), Failure> {
+        let record = own.encode();
+        let state = NewEvent::new(OWNER, 1, record.as_bytes());
+        self.journal.put(Expected::Any, state).await?;
+        Ok(())
     }
 }

@@ -30,6 +30,8 @@ use crate::features::read_models::parts::{Parts, Target};
 /// How often a process compares the cursors of its stores with the database, in one query.
 const WATCH_EVERY: Duration = Duration::from_secs(5);
 const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
+/// An export reads its store within a batch, so an unrelated kill often falls into one.
+const SUSPECT_MAX: usize = 128;
 const HAS_RESUMED: &str = "a projection resumes or resets before it handles events";
 
 pub(crate) struct PostgresPart<W: Writer> {
@@ -106,12 +108,8 @@ impl<W: Writer> PostgresPart<W> {
     /// Locks the row of the store, and fails unless the projection continues from it.
     pub(crate) async fn lock(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
         let stores = [self.home.0.into()];
-        let locked = self
-            .database
-            .cursors
-            .lock(transaction, &stores)
-            .await?
-            .pop();
+        let cursors = &self.database.cursors;
+        let locked = cursors.lock(transaction, &stores).await?.pop();
         if locked.is_none() || locked != self.saved() {
             return Err(FollowError::CursorChanged.into());
         }
@@ -162,6 +160,14 @@ impl<W: Writer> Target for PostgresPart<W> {
 }
 
 impl<W: Writer> Steps for PostgresProjection<W> {
+    fn suspect_events_max(&self) -> usize {
+        if W::IS_EXPORT {
+            SUSPECT_MAX
+        } else {
+            usize::MAX
+        }
+    }
+
     fn before(&mut self) -> Handling<'_> {
         Box::pin(async {
             let database = &self.part.database;
@@ -222,6 +228,7 @@ impl<W: Writer> Projection for PostgresProjection<W> {
     async fn reset(&mut self, why: FollowError) -> Result<(), Failure> {
         let part = &self.part;
         let database = &self.part.database;
+        let cursors = &database.cursors;
         database.open().await?;
 
         part.set_saved(None);
@@ -232,16 +239,16 @@ impl<W: Writer> Projection for PostgresProjection<W> {
         }
         let first = Saved {
             store: part.home.0.into(),
-            stores: database.cursors.stores,
-            version: database.cursors.version,
+            stores: cursors.stores,
+            version: cursors.version,
             generation: requested.flatten().unwrap_or(fresh_seed().cast_signed()),
             cursor: Cursor::start().to_string(),
         };
 
-        let resetting = database.cursors.transact(|transaction, _| {
+        let resetting = cursors.transact(|transaction, _| {
             Box::pin(async {
                 // Many stores have the same reason to reset, and only the first one does.
-                let current = database.cursors.lock_for_reset(transaction).await?;
+                let current = cursors.lock_for_reset(transaction).await?;
                 if current == Some(first.generation) {
                     return Ok(None);
                 }
@@ -249,10 +256,7 @@ impl<W: Writer> Projection for PostgresProjection<W> {
                     return Err(Failure::from(FollowError::CursorChanged));
                 }
 
-                database
-                    .cursors
-                    .restart(transaction, Some(first.generation))
-                    .await?;
+                cursors.restart(transaction, first.generation).await?;
                 database.writer.reset(transaction).await?;
                 Ok(Some(first))
             })
