@@ -43,7 +43,7 @@ impl Act {
             path: path.into(),
             verb: None,
             value: None,
-            by: user_or("treewarden act"),
+            by: user_or("unknown"),
             is_confirmed: false,
         }
     }
@@ -129,7 +129,10 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
 
     let path = action["path"].as_str().unwrap_or_default();
     let effect = plain(action["effect"].as_str().unwrap_or_default());
-    if !act.is_confirmed && !effect.ends_with("Changes nothing.") {
+    // Up to release 0.1.5, a service has only the sentence.
+    let is_read_only = action["is_read_only"].as_bool();
+    let is_read_only = is_read_only.unwrap_or_else(|| effect.ends_with("Changes nothing."));
+    if !act.is_confirmed && !is_read_only {
         let path = escape::line(path);
         let asked =
             write!(out, "{effect}\n{verb} {path} {value}? [y/N] ").and_then(|()| out.flush());

@@ -52,17 +52,14 @@ impl Args {
             )));
         }
 
+        let key = json!(self.key);
+        let command = json!(self.command);
         let call = Act {
             addr: self.at,
             path: format!("entities/{kind}"),
             verb: Some("call".into()),
-            value: Some(format!(
-                "{} {} {}",
-                json!(self.key),
-                json!(self.command),
-                self.json
-            )),
-            by: self.by.unwrap_or_else(|| act::user_or("treewarden call")),
+            value: Some(format!("{key} {command} {}", self.json)),
+            by: self.by.unwrap_or_else(|| act::user_or("unknown")),
             is_confirmed: self.yes,
         };
         act::run(&call, answers, out)

@@ -7,7 +7,7 @@ use treewarden_operate::api_client::{self as client, encoded, redacted};
 
 use crate::{
     act::{self, ActError},
-    escape,
+    escape, pending,
     top::service::{list, number, seconds},
 };
 
@@ -23,15 +23,20 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
     let kinds = act::subjects(addr, "entities/", "inspect")?;
     if !kinds.iter().any(|known| known == kind) {
-        return Err(ActError::Usage(if kinds.is_empty() {
-            "the service is not an app, or runs an earlier release; use `treewarden entities`"
-                .into()
+        let known = if !kinds.is_empty() {
+            escape::line(&kinds.join(", "))
+        } else if !pending::apps(addr)?.is_empty() {
+            "none".into()
         } else {
-            format!(
-                "the app has no entity type {kind:?}; it has: {}",
-                escape::line(&kinds.join(", "))
-            )
-        }));
+            return Err(ActError::Usage(
+                "the service is not an app, or runs an earlier release; use `treewarden entities`"
+                    .into(),
+            ));
+        };
+        return Err(ActError::Usage(format!(
+            "the app has no entity type {kind:?}; it has: {known}; `treewarden pending` lists the \
+             work of retired types"
+        )));
     }
 
     let request = |target: &str, body: Option<&str>| {

@@ -20,13 +20,19 @@ pub(crate) struct Args {
     at: String,
 }
 
+/// Returns the names of the apps in a process, unless it runs release 0.1.5 or earlier.
+pub(crate) fn apps(addr: &str) -> Result<Vec<String>, ActError> {
+    let name = |path: &String| match path.split_once('/')? {
+        (app, "pending") => Some(app.to_owned()),
+        _ => None,
+    };
+    let paths = act::subjects(addr, "app/", "list")?;
+    Ok(paths.iter().filter_map(name).collect())
+}
+
 impl Args {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<(), ActError> {
-        let paths = act::subjects(&self.at, "app/", "list")?;
-        let apps = paths
-            .iter()
-            .filter_map(|path| path.strip_suffix("/pending"));
-        let apps: Vec<_> = apps.filter(|app| !app.contains('/')).collect();
+        let apps = apps(&self.at)?;
         if apps.is_empty() {
             return Err(ActError::Usage(
                 "this process runs no app, or release 0.1.5 or earlier".into(),

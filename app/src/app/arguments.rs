@@ -7,8 +7,8 @@ pub(super) enum Mode {
     Help,
     Version,
     CheckConfig,
-    /// This argument was probably meant as `--check-config`.
-    Misspelled(String),
+    /// This argument was probably meant as that option.
+    Misspelled(String, &'static str),
 }
 
 pub(super) const HELP: &str = "\
@@ -35,34 +35,42 @@ impl Mode {
                 "--help" => return Self::Help,
                 "-h" if !has_value => return Self::Help,
                 "--version" | "-V" if !has_value => return Self::Version,
+                "help" if arguments.len() == 1 => return Self::Help,
+                "version" if arguments.len() == 1 => return Self::Version,
                 "--check-config" => mode = Self::CheckConfig,
-                other if resembles_check_config(other) => mode = Self::Misspelled(other.into()),
-                _ => {}
+                other => {
+                    if let Some(meant) = resembled_option(other, has_value) {
+                        mode = Self::Misspelled(other.into(), meant);
+                    }
+                }
             }
         }
         mode
     }
 }
 
-fn resembles_check_config(argument: &str) -> bool {
+fn resembled_option(argument: &str, has_value: bool) -> Option<&'static str> {
     // A word processor turns two hyphens into a dash.
-    if !argument.starts_with(['-', '–', '—']) {
-        return argument == "check-config";
+    if !argument.starts_with(['-', '–', '—']) && argument != "check-config" {
+        return None;
     }
 
     let name = argument.split('=').next().unwrap_or_default();
-    let mut letters = name.to_ascii_lowercase().into_bytes();
-    letters.retain(u8::is_ascii_alphanumeric);
-    let spellings = [
-        "checkconfig",
-        "checkconf",
-        "checkcfg",
-        "checkconfiguration",
-        "configcheck",
-    ];
-    spellings
-        .iter()
-        .any(|spelling| is_within_one_typo(&letters, spelling.as_bytes()))
+    let mut letters = name.to_ascii_lowercase();
+    letters.retain(|letter| letter.is_ascii_alphanumeric());
+    let is_near = |meant: &str| is_within_one_typo(letters.as_bytes(), meant.as_bytes());
+    let spellings = "checkconfig checkconf checkcfg checkconfiguration configcheck";
+    let is_flag = !has_value && name == argument;
+    if spellings.split(' ').any(is_near) || (is_flag && letters == "check") {
+        return Some("--check-config");
+    }
+
+    // In a short name, a new letter more likely makes another word, such as `--heap` or `--versions`.
+    ["--help", "--version"].into_iter().find(|option| {
+        let meant = &option[2..];
+        let is_subset = letters.chars().all(|letter| meant.contains(letter));
+        is_flag && is_near(meant) && is_subset && letters.len() <= meant.len()
+    })
 }
 
 /// Returns whether at most one letter is added, missing or wrong, or two neighbors are swapped.
@@ -94,7 +102,18 @@ mod tests {
         let typos = "--check_config --checkconfig -check-config --chekc-config --check-confg \
                      --check-conf --config-check --check-config=true check-config —Check-Config";
         for typo in typos.split(' ') {
-            assert_eq!(mode(typo), Mode::Misspelled(typo.into()));
+            assert_eq!(mode(typo), Mode::Misspelled(typo.into(), "--check-config"));
+        }
+
+        assert_eq!(mode("help"), Mode::Help);
+        assert_eq!(mode("version"), Mode::Version);
+        for (typo, meant) in [
+            ("--hlep", "--help"),
+            ("-help", "--help"),
+            ("--verison", "--version"),
+            ("--check", "--check-config"),
+        ] {
+            assert_eq!(mode(typo), Mode::Misspelled(typo.into(), meant));
         }
     }
 
@@ -106,6 +125,11 @@ mod tests {
             "--version 3",
             "--config check.conf",
             "--clock-config",
+            "--heap",
+            "--versions",
+            "--version=3",
+            "--check all",
+            "--queue help",
             "--check-conflicts",
         ] {
             assert_eq!(mode(own), Mode::Serve, "{own}");

@@ -18,7 +18,6 @@ use treewarden_runtime::System;
 use treewarden_supervisor::Child;
 
 use crate::base::{AppConfig, AppError, check_name};
-use crate::delivery::census::Decoders;
 use crate::delivery::{self, Program};
 use crate::deployment::{StartOrder, Wiring};
 use crate::entity::{DurableEntity, Entities, EntityOptions};
@@ -29,7 +28,7 @@ use crate::features::admin::{self, Admin};
 use crate::features::read_models::ReadModels;
 use crate::features::{bulk, subscriptions};
 use crate::host::{Blueprint, blueprint};
-use crate::protocol::recode;
+use crate::protocol::{Decoders, recode};
 use crate::supervision::{self, Supervision, protection};
 use crate::tables::record_aborts;
 

@@ -29,7 +29,7 @@ impl App {
     /// the dashboard requires that token. The soft limit on file descriptors is raised to the hard one.
     ///
     /// With the argument `--check-config`, it only [checks and prints](AppConfig::show) the
-    /// settings. `--help` and `--version` print and exit, and a misspelled `--check-config` is an error.
+    /// settings. `--help` and `--version` print and exit, and a misspelling of the three is an error.
     /// Other arguments are left to the program.
     ///
     /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
@@ -169,9 +169,9 @@ fn handle_arguments(name: &str) -> Result<Mode, Failure> {
         Mode::Help => write!(io::stdout(), "Usage: {name} [OPTIONS]\n\n{HELP}")?,
         Mode::Version => writeln!(io::stdout(), "{name} (treewarden {version})")?,
         Mode::CheckConfig => check_config(name)?,
-        Mode::Misspelled(argument) => {
+        Mode::Misspelled(argument, meant) => {
             return Err(Failure::permanent(format!(
-                "unknown argument {argument:?}; did you mean --check-config?"
+                "unknown argument {argument:?}; did you mean {meant}?"
             )));
         }
     }

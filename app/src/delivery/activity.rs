@@ -83,7 +83,12 @@ pub(super) fn without_input(queued: Arc<[u8]>) -> Arc<[u8]> {
 }
 
 /// Cancels an activity for an operator.
-pub(super) async fn discard(shared: &Shared, queue: &Queue, id: u64) -> Result<(), Failure> {
+pub(super) async fn discard(
+    shared: &Shared,
+    queue: &Queue,
+    id: u64,
+    operator: &str,
+) -> Result<(), Failure> {
     let Some(queued) = payload(queue, id).await? else {
         return Ok(());
     };
@@ -92,8 +97,8 @@ pub(super) async fn discard(shared: &Shared, queue: &Queue, id: u64) -> Result<(
     if !has_type_of(shared, &started.entity) {
         return Ok(());
     }
-    let cancelled = Report::Outcome(ActivityStage::Cancelled, Outcome::Cancelled.encoded());
-    report_once(shared, &started, &cancelled).await
+    let operator = operator.into();
+    report_once(shared, &started, &Report::Discarded { operator }).await
 }
 
 /// Makes an attempt. [`Attempted::Delivered`] means that the activity has ended in any way.
@@ -131,13 +136,8 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
     else {
         return attempted;
     };
-    let setting = set_timeout(
-        &attempt.shared,
-        &timers,
-        &started.entity,
-        &started.timer,
-        timeout,
-    );
+    let Started { entity, timer, .. } = &started;
+    let setting = set_timeout(&attempt.shared, &timers, entity, timer, timeout);
     match Box::pin(setting).await {
         // The next attempt of an unsupported activity would be too late to repeat this.
         Err(error) if timeout.is_none() => {
@@ -484,10 +484,10 @@ impl Activity<'_> {
 
     /// Waits for a permit, for as long as this attempt could start with it.
     async fn permit(&self, rate: &Rate) -> Result<(), Attempted> {
-        let Attempt { holds, queue, .. } = self.attempt;
+        let holds = &self.attempt.holds;
         let mut acquiring = pin!(rate.acquire(1, RESERVATION_MAX));
         loop {
-            if holds.read(|state| state.stored.paused.contains(&**queue)) || self.is_breaker_open()
+            if holds.read(|state| self.function.is_paused(&state.stored)) || self.is_breaker_open()
             {
                 return Err(Attempted::NotStarted);
             }
@@ -591,14 +591,11 @@ impl Activity<'_> {
         let calling = CALLING_ACTIVITY.scope(caller, AssertUnwindSafe(calling).catch_unwind());
         let calling = HEARTBEAT.scope(self.reporter.heartbeat.clone(), calling);
         self.reporter.heartbeat.beat();
+        let mut broken_step = self.reporter.broken_step.subscribe();
         let ended = tokio::select! {
             biased;
             ended = calling => Ok(ended),
-            () = self.reporter.undecodable_step.notified() => {
-                let cause = self.reporter.undecodable.locked().take().unwrap_or_default();
-                let error = format!("failed to decode its progress: {cause}");
-                return failure(Cause::Unsupported, error);
-            }
+            _ = broken_step.changed() => return failure(Cause::Unsupported, &*broken_step.borrow()),
             () = sleep(limit) => Err(("attempt_timeout", limit)),
             limit = self.silent() => Err(("heartbeat_timeout", limit)),
         };

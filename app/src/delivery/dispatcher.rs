@@ -487,6 +487,13 @@ impl Dispatcher<'_> {
             let message = envelope(&queued).and_then(|envelope| Message::of_envelope(&envelope));
             sender = sender_id(&message.map_err(Failure::boxed)?.from);
         }
+
+        let next = match attempted {
+            Attempted::Failed(Cause::Unsupported, ..) => "waits for a release that can run it",
+            Attempted::Failed(Cause::Quarantined, ..) => "waits until an operator releases it",
+            _ if self.terms.is_external => "is retried within the limits of its options",
+            _ => "is retried until it succeeds or is discarded",
+        };
         let now = Instant::now().into_std();
         let random = self.dice.roll();
         let decision = self
@@ -495,15 +502,10 @@ impl Dispatcher<'_> {
         if let Some((what, error)) = decision.stuck {
             let sender = self.queue.with(|queue, _| queue.sender(id));
             let trace_id = sender.and_then(|sender| sender.trace?.id());
-            let limit = if self.terms.is_external {
-                "within the limits of its options"
-            } else {
-                "until it succeeds or is discarded"
-            };
             tracing::warn!(
                 target: "treewarden::app",
                 id = format_args!("{}:{id}", self.state.range), what, error, trace_id,
-                "a delivery keeps failing; it is retried {limit}"
+                "a delivery keeps failing; it {next}"
             );
         }
         match decision.store {

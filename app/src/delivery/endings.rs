@@ -12,7 +12,7 @@ use crate::base::DELAY_MAX;
 use crate::client::ask_or_fail;
 use crate::entity::{Function, Functions};
 use crate::node::Shared;
-use crate::protocol::{ActivityStage, ActivityTimer, Origin, Outcome, Record, Report};
+use crate::protocol::{ActivityStage, ActivityTimer, Origin, Outcome, Record, Report, Subject};
 use crate::supervision::has_type_of;
 use crate::tables::{Holds, Queue, append, stored_timer};
 
@@ -23,28 +23,19 @@ const EXTENSION_MIN: Duration = Duration::from_secs(60);
 
 /// Returns the time that an activity has left because its function was paused.
 pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> Duration {
-    let of_queue = |queue: Arc<str>| extension_in(holds, &queue, function, started_ms);
-    function.queues().map(of_queue).max().unwrap_or_default()
-}
-
-fn extension_in(holds: &Holds, queue: &str, function: &Function, started_ms: u64) -> Duration {
     let now_ms = now_ms();
     let (paused_ms, is_paused) = holds.read(|holds| {
-        (
-            holds.stored.paused_ms(queue, started_ms, now_ms),
-            holds.stored.paused.contains(queue),
-        )
+        let paused_ms = |queue: Arc<str>| holds.stored.paused_ms(&queue, started_ms, now_ms);
+        let longest = function.queues().map(paused_ms).max();
+        (longest.unwrap_or(0), function.is_paused(&holds.stored))
     });
+
     let used = Duration::from_millis(now_ms.saturating_sub(started_ms + paused_ms));
-    let left = function
-        .options
-        .total_timeout
-        .saturating_sub(used)
-        .min(DELAY_MAX);
+    let left = function.options.total_timeout.saturating_sub(used);
     match paused_ms {
-        _ if is_paused => left.max(EXTENSION_MIN),
+        _ if is_paused => left.clamp(EXTENSION_MIN, DELAY_MAX),
         0 => Duration::ZERO,
-        _ => left,
+        _ => left.min(DELAY_MAX),
     }
 }
 
@@ -127,7 +118,7 @@ pub(super) async fn may_fire(
     if timer.stage != ActivityStage::Running
         || (queue.catch_up().await.is_err() && !timer.is_cleanup())
     {
-        return Ok(true);
+        return forget_suspect(&attempt.holds, timer).await.map(|()| true);
     }
 
     // The total timeout is due. A report replaces the timer if the timeout is extended, if the
@@ -152,7 +143,7 @@ pub(super) async fn may_fire(
     let report = match left {
         Some(left) => Report::Extend(left),
         None if error.is_some() || timer.is_cleanup() => timed_out(error),
-        None => return Ok(true),
+        None => return forget_suspect(&attempt.holds, timer).await.map(|()| true),
     };
 
     let origin = Origin::Report {
@@ -160,6 +151,16 @@ pub(super) async fn may_fire(
     };
     ask_or_fail(&attempt.shared, entity, report.encode().into(), &origin).await?;
     Ok(false)
+}
+
+/// An activity that has ended gets no further trial, which would clear its crashes.
+async fn forget_suspect(holds: &Holds, timer: ActivityTimer<'_>) -> Result<(), Failure> {
+    let is_own = |subject: &Subject| *subject == Subject::delivery(&timer.queue(), timer.key);
+    if holds.read(|state| state.suspects().any(|suspect| is_own(&suspect.subject))) {
+        holds.change(|state| state.forget(is_own));
+        holds.save().await?;
+    }
+    Ok(())
 }
 
 /// Waits until a cancelled activity has no attempt, here or on an earlier owner of its range.

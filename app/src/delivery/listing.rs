@@ -1,25 +1,27 @@
 //! Describes the deliveries of one range for an operator. It only reads.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::ReadError;
 use treewarden_persistence::actor::CodecError;
-use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms, take_number};
+use treewarden_persistence::outbox::plumbing::{now_ms, take_number};
 use treewarden_resilience::IdempotencyKey;
 use treewarden_runtime::Failure;
 
+use super::census::{unsupported, visit_pending};
 use super::kinds::activities::run_of;
 use super::kinds::work_of;
 use crate::base::{Now, is_endless};
 use crate::entity::Functions;
+use crate::node::Shared;
 use crate::protocol::inspection::{LISTED_MAX, Listed, Listing, Stage, content};
 use crate::protocol::{
-    BulkProgress, Envelope, Message, QueueKind, Record, Sender, Started, decode_dead_letter,
-    envelope, id_of, name_of, sender_name,
+    BulkProgress, Envelope, Message, QueueKind, Record, Sender, Started, Subject,
+    decode_dead_letter, envelope, name_of, sender_name,
 };
 use crate::scheduler::running_activity;
-use crate::tables::{Queue, RangeState, payload, stored_timer};
+use crate::tables::{Holds, Queue, RangeState, payload, stored_timer};
 
 /// The most stuck messages of a range that are read before its whole journal.
 const STUCK_MAX: usize = 100;
@@ -52,18 +54,27 @@ fn describe(
     Ok(listed)
 }
 
-/// Completes the activities of a listing with what only their functions know.
-pub(crate) fn add_attempts_left(functions: &Functions, listing: &mut Listing) {
+/// Completes a listing with what depends on this release. `entity` is the owner of its timers.
+pub(crate) fn complete_listing(
+    shared: &Shared,
+    holds: &Holds,
+    entity: &str,
+    listing: &mut Listing,
+) {
     for listed in &mut listing.listed {
-        if let Some(function) = functions.named(&listed.queue)
-            && function.options.attempts_max < u32::MAX
+        // An activity gets a last attempt even if a release has lowered the limit.
+        let function = shared.get::<Functions>().named(&listed.queue);
+        let limit = function.map(|function| function.options.attempts_max);
+        let limit = limit.filter(|limit| *limit < u32::MAX);
+        listed.attempts_left = limit.map(|limit| limit.saturating_sub(listed.failures).max(1));
+
+        let entity = listed.to.as_deref().unwrap_or(entity);
+        if listed.stage != Stage::Failing
+            && let Some(payload) = listed.payload.take()
+            && let Some(error) = unsupported(shared, holds, &listed.queue, entity, payload)
         {
-            // It gets a last attempt even if a release has lowered the limit.
-            let left = function
-                .options
-                .attempts_max
-                .saturating_sub(listed.failures);
-            listed.attempts_left = Some(left.max(1));
+            listed.is_unsupported = true;
+            listed.error = Some(error);
         }
     }
 }
@@ -173,8 +184,18 @@ impl RangeState {
             });
         }
 
-        let mut ids = self.messages_from(entity).await?;
-        ids.retain(|id| !stuck.contains(id));
+        // The scheduler does not index the senders of messages.
+        let mut ids = Vec::new();
+        let mut select = |id, record: &Envelope<'_>| {
+            if Message::of_envelope(record)?.from == entity && !stuck.contains(&id) {
+                ids.push(id);
+            }
+            Ok(())
+        };
+        visit_pending(&self.messages, Duration::ZERO, &mut select).await?;
+        self.messages
+            .with(|queue, _| ids.retain(|&id| queue.records.contains(id)));
+        ids.sort_unstable();
         listing.add(self.list(&self.messages, ids, has_content).await?);
 
         for (kind, queue) in outboxes {
@@ -184,42 +205,6 @@ impl RangeState {
             );
         }
         Ok(())
-    }
-
-    /// The scheduler does not index the senders of messages, so this reads their journal once.
-    async fn messages_from(&self, entity: &str) -> Result<Vec<u64>, Failure> {
-        let messages = &self.messages;
-        let mut ids = BTreeSet::new();
-        'start: loop {
-            messages.catch_up().await?;
-            let (from, to) = messages.with(|queue, read| (queue.records.first_needed(read), read));
-            let mut replay = messages.journal.replay(from..=to);
-            loop {
-                tokio::task::yield_now().await;
-                let events = match replay.next().await {
-                    // A compaction has overtaken the replay.
-                    Err(ReadError::Gone { .. })
-                        if messages.with(|queue, read| queue.records.first_needed(read) > from) =>
-                    {
-                        continue 'start;
-                    }
-                    events => events?,
-                };
-                let Some(events) = events else { break 'start };
-
-                for event in events.iter().filter(|event| event.name == QUEUED) {
-                    let unreadable = |cause| messages.unreadable(event.sequence, &cause);
-                    let record = envelope(event.payload).map_err(unreadable)?;
-                    if Message::of_envelope(&record).map_err(unreadable)?.from == entity {
-                        ids.insert(id_of(&record, event.sequence));
-                    }
-                }
-            }
-        }
-
-        // The journal also contains messages that have been delivered.
-        messages.with(|queue, _| ids.retain(|&id| queue.records.contains(id)));
-        Ok(ids.into_iter().collect())
     }
 
     async fn dead_letters_of(
@@ -306,10 +291,12 @@ impl RangeState {
     }
 
     /// Adds the total timeout and the progress of an activity, which its timer has.
-    async fn add_progress(&self, queued: &[u8], listed: &mut Listed) -> Result<(), Failure> {
-        let started = envelope(queued)
-            .and_then(|envelope| Started::of_envelope(&envelope))
-            .map_err(Failure::boxed)?;
+    async fn add_progress(
+        &self,
+        record: &Envelope<'_>,
+        listed: &mut Listed,
+    ) -> Result<(), Failure> {
+        let started = Started::of_envelope(record).map_err(Failure::boxed)?;
         let timer = stored_timer(&self.timers, &started.entity, &started.timer).await?;
         let Some(timer) = timer else { return Ok(()) };
 
@@ -337,12 +324,12 @@ impl RangeState {
 
         let (kind, name, sender) =
             queue.with(|queue, _| (queue.kind, queue.name.clone(), queue.sender(id)));
-        let listed = envelope(&queued)
-            .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
+        let record = envelope(&queued).map_err(Failure::boxed)?;
+        let listed = describe(kind, &name, &record, sender.as_deref(), has_content);
         let mut listed = listed.map_err(Failure::boxed)?;
 
         if kind == QueueKind::Activity {
-            self.add_progress(&queued, &mut listed).await?;
+            self.add_progress(&record, &mut listed).await?;
             if let Some(run) = run_of(queue, id) {
                 let open = run.open_steps.locked();
                 let join = |all: String, next: String| format!("{all}, {next}");
@@ -363,7 +350,11 @@ impl RangeState {
             };
             let now = Now::read();
             let due = queue.retry_due(id, now.instant).filter(|_| !is_paused);
+            let is_quarantined = queue.was_quarantined(id) && !queue.is_running(id);
+            let suspect = || Subject::delivery(&name, record.key).id(self.range);
             queue.records.contains(id).then(|| Listed {
+                is_quarantined,
+                suspect: (is_quarantined && queue.terms.is_external).then(suspect),
                 id: format!("{}:{id}", self.range),
                 stage,
                 attempts: queue.records.attempts(id),

@@ -262,8 +262,11 @@ impl<E: DurableEntity> Hosted<E> {
             // It precedes the handler's effects, so that `cancel_activity` no longer finds it.
             cx.draft.effects.insert(0, Effect::Timer(timer, None));
         }
-        let answer = asker.map(|asker| asker.answer(&reply, cx.draft.rolls_back).into());
-        cx.draft.effects.extend(answer);
+        if let Some(asker) = asker {
+            let answer = asker.answer(&reply, cx.draft.rolls_back);
+            answer.check(entity.shared.get())?;
+            cx.draft.effects.push(answer.into());
+        }
 
         // The origin, the effects and the events share one transaction, so a repeated request finds
         // all of them or none.

@@ -145,7 +145,7 @@ impl Incarnation {
     /// that of the outcome, which starts a new lineage like the outcome of an activity.
     pub(super) fn conclude<'a>(
         &'a mut self,
-        entity: &dyn AnyEntity,
+        entity: &'a dyn AnyEntity,
         store: &dyn Fn() -> Store,
         command: &[u8],
         origin: &'a mut Option<Origin>,
@@ -159,7 +159,8 @@ impl Incarnation {
         }
         let recorder = self.recorder(entity, store);
         Some(Box::pin(async move {
-            let concluded = recorder.conclude_request(*answer).await;
+            let decoders = entity.shared().get();
+            let concluded = recorder.conclude_request(*answer, decoders).await;
             let concluded = concluded.map_err(|refusal| abort(recorder, refusal))?;
             sent.cause = concluded.as_ref().map(|concluded| concluded.cause);
             sent.lineage = Lineage::default();

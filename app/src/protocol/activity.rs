@@ -206,6 +206,12 @@ pub(crate) struct Steps {
 }
 
 impl Awaited {
+    /// Returns the parts of its timer's command before and after the outcome.
+    pub(crate) fn around(&self, command: &Bytes) -> [Bytes; 2] {
+        let (start, end) = self.outcome;
+        [command.slice(..start), command.slice(end..)]
+    }
+
     /// Returns `None` unless `command` contains `outcome` exactly once.
     pub(crate) fn find(command: &[u8], outcome: &[u8]) -> Option<Self> {
         let windows = command.windows(outcome.len()).enumerate();
@@ -269,6 +275,10 @@ pub(crate) enum Report {
     Completed {
         operator: String,
         outcome: Bytes,
+    },
+    /// An operator cancels the activity. Only the owner sends it.
+    Discarded {
+        operator: String,
     },
     /// The answer to a message that an operator has discarded.
     Answer(Answer),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_entities::admin::payload_json;
 
@@ -55,6 +56,14 @@ pub(crate) struct Listed {
     pub(crate) timeout_at: Option<u64>,
     /// Whether this is the timer of a request without a timeout.
     pub(crate) is_never_due: bool,
+    pub(crate) is_quarantined: bool,
+    /// The ID that releases a quarantined outside call.
+    pub(crate) suspect: Option<String>,
+    /// Whether it has not failed yet, but its owner's release cannot run it.
+    pub(crate) is_unsupported: bool,
+    /// The command or the input that a release must be able to decode.
+    #[serde(skip)]
+    pub(crate) payload: Option<Bytes>,
     pub(crate) idempotency_key: Option<String>,
     /// The unfinished steps of an activity, and their idempotency keys, separated by commas.
     pub(crate) step: Option<String>,

@@ -28,6 +28,7 @@ mod compact;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
 mod encoding;
+pub(crate) mod entered;
 pub(crate) mod exact;
 pub(crate) mod feed;
 mod holds;

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use treewarden_persistence::actor::CodecError;
 use treewarden_runtime::AskError;
 
 use super::{Attempted, Cause, Held};
@@ -52,6 +53,12 @@ impl Refusal {
     /// The owner cannot decode the request, probably because it runs another version.
     pub(crate) fn unknown_command(cause: String) -> Self {
         Self::new(UNKNOWN_COMMAND, cause)
+    }
+
+    /// The command that awaits a result or a reply does not decode with it.
+    pub(crate) fn unfit(error: CodecError) -> Self {
+        let cause = format!("the result does not fit the command that awaits it: {error}");
+        Self::unknown_command(cause)
     }
 
     pub(crate) fn is_unknown(&self) -> bool {

@@ -15,6 +15,8 @@ pub(crate) const RENEW: &str = "activities/renew";
 pub(crate) const IS_PENDING: &str = "activities/pending";
 pub(crate) const SLOTS: &str = "activities/slots";
 pub(crate) const OPERATE: &str = "deliveries/operate";
+/// Like [`OPERATE`], with the name of the operator. Release 0.1.5 does not have it.
+pub(crate) const OPERATE_BY: &str = "deliveries/operate-by";
 pub(crate) const INTERRUPT: &str = "deliveries/interrupt";
 pub(crate) const ACTIVITIES: &str = "activities/list";
 pub(crate) const COMPLETE: &str = "activities/complete";

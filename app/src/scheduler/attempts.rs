@@ -129,6 +129,7 @@ impl Scheduler {
             stuck,
             is_suspect,
             is_parked: false,
+            was_quarantined: false,
             is_waiting: false,
             blocked: None,
         });

@@ -161,6 +161,7 @@ impl Scheduler {
             && let Some(tried) = self.pending.tried.get_mut(&id)
         {
             tried.is_in_flight = false;
+            tried.was_quarantined = cause == Cause::Quarantined;
             tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_) | Cause::Looping);
             tried.is_suspect = match cause {
                 Cause::Transient => tried.is_suspect && !terms.is_external,
@@ -265,13 +266,23 @@ impl Scheduler {
 
     /// Ends the backoff of all records that have failed, and returns their number.
     pub(crate) fn retry_now(&mut self, now: Instant) -> usize {
-        let tried = self.tried.iter();
+        let tried = self
+            .tried
+            .iter()
+            .filter(|(_, tried)| !tried.was_quarantined);
         let waiting = tried.filter(|(_, tried)| !tried.is_in_flight && !tried.is_parked);
         let waiting: Vec<u64> = waiting.map(|(&id, _)| id).collect();
         for &id in &waiting {
             self.end_wait(id, now);
         }
         waiting.len()
+    }
+
+    /// Returns whether a quarantine has refused a record's last attempt.
+    pub(crate) fn was_quarantined(&self, id: u64) -> bool {
+        self.tried
+            .get(&id)
+            .is_some_and(|tried| tried.was_quarantined)
     }
 
     /// Ends the backoff of one record. Returns whether it is now ready or running.

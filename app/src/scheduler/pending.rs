@@ -63,6 +63,8 @@ pub(super) struct Tried {
     /// Whether its last run may have ended with its process.
     pub(super) is_suspect: bool,
     pub(super) is_parked: bool,
+    /// Whether a quarantine has refused its last attempt.
+    pub(super) was_quarantined: bool,
     /// Whether it only waits for other deliveries or for the cluster.
     pub(super) is_waiting: bool,
     /// The accounts under which it counts as blocked.

@@ -7,9 +7,9 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use super::timers::{TimerChanges, conclude};
 use super::{Admission, Effect, Handled, Recorder};
 use crate::protocol::{
-    ActivityStage, ActivityTimer, Answer, Answered, Batch, BulkProgress, CauseId, Causes, Gathered,
-    NO_REPLY, Outcome, PAYLOAD_BYTES_MAX, Part, Record, Refusal, ReturnAddress, Saved, Timer, done,
-    internal, text_of,
+    ActivityStage, ActivityTimer, Answer, Answered, Batch, BulkProgress, CauseId, Causes, Decoders,
+    Gathered, NO_REPLY, Outcome, PAYLOAD_BYTES_MAX, Part, Record, Refusal, ReturnAddress, Saved,
+    Timer, done, internal, text_of,
 };
 use crate::tables::Messaging;
 
@@ -118,21 +118,41 @@ impl Recorder {
     /// As a timer, the command could be overtaken by the messages that follow the answer.
     pub(crate) async fn conclude_request(
         &mut self,
-        Answer { to, result }: Answer,
+        answer: Answer,
+        decoders: &Decoders,
     ) -> Result<Option<Concluded>, Refusal> {
+        let to = &answer.to;
         let name = internal(&to.timer);
         let key = ActivityTimer::parse(&name).map(|parsed| parsed.key);
         let Some((key, timer)) = key.zip(self.timer(&to.entity, &name).await?) else {
             return Ok(None);
         };
-        Ok(match take(timer, to.part, result)? {
-            Taken::Progress(_) => None,
-            Taken::Outcome(timer, stage, outcome) => Some(Concluded {
-                command: timer.with_outcome(&outcome).command,
-                cause: CauseId::of_outcome(key, stage),
-                timer: name,
-            }),
-        })
+
+        // Like a single reply, each of many waits for a release that can decode it.
+        let is_checked_item = matches!(to.part, Part::Item { .. }) && to.then.is_some();
+        if is_checked_item {
+            answer.check(decoders)?;
+        }
+        let Taken::Outcome(timer, mut stage, outcome) = take(timer, to.part, answer.result)? else {
+            return Ok(None);
+        };
+
+        // If each reply has fit but all together do not, a release has changed their type midway.
+        let mut timer = timer.with_outcome(&outcome);
+        if is_checked_item
+            && let Some(decode) = decoders.of(&to.entity)
+            && let Err(error) = decode(&timer.command)
+        {
+            let error = format!("the commands take effect, but their reply type changed: {error}");
+            timer = timer.with_outcome(&Outcome::Failed(error).encoded());
+            stage = ActivityStage::Failed;
+        }
+
+        Ok(Some(Concluded {
+            command: timer.command,
+            cause: CauseId::of_outcome(key, stage),
+            timer: name,
+        }))
     }
 
     /// Adds an answer to the timer that waits for it, unless that has ended.
@@ -185,6 +205,7 @@ impl Recorder {
                 timer: text_of(&name).unwrap_or_default().into(),
                 part: Part::Bulk(progress.sent),
                 within: batch.within.clone(),
+                then: None,
             };
             effects.push(Effect::Send {
                 receiver: format!("{}/{key}", batch.entity_type),

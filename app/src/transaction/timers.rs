@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use bytes::Bytes;
 use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, now_ms, numbers};
 
 use super::{Admission, Recorder, Writes, load, unavailable};
@@ -175,25 +176,29 @@ impl Recorder {
 
         let mut changes = TimerChanges::new();
         let mut writes = Writes::default();
-        match report {
-            Report::Outcome(stage, _) if parsed.is_cleanup() => {
-                note_cleanup(
-                    messaging,
-                    entity,
-                    ActivityTimer { stage, ..parsed },
-                    &mut writes,
-                );
+        let mut end = |timer: Timer, stage, outcome: Bytes| -> Result<(), Refusal> {
+            if parsed.is_cleanup() {
+                let ended = ActivityTimer { stage, ..parsed };
+                note_cleanup(messaging, entity, ended, &mut writes);
                 changes.insert(name.into(), None);
+                return Ok(());
             }
-            Report::Completed { .. } if parsed.is_cleanup() => {
-                let stage = ActivityStage::Done;
-                note_cleanup(
-                    messaging,
-                    entity,
-                    ActivityTimer { stage, ..parsed },
-                    &mut writes,
-                );
-                changes.insert(name.into(), None);
+
+            // The command and the result can be from two releases. If they do not fit, no release
+            // might ever decode the stored timer.
+            if stage == ActivityStage::Done {
+                recode(&timer.clone().with_outcome(&outcome).command).map_err(Refusal::unfit)?;
+            }
+            conclude(&mut changes, parsed, timer, stage, &outcome);
+            Ok(())
+        };
+
+        match report {
+            Report::Outcome(stage, outcome) => end(timer, stage, outcome)?,
+            Report::Completed { outcome, .. } => end(timer, ActivityStage::Done, outcome)?,
+            Report::Discarded { .. } => {
+                let outcome = Outcome::Cancelled.encoded();
+                end(timer, ActivityStage::Cancelled, outcome)?;
             }
             Report::Answer(answer) => self.take_answer(answer, &mut changes).await?,
             Report::Batch(batch) => {
@@ -204,19 +209,6 @@ impl Recorder {
             }
             Report::Suspend => {
                 changes.insert(name.into(), Some(timer.with_timeout(None)));
-            }
-            Report::Outcome(ActivityStage::Done, outcome) | Report::Completed { outcome, .. } => {
-                // The command and the result can be from two releases. If they do not fit, no
-                // release might ever decode the stored timer.
-                recode(&timer.clone().with_outcome(&outcome).command).map_err(|error| {
-                    Refusal::unknown_command(format!(
-                        "the result does not fit the command that awaits it: {error}"
-                    ))
-                })?;
-                conclude(&mut changes, parsed, timer, ActivityStage::Done, &outcome);
-            }
-            Report::Outcome(stage, outcome) => {
-                conclude(&mut changes, parsed, timer, stage, &outcome)
             }
             Report::Progress(saved) => {
                 if let Some(Awaited { progress, .. }) = &mut timer.activity

@@ -43,6 +43,11 @@ pub(crate) fn send(
             return Err(unknown(&response));
         }
     }
+
+    // Only `call` reserves permanent failures for invalid input.
+    if verb == "call" && response.json()["is_permanent"] == true {
+        return response.outcome().map_err(ActError::Usage);
+    }
     response.outcome().map_err(ActError::Refused)
 }
 

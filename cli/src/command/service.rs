@@ -141,7 +141,7 @@ impl Act {
             path: self.path.unwrap_or_default(),
             verb: self.verb,
             value: self.value,
-            by: self.by.unwrap_or_else(|| act::user_or("treewarden act")),
+            by: self.by.unwrap_or_else(|| act::user_or("unknown")),
             is_confirmed: self.yes,
         };
         let done = act::run(&act, &mut io::stdin().lock(), &mut io::stdout().lock());

@@ -83,6 +83,7 @@ pub use verdict::{Diagnosis, Finding};
 /// The parts that other crates use. This is an internal API, and can change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::audit::inventory::declare_self_renewal;
     pub use crate::memory::{MemoryLimit, memory_limits};
     pub use crate::service::peers::{PEER_TIMEOUT, PEERS, PeerReply, node_report};
 }

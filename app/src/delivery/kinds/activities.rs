@@ -47,6 +47,7 @@ impl Work for ActivityWork {
         let timer = ActivityTimer::parse(&started.timer);
         listed.name = timer.map_or("", |timer| timer.shown_name()).into();
         listed.from = Some(started.entity);
+        listed.payload = Some(started.input.clone());
         Ok(Some(started.input))
     }
 
@@ -54,8 +55,14 @@ impl Work for ActivityWork {
         MOVED_LEASE
     }
 
-    fn cancel<'a>(&self, shared: &'a Shared, queue: &'a Queue, id: u64) -> Cancelling<'a> {
-        Box::pin(activity::discard(shared, queue, id))
+    fn cancel<'a>(
+        &self,
+        shared: &'a Shared,
+        queue: &'a Queue,
+        id: u64,
+        by: &'a str,
+    ) -> Cancelling<'a> {
+        Box::pin(activity::discard(shared, queue, id, by))
     }
 }
 

@@ -61,11 +61,18 @@ impl Work for MessageWork {
         listed.name = command_name(&message.command).into();
         listed.set_trace(message.trace);
         ReturnAddress::take(&mut message.command);
+        listed.payload = Some(message.command.clone());
         Ok(Some(message.command))
     }
 
     /// Tells an entity that waits for the message's answer.
-    fn cancel<'a>(&self, shared: &'a Shared, queue: &'a Queue, id: u64) -> Cancelling<'a> {
+    fn cancel<'a>(
+        &self,
+        shared: &'a Shared,
+        queue: &'a Queue,
+        id: u64,
+        _: &'a str,
+    ) -> Cancelling<'a> {
         Box::pin(async move {
             // An unreadable message can still be discarded.
             let queued = payload(queue, id).await.ok().flatten();

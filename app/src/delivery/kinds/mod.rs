@@ -43,8 +43,14 @@ pub(crate) trait Work: Sync {
         Duration::ZERO
     }
 
-    /// Runs before an operator discards a record, which is kept if this fails.
-    fn cancel<'a>(&self, shared: &'a Shared, queue: &'a Queue, id: u64) -> Cancelling<'a> {
+    /// Runs before the operator `by` discards a record, which is kept if this fails.
+    fn cancel<'a>(
+        &self,
+        shared: &'a Shared,
+        queue: &'a Queue,
+        id: u64,
+        by: &'a str,
+    ) -> Cancelling<'a> {
         Box::pin(async { Ok(()) })
     }
 }

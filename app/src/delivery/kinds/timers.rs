@@ -7,6 +7,7 @@ use treewarden_persistence::actor::CodecError;
 use super::{Attempting, Described, Work};
 use crate::base::is_endless;
 use crate::delivery::attempt::{Attempt, EntityRequest};
+use crate::delivery::census::needed_command;
 use crate::delivery::endings::may_fire;
 use crate::delivery::replies::has_stored_replies;
 use crate::node::Shared;
@@ -80,6 +81,7 @@ impl Work for TimerWork {
             .as_ref()
             .map(|schedule| schedule.cron.to_string());
         listed.set_trace(timer.trace);
+        listed.payload = needed_command(&timer);
         Ok(Some(timer.command()))
     }
 }

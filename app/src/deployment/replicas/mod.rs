@@ -119,6 +119,7 @@ pub(super) async fn start(
             )
             .await?;
             children.push(secrets.child(node.clone(), credentials, batches));
+            treewarden_operate::internal::declare_self_renewal(system);
             node
         }
     };

@@ -22,8 +22,9 @@ use treewarden_runtime::{Failure, MetricFamily};
 use super::{ActivityContext, ActivityOptions, CONCURRENCY, FormatMismatch};
 use crate::base::{AppError, Gauge, check_name};
 use crate::entity::NodeSlots;
+use crate::protocol::entered::Convert;
 use crate::protocol::exact::from_json;
-use crate::protocol::{ActivityStage, Outcome, PAYLOAD_BYTES_MAX, QueueKind};
+use crate::protocol::{ActivityStage, Outcome, PAYLOAD_BYTES_MAX, QueueKind, StoredHolds};
 use crate::tables::{OutcomeCounts, rules_for_a_range};
 
 const UNREPORTED_BYTES: usize = 64 << 20;
@@ -193,15 +194,15 @@ type Call = Box<dyn Fn(ActivityContext, &[u8]) -> Result<Calling, CodecError> + 
 pub(crate) struct Signature {
     type_id: TypeId,
     pub(crate) check_input: fn(&[u8]) -> Result<(), CodecError>,
-    pub(crate) outcome_of_json: fn(&str) -> Result<Bytes, String>,
+    pub(crate) outcome_of_json: Convert,
 }
 
 /// Returns the encoded [`Outcome::Done`] of a result that an operator has entered.
 pub(crate) fn outcome_of_json<T: Serialize + DeserializeOwned>(
     json: &str,
-) -> Result<Bytes, String> {
-    let result: T = from_json(json).map_err(|error| format!("the result is invalid: {error}"))?;
-    encode(&Outcome::Done(result)).map_err(|cause| format!("the result {cause}"))
+) -> Result<Vec<u8>, CodecError> {
+    let outcome = encode(&Outcome::Done(from_json::<T>(json)?));
+    Ok(outcome.map_err(|cause| format!("it {cause}"))?.into())
 }
 
 /// A registered function, with its state on this node.
@@ -231,6 +232,11 @@ impl Function {
         let aliases = self.options.aliases.iter();
         let queues = aliases.map(|alias| QueueKind::Activity.queue(alias));
         queues.chain([self.queue.clone()])
+    }
+
+    /// Returns whether an operator has paused any of its names.
+    pub(crate) fn is_paused(&self, holds: &StoredHolds) -> bool {
+        self.queues().any(|queue| holds.paused.contains(&*queue))
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -280,11 +286,9 @@ impl Functions {
     pub(crate) fn outcomes(&self) -> BTreeMap<Arc<str>, OutcomeCounts> {
         let mut counts = BTreeMap::new();
         for function in self.0.values() {
-            counts.extend(
-                function
-                    .queues()
-                    .map(|queue| (queue, function.outcomes.clone())),
-            );
+            for queue in function.queues() {
+                counts.insert(queue, function.outcomes.clone());
+            }
         }
         counts
     }

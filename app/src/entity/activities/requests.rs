@@ -16,6 +16,8 @@ use crate::transaction::Effect;
 
 /// Each reply is stored again with the earlier ones.
 const CALLS_MAX: usize = 100;
+/// Each call carries the awaiting command up to this size, so that its receiver can check its reply.
+const CARRIED_BYTES_MAX: usize = 4096;
 
 impl<E: DurableEntity> Context<E> {
     /// Sends a durable message whose reply returns as a command:
@@ -32,6 +34,9 @@ impl<E: DurableEntity> Context<E> {
     /// | `TimedOut` | The call has a [timeout](Call::timeout), which has passed without a stored reply. By default it has none. |
     /// | `Cancelled` | This entity has passed the name of the called command to [`cancel_activity`](Self::cancel_activity), or an operator has discarded the message. |
     /// | `Failed` | The reply has more than 1 MiB. |
+    ///
+    /// If a later release changes the reply so that it does not fit the stored command of `then`, the
+    /// call stores nothing, and waits for a rollback. That command must have at most 4 KiB for this check.
     ///
     /// A timeout or `cancel_activity` ends only the wait: the message still takes effect, and its
     /// reply is dropped. Each request counts as one of the entity's 1,000 timers.
@@ -149,6 +154,12 @@ impl Request {
             timer.delay = Duration::ZERO;
         }
 
+        let then = match &timer.activity {
+            Some(awaited) if timer.command.len() <= CARRIED_BYTES_MAX => {
+                Some(awaited.around(&timer.command))
+            }
+            _ => None,
+        };
         let timer_name = ActivityTimer {
             stage: ActivityStage::Running,
             function: REQUEST,
@@ -166,6 +177,7 @@ impl Request {
                     Part::Whole
                 },
                 within: None,
+                then: then.clone(),
             };
             draft.send(self.to_type, Ok((receiver, address.wrap(&command))));
         }

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::sync::{Notify, OwnedSemaphorePermit};
+use tokio::sync::{Notify, OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, sleep};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
@@ -80,8 +80,8 @@ pub(crate) struct Reporter {
     pub(crate) has_advanced: AtomicBool,
     /// The error of this attempt's last read of its progress.
     pub(crate) undecodable: Mutex<Option<String>>,
-    /// Ends the attempt with that error.
-    pub(crate) undecodable_step: Notify,
+    /// Ends the attempt with the reason why a step cannot be stored or read.
+    pub(crate) broken_step: watch::Sender<String>,
 }
 
 impl Reporter {
@@ -99,7 +99,7 @@ impl Reporter {
             heartbeat: Heartbeat::new(),
             has_advanced: AtomicBool::new(false),
             undecodable: Mutex::default(),
-            undecodable_step: Notify::new(),
+            broken_step: watch::Sender::default(),
         })
     }
 

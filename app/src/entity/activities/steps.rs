@@ -1,13 +1,13 @@
 //! The steps of an activity, whose results are its progress.
 
-use std::fmt::Display;
-use std::future::{Pending, pending};
+use std::future::pending;
 
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::actor::cbor;
+use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_resilience::IdempotencyKey;
 
 use super::{ActivityContext, ActivityError, ProgressWriter, encode_any};
@@ -18,19 +18,30 @@ const ERROR_BYTES_MAX: usize = 1024;
 
 impl Steps {
     /// Without this check, a loop would silently skip all of its steps but the first.
-    fn note_returned(&mut self, name: &str) -> Result<(), ActivityError> {
+    fn note_returned(&mut self, name: &str) -> Result<(), CodecError> {
         if !self.returned.insert(name.into()) {
-            return Err(invalid(
-                name,
-                "an earlier step has this name; in a loop, add an index to it",
-            ));
+            return Err("an earlier step has this name; in a loop, add an index to it".into());
         }
         Ok(())
     }
 }
 
-fn invalid(name: &str, cause: impl Display) -> ActivityError {
-    ActivityError::permanent(format!("failed to store the step {name:?}: {cause}"))
+/// The step has had its effect, so a value that changes in storage is better than none.
+fn encode_result<T: Serialize + DeserializeOwned>(
+    step: &str,
+    value: &T,
+) -> Result<Bytes, CodecError> {
+    let mut bytes = Vec::new();
+    cbor::encode(value, &mut bytes)?;
+    if let Err(error) = cbor::internal::decode_same::<T, _>(value, &bytes) {
+        cbor::decode::<T>(&bytes)?;
+        warn_of_change(step, &error);
+    }
+    Ok(bytes.into())
+}
+
+fn warn_of_change(step: &str, error: &CodecError) {
+    tracing::warn!(target: "treewarden::app", step, %error, "a step returns a changed result");
 }
 
 impl ActivityContext {
@@ -44,11 +55,17 @@ impl ActivityContext {
     /// them. They replace [`save_progress`](Self::save_progress), and each has its cost and resets the
     /// count of attempts.
     ///
+    /// Every attempt gets the value as it decodes from storage. If that differs, as `Some(None)` and
+    /// `Some(Value::Null)` become `None`, the step logs a warning.
+    ///
     /// # Errors
     ///
-    /// Returns the error of `run`. Fails permanently if two steps have one name, if the function also
-    /// saves progress, or if the names and results of all steps exceed 64 KiB. A stored result that is
-    /// not a `T` drops the attempt, and the activity waits for a release that can decode it.
+    /// Returns only the error of `run`, so the function never compensates for a bug. Instead, the
+    /// attempt is dropped, and the activity is reported and waits for a corrected release, if:
+    ///
+    /// - two steps have one name, or the function also saves progress;
+    /// - the result cannot be stored, or the names and results of all steps exceed 64 KiB;
+    /// - the stored result is not a `T`.
     pub async fn step<T, E, F>(
         &self,
         name: &str,
@@ -59,52 +76,47 @@ impl ActivityContext {
         E: Into<ActivityError>,
         F: IntoFuture<Output = Result<T, E>>,
     {
-        let result = match self.stored_step(name).await? {
-            Some(stored) => stored,
-            None => {
-                let result = match run(self.start_step(name)).await.map_err(Into::into) {
-                    Ok(value) => Ok(encode_any(&value).map_err(|error| invalid(name, error))?),
-                    // The function may compensate for it, so the step must not succeed later.
-                    Err(error) if error.is_permanent => {
-                        Err(abbreviated(&error.cause, ERROR_BYTES_MAX))
-                    }
-                    Err(error) => return Err(error),
-                };
-                self.store_step(name, &result).await?;
-                result
+        // The outer error is a bug of the program, and the inner one is that of `run`.
+        let running = async {
+            let result = match self.stored_step(name).await? {
+                Some(stored) => stored,
+                None => {
+                    let result = match run(self.start_step(name)).await.map_err(Into::into) {
+                        Ok(value) => Ok(encode_result(name, &value)?),
+                        // The function may compensate for it, so the step must not succeed later.
+                        Err(error) if error.is_permanent => {
+                            Err(abbreviated(&error.cause, ERROR_BYTES_MAX))
+                        }
+                        Err(error) => return Ok(Err(error)),
+                    };
+                    self.store_step(name, &result).await?;
+                    result
+                }
+            };
+            match result {
+                Ok(value) => cbor::decode(&value).map(Ok),
+                Err(error) => Ok(Err(ActivityError::permanent(error))),
             }
         };
 
-        // Every attempt gets the value as it is stored.
-        let value = result.map_err(ActivityError::permanent)?;
-        let error = match cbor::decode(&value) {
-            Ok(value) => return Ok(value),
-            Err(error) => format!("the step {name:?}: {error}"),
+        let bug = match running.await {
+            Ok(result) => return result,
+            Err(bug) => format!("failed to store or read the step {name:?}: {bug}"),
         };
-        *self.reporter.undecodable.locked() = Some(error);
-        self.end_attempt().await
-    }
-
-    /// The function gets no error for an undecodable step, because it might compensate for that.
-    fn end_attempt<T>(&self) -> Pending<T> {
-        self.reporter.undecodable_step.notify_one();
-        pending()
+        self.reporter.broken_step.send_replace(bug);
+        pending().await
     }
 
     fn stored_step<'a>(
         &'a self,
         name: &'a str,
-    ) -> BoxFuture<'a, Result<Option<StepResult>, ActivityError>> {
+    ) -> BoxFuture<'a, Result<Option<StepResult>, CodecError>> {
         Box::pin(async move {
-            self.claim_progress(ProgressWriter::Step)
-                .map_err(|error| invalid(name, error))?;
+            self.claim_progress(ProgressWriter::Step)?;
             let mut loaded = self.steps.lock().await;
             let steps = match &mut *loaded {
                 Some(steps) => steps,
-                None => match self.progress::<Steps>() {
-                    Ok(stored) => loaded.insert(stored.unwrap_or_default()),
-                    Err(_) => return self.end_attempt().await,
-                },
+                None => loaded.insert(self.progress()?.unwrap_or_default()),
             };
 
             let stored = steps.finished.get(name).cloned();
@@ -128,7 +140,7 @@ impl ActivityContext {
         &'a self,
         name: &'a str,
         result: &'a StepResult,
-    ) -> BoxFuture<'a, Result<(), ActivityError>> {
+    ) -> BoxFuture<'a, Result<(), CodecError>> {
         Box::pin(async move {
             // The lock orders the writes of concurrent steps. The copy keeps a step unfinished if
             // this future is dropped.
@@ -137,8 +149,7 @@ impl ActivityContext {
             steps.note_returned(name)?;
             steps.finished.insert(name.into(), result.clone());
 
-            let saved = self.save(encode_any(&steps)).await;
-            saved.map_err(|error| invalid(name, error))?;
+            self.save(encode_any(&steps)).await?;
             *current = Some(steps);
             self.reporter.run.open_steps.locked().remove(name);
             Ok(())

@@ -8,7 +8,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::Failure;
 
 use crate::base::Range;
-use crate::delivery::listing::add_attempts_left;
+use crate::delivery::listing::complete_listing;
 use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::inspection::{Listed, Listing, Stage, abbreviated};
@@ -27,7 +27,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
         |shared, state, name: String| async move {
             let queue = state.added_queue(shared.get(), &name.into());
             let mut listing = of_range(&state, &queue).await?;
-            add_attempts_left(shared.get(), &mut listing);
+            complete_listing(&shared, &state.holds, "", &mut listing);
             Ok(listing)
         },
     );

@@ -1,27 +1,30 @@
 //! Runs the commands that the program exposes to operators.
 
+use std::fmt::Display;
 use std::sync::Arc;
 
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
-use treewarden_persistence::actor::CodecError;
-use treewarden_runtime::{Action, ActionOrder, Criticality, Failure};
+use treewarden_runtime::{Action, ActionOrder, AskError, Criticality, Failure};
 
 use crate::base::{AppError, CallError};
 use crate::client::{CallOptions, call};
 use crate::entity::DurableEntity;
 use crate::node::Shared;
+use crate::protocol::entered::{Convert, convert_entered};
 use crate::protocol::exact::from_json;
 use crate::protocol::inspection::{STATE_BYTES, content};
 use crate::protocol::{ADDRESS_BYTES_MAX, CauseId, Variant, encode_command};
 use crate::supervision::requests_of;
 
+const CRASHED: &str = "its handler has failed, which stores nothing, or its commit was not \
+                       confirmed; the log of the entity's owner has the cause";
+
 struct Exposed {
     entity_type: &'static str,
     command: String,
     arguments: &'static [&'static str],
-    /// Turns the JSON of a command into its CBOR.
-    convert: fn(&str) -> Result<Vec<u8>, CodecError>,
+    convert: Convert,
 }
 
 #[derive(Default)]
@@ -104,6 +107,7 @@ pub(super) fn first_word(input: &str) -> (String, &str) {
     (word.into(), rest.trim_start())
 }
 
+/// Invalid input is a permanent failure, for which `treewarden call` has its own exit code.
 async fn run(
     shared: Arc<Shared>,
     entity_type: &str,
@@ -122,22 +126,30 @@ async fn run(
         .of(entity_type)
         .find(|exposed| exposed.command == name)
     else {
-        return Err(Failure::msg(format!(
+        return Err(Failure::permanent(format!(
             "failed to call {name:?}: the commands of {entity_type} for operators are {}",
             commands.signatures(entity_type)
         )));
     };
-    let failed =
-        |cause: String| Failure::msg(format!("failed to call {}: {cause}", signature(exposed)));
+    let signature = signature(exposed);
+    let invalid = |cause: &dyn Display| {
+        Failure::permanent(format!(
+            "failed to call {signature}: {cause}; nothing was changed"
+        ))
+    };
 
     serde_json::from_str::<IgnoredAny>(arguments)
-        .map_err(|error| failed(format!("the arguments are not JSON: {error}")))?;
-    let command = (exposed.convert)(&format!("{{{}: {arguments}}}", json!(name)))
-        .map_err(|error| failed(format!("{error}; nothing was changed")))?;
+        .map_err(|error| invalid(&format!("the arguments are not JSON: {error}")))?;
+    // A release may reorder the arguments of a command.
+    if !exposed.arguments.is_empty() && !arguments.starts_with('{') {
+        return Err(invalid(&"the arguments must be an object with their names"));
+    }
+    let json = format!("{{{}: {arguments}}}", json!(name));
+    let command = convert_entered(&json, exposed.convert).map_err(|error| invalid(&error))?;
     let key = requests_of(&shared, entity_type)
         .and_then(|requests| requests.parse_key(&key))
         .filter(|key| entity_type.len() + key.len() < ADDRESS_BYTES_MAX)
-        .ok_or_else(|| failed(format!("{key:?} is not a valid key of {entity_type}")))?;
+        .ok_or_else(|| invalid(&format!("{key:?} is not a valid key of {entity_type}")))?;
 
     // With an idempotency key, the call takes effect once although a failover repeats it.
     let options = CallOptions {
@@ -147,11 +159,13 @@ async fn run(
         operator: Some(order.by.into()),
         ..CallOptions::default()
     };
-    match call(&shared, entity_type, &key, command.into(), options).await {
-        Ok(reply) => Ok(content(&reply, STATE_BYTES)),
-        Err(error @ CallError::Ask(_)) if !error.is_safe_to_retry() => Err(failed(format!(
-            "{error}; inspect the entity before you repeat the call"
-        ))),
-        Err(error) => Err(failed(error.to_string())),
-    }
+    let cause = match call(&shared, entity_type, &key, command.into(), options).await {
+        Ok(reply) => return Ok(content(&reply, STATE_BYTES)),
+        Err(CallError::Ask(AskError::CrashedWhileHandling)) => CRASHED.into(),
+        Err(error @ CallError::Ask(_)) if !error.is_safe_to_retry() => {
+            format!("{error}; inspect the entity before you repeat the call")
+        }
+        Err(error) => error.to_string(),
+    };
+    Err(Failure::msg(format!("failed to call {signature}: {cause}")))
 }

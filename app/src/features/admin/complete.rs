@@ -10,6 +10,7 @@ use crate::base::range_count;
 use crate::deployment::Wiring;
 use crate::entity::{Functions, outcome_of_json, report_once};
 use crate::node::Shared;
+use crate::protocol::entered::convert_entered;
 use crate::protocol::{COMPLETE, Completion, Record, Report, Started, envelope};
 use crate::tables::{RangeState, payload, serve_range};
 
@@ -56,15 +57,11 @@ async fn complete(
     state: Arc<RangeState>,
     completion: Completion,
 ) -> Result<String, Failure> {
-    let Completion {
-        queue: name,
-        id,
-        json,
-        operator,
-    } = completion;
+    let name = completion.queue;
+    let json = completion.json;
     let queue = state.added_queue(shared.get(), &name.as_str().into());
     queue.catch_up().await?;
-    let Some(queued) = payload(&queue, id).await? else {
+    let Some(queued) = payload(&queue, completion.id).await? else {
         return Err(Failure::msg("no pending activity has this ID"));
     };
     let started = envelope(&queued).and_then(|record| Started::of_envelope(&record));
@@ -73,12 +70,15 @@ async fn complete(
     // This release may lack the function, or have another type for its result. The JSON is then
     // passed on as it is. In any case, the entity refuses a result that does not fit its command.
     let function = shared.get::<Functions>().named(&name);
-    let typed = function.and_then(|function| (function.signature?.outcome_of_json)(&json).ok());
-    let outcome = match typed {
-        Some(outcome) => outcome,
-        None => outcome_of_json::<serde_json::Value>(&json).map_err(Failure::msg)?,
+    let convert = match function.and_then(|function| function.signature) {
+        Some(signature) if (signature.outcome_of_json)(&json).is_ok() => signature.outcome_of_json,
+        _ => outcome_of_json::<serde_json::Value>,
     };
+    let outcome = convert_entered(&json, convert)
+        .map_err(|error| Failure::msg(format!("the result is invalid: {error}")))?
+        .into();
 
+    let operator = completion.operator;
     report_once(&shared, &started, &Report::Completed { operator, outcome }).await?;
     tracing::warn!(
         target: "treewarden::app",

@@ -3,6 +3,7 @@
 //! A release can run whatever it stores itself, so a node checks each store when it becomes the owner.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -125,29 +126,19 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
         }
     }
 
-    let mut lines = vec![line(["TYPE", "KIND", "NAME", "PENDING", "CANNOT RUN"])];
-    for (group, count) in all.0 {
-        let [pending, unsupported] =
-            [count.pending, count.unsupported].map(|number| number.to_string());
-        lines.push(line([
-            &group.entity_type,
-            &group.kind,
-            &group.name,
-            &pending,
-            &unsupported,
-        ]));
-        lines.extend(
-            count
-                .example
-                .map(|example| format!("  for example {example}")),
-        );
-    }
-    if lines.len() == 1 {
+    if all.0.is_empty() {
         return Ok("no work is pending".into());
+    }
+
+    let mut lines = vec![line(["TYPE", "KIND", "NAME"], "PENDING", "CANNOT RUN")];
+    for (group, count) in all.0 {
+        let names = [&*group.entity_type, &group.kind, &group.name];
+        lines.push(line(names, count.pending, count.unsupported));
+        lines.extend(count.example.map(|text| format!("  for example {text}")));
     }
     Ok(lines.join("\n"))
 }
 
-fn line([entity_type, kind, name, pending, unsupported]: [&str; 5]) -> String {
+fn line<T: Display>([entity_type, kind, name]: [&str; 3], pending: T, unsupported: T) -> String {
     format!("{entity_type:<16} {kind:<8} {name:<24} {pending:>9} {unsupported:>11}")
 }

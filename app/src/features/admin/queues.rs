@@ -19,8 +19,8 @@ use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::inspection::{abbreviated, content};
 use crate::protocol::{
-    ENTITIES, Envelope, Handling, Note, OPERATE, QueueKind, QueueOperation, Sender, name_of,
-    sender_name,
+    ENTITIES, Envelope, Handling, Note, OPERATE, OPERATE_BY, QueueKind, QueueOperation,
+    RangeErrorKind, Sender, name_of, sender_name,
 };
 use crate::supervision::hung_after;
 use crate::tables::{Messaging, Queue, RangeState, append, serve_range};
@@ -42,7 +42,7 @@ const LOOP_ROUNDS_MAX: u32 = 10;
 /// The pause between two rounds of discarding a loop.
 const LOOP_PAUSE: Duration = Duration::from_millis(500);
 
-/// The number of affected deliveries, and the lines of a list.
+/// The number of affected deliveries, and the lines of a list or the reason why a retry is refused.
 type Found = (usize, Vec<String>);
 
 pub(super) fn install(wiring: &mut Wiring) {
@@ -58,23 +58,31 @@ pub(super) fn install(wiring: &mut Wiring) {
         Some(queues.flat_map(QueueActions::actions).collect())
     });
 
-    serve_range(
-        wiring,
-        OPERATE,
-        |shared, state, (name, operation): (String, QueueOperation)| async move {
-            let Some(part) = Part::of(state, &name) else {
-                return Ok(Found::default());
-            };
+    serve_range(wiring, OPERATE_BY, operate);
+    serve_range(wiring, OPERATE, |shared, state, (name, operation)| {
+        operate(shared, state, (name, operation, "unknown".into()))
+    });
+}
 
-            let count = match operation {
-                QueueOperation::List => return part.list().await,
-                QueueOperation::Retry => part.retry().await?,
-                QueueOperation::RetryOne(id) => part.retry_one(&shared, &id).await?,
-                QueueOperation::Discard(wanted) => part.discard(&shared, &wanted).await?,
-            };
-            Ok((count, Vec::new()))
+async fn operate(
+    shared: Arc<Shared>,
+    state: Arc<RangeState>,
+    (name, operation, by): (String, QueueOperation, String),
+) -> Result<Found, Failure> {
+    let Some(part) = Part::of(state, &name) else {
+        return Ok(Found::default());
+    };
+
+    let count = match operation {
+        QueueOperation::List => return part.list().await,
+        QueueOperation::Retry => part.retry().await?,
+        QueueOperation::RetryOne(id) => match part.hold_of(&name, &id) {
+            Some(hold) => return Ok((0, vec![hold.into()])),
+            None => part.retry_one(&shared, &id).await?,
         },
-    );
+        QueueOperation::Discard(wanted) => part.discard(&shared, &wanted, &by).await?,
+    };
+    Ok((count, Vec::new()))
 }
 
 pub(super) fn parse_id(wanted: &str) -> Option<(Range, u64)> {
@@ -114,7 +122,7 @@ impl QueueActions {
         let retries_one = "Retries one delivery or dead letter now, and interrupts its attempt.";
         let one = self.clone();
         let retry_one = move |order: ActionOrder| one.clone().retry_one(order.value);
-        let discard = move |order: ActionOrder| self.clone().discard(order.value);
+        let discard = move |order: ActionOrder| self.clone().discard(order);
         [
             Action::new(path.clone(), "list", lists, move |_| listed.clone().list()),
             Action::new(path.clone(), "retry", retries, move |_| {
@@ -131,17 +139,32 @@ impl QueueActions {
         .chain(complete)
     }
 
-    /// Asks all ranges. Also returns a line about those that have failed, or an empty text.
-    async fn ask(&self, operation: QueueOperation, limit: Duration) -> (Found, String) {
-        let request = (&self.name, operation);
-        let ask = |range| {
-            self.shared
-                .call_range_within::<Found>(range, OPERATE, &request, limit)
+    /// Asks all ranges. Also returns a line about those that have failed, or an empty text. Only a
+    /// discard records the operator `by`.
+    async fn ask(&self, operation: QueueOperation, by: &str) -> (Found, String) {
+        let limit = match operation {
+            QueueOperation::List => LIST_TIMEOUT,
+            _ => CHANGE_TIMEOUT,
         };
+        let shared = &self.shared;
+        let request = &(&self.name, &operation, by);
+        let former = &(&self.name, &operation);
+        let ask = |range| async move {
+            let asking = shared.call_range_within::<Found>(range, OPERATE_BY, request, limit);
+            match asking.await {
+                Err(error) if RangeErrorKind::UnknownService.matches(&error) => {
+                    shared
+                        .call_range_within(range, OPERATE, former, limit)
+                        .await
+                }
+                response => response,
+            }
+        };
+
         let mut found = Found::default();
         let mut errors = Vec::new();
         // An action on one delivery must not wait for the owners of other ranges.
-        let only = match &request.1 {
+        let only = match &operation {
             QueueOperation::Discard(id) | QueueOperation::RetryOne(id) => {
                 parse_id(id.strip_prefix(PENDING).unwrap_or(id))
             }
@@ -166,7 +189,7 @@ impl QueueActions {
         {
             (found, incomplete(&errors))
         } else {
-            self.ask(QueueOperation::List, LIST_TIMEOUT).await
+            self.ask(QueueOperation::List, "").await
         };
         lines.insert(
             0,
@@ -176,29 +199,30 @@ impl QueueActions {
     }
 
     async fn retry(self) -> Result<String, Failure> {
-        let ((count, _), missing) = self.ask(QueueOperation::Retry, CHANGE_TIMEOUT).await;
+        let ((count, _), missing) = self.ask(QueueOperation::Retry, "").await;
         Ok(format!("retried: {count}{missing}"))
     }
 
     async fn retry_one(self, id: String) -> Result<String, Failure> {
-        match self
-            .ask(QueueOperation::RetryOne(id.trim().into()), CHANGE_TIMEOUT)
-            .await
-        {
-            ((0, _), missing) => Err(Failure::msg(format!(
-                "failed to retry {id:?}: no failed delivery has this ID, or it is paused{missing}"
-            ))),
-            ((count, _), _) => Ok(format!("retried: {count}")),
-        }
+        let operation = QueueOperation::RetryOne(id.trim().into());
+        let ((count, holds), missing) = self.ask(operation, "").await;
+        let cause = match holds.first() {
+            _ if count > 0 => return Ok(format!("retried: {count}")),
+            Some(hold) => hold.as_str(),
+            None => "no failed delivery has this ID, or it is paused",
+        };
+        Err(Failure::msg(format!(
+            "failed to retry {id:?}: {cause}{missing}"
+        )))
     }
 
-    async fn discard(self, wanted: String) -> Result<String, Failure> {
-        let wanted = wanted.trim();
+    async fn discard(self, order: ActionOrder) -> Result<String, Failure> {
+        let wanted = order.value.trim();
         let mut count = 0;
         let mut rounds = 0;
         let missing = loop {
             let ((discarded, _), missing) = self
-                .ask(QueueOperation::Discard(wanted.into()), CHANGE_TIMEOUT)
+                .ask(QueueOperation::Discard(wanted.into()), &order.by)
                 .await;
             count += discarded;
             rounds += 1;
@@ -315,6 +339,22 @@ impl Part {
         Ok(count + self.take_all_dead(true).await?)
     }
 
+    /// Returns the reason why a retry would not run this record.
+    fn hold_of(&self, name: &str, wanted: &str) -> Option<&'static str> {
+        let (_, id) = parse_id(wanted)?;
+        let holds = &self.state.holds;
+        self.queue.with(|queue, _| {
+            if !queue.records.contains(id) || queue.is_running(id) {
+                None
+            } else if queue.was_quarantined(id) {
+                Some("it is quarantined; use the action release of app/NAME/quarantine")
+            } else {
+                let is_paused = holds.read(|holds| holds.stored.paused.contains(name));
+                is_paused.then_some("it is paused; use the action resume of app/NAME/deliveries")
+            }
+        })
+    }
+
     async fn retry_one(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
         let Some((_, id)) = parse_id(wanted).filter(|parsed| parsed.0 == self.state.range) else {
             return self.take_one_dead(true, wanted).await;
@@ -369,13 +409,13 @@ impl Part {
         hung
     }
 
-    async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+    async fn discard(&self, shared: &Shared, wanted: &str, by: &str) -> Result<usize, Failure> {
         if !Arc::ptr_eq(&self.queue, &self.state.timers) {
-            return self.discard_records(shared, wanted).await;
+            return self.discard_records(shared, wanted, by).await;
         }
         let disk_timers = &self.state.disk_timers;
         let _moves = disk_timers.moves.lock().await;
-        let in_memory = self.discard_records(shared, wanted).await?;
+        let in_memory = self.discard_records(shared, wanted, by).await?;
         let range = self.state.range;
         let mut count = in_memory;
         let unreadable = disk_timers.unreadable().into_iter().map(|timer| timer.0);
@@ -450,7 +490,12 @@ impl Part {
         })
     }
 
-    async fn discard_records(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+    async fn discard_records(
+        &self,
+        shared: &Shared,
+        wanted: &str,
+        by: &str,
+    ) -> Result<usize, Failure> {
         let range = self.state.range;
         let mut ids = self.select_for_discard(shared, wanted);
         if wanted == ALL && Arc::ptr_eq(&self.queue, &self.state.timers) {
@@ -471,7 +516,9 @@ impl Part {
         let mut refusal = None;
         for page in std::mem::take(&mut ids).chunks(PAGE) {
             let entities: Vec<_> = page.iter().map(|&id| self.entity_of(id)).collect();
-            let cancelling = page.iter().map(|&id| work.cancel(shared, &self.queue, id));
+            let cancelling = page
+                .iter()
+                .map(|&id| work.cancel(shared, &self.queue, id, by));
             let cancelled = join_all(cancelling).await;
 
             let mut affected = BTreeSet::new();

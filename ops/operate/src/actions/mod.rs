@@ -93,7 +93,7 @@ impl Operate {
 
     fn snapshot(&self) -> Action {
         let system = self.system().clone();
-        let effect = "Lists the current state of every child in every tree, and the location of the entities. Nothing changes.";
+        let effect = "Lists the current state of every child in every tree, and the location of the entities. Changes nothing.";
         Action::new("/", "snapshot", effect, move |_| {
             let system = system.clone();
             async move {
@@ -185,6 +185,11 @@ impl Operate {
         let occurrence = SystemEvent::new(action.path.clone(), kind, text);
         self.system().emit_event(|| occurrence.severity(severity));
     }
+}
+
+/// An action declares with the last sentence of its effect that it needs no confirmation.
+fn is_read_only(action: &Action) -> bool {
+    action.effect.ends_with("Changes nothing.")
 }
 
 fn returns_stored_data(action: &Action) -> bool {

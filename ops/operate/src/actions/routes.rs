@@ -108,7 +108,10 @@ async fn offered(
     let one = |action: &Action| {
         let input = action.input.as_ref();
         let input = input.map(|input| json!({ "label": input.label, "now": input.now }));
-        json!({ "path": &*action.path, "verb": action.verb, "effect": action.effect, "input": input })
+        json!({
+            "path": &*action.path, "verb": action.verb, "effect": action.effect, "input": input,
+            "is_read_only": super::is_read_only(action),
+        })
     };
     let actions = operate.actions(&place.path);
     let shown = actions.iter().filter(|action| !action.is_for_programs);
@@ -150,7 +153,13 @@ async fn act(
         match operate.act_with(&path, &verb, order, reported).await {
             Ok(said) => (StatusCode::OK, json!({ "done": said })),
             Err(error @ ActError::Unknown { .. }) => refusal(StatusCode::NOT_FOUND, error),
-            Err(error) => refusal(StatusCode::CONFLICT, error),
+            Err(error) => {
+                let (status, mut body) = refusal(StatusCode::CONFLICT, &error);
+                if matches!(error, ActError::Failed(failure) if failure.is_permanent()) {
+                    body["is_permanent"] = true.into();
+                }
+                (status, body)
+            }
         }
     });
 

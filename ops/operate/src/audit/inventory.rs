@@ -6,7 +6,15 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::{MetricFamily, Setup, keys};
+use treewarden_runtime::{MetricFamily, Setup, System, keys};
+
+const SELF_RENEWAL: &str = "self_renewal";
+
+/// Tells the audit that each node renews its own certificate.
+pub fn declare_self_renewal(system: &System) {
+    let setups = || Some(vec![Setup::new(SELF_RENEWAL, "certificates")]);
+    system.setups().add(setups);
+}
 
 /// Everything that the audit knows about a service. Unknown values are empty or `None`.
 #[derive(Clone, Debug)]
@@ -20,6 +28,8 @@ pub(crate) struct Inventory {
     pub(super) calls: Vec<Call>,
     /// This node first, then the other members that are not down. It is empty without a cluster.
     pub(super) members: Vec<Member>,
+    /// Whether each node renews its own certificate.
+    pub(super) has_self_renewal: bool,
     pub(super) seeds: Option<Seeds>,
     pub(super) voters: Vec<String>,
     pub(super) groups: Vec<Group>,
@@ -186,6 +196,7 @@ impl Inventory {
                 self.members.insert(0, Member::of(setup));
             }
             keys::member::KIND => self.members.push(Member::of(setup)),
+            SELF_RENEWAL => self.has_self_renewal = true,
             keys::voters::KIND => self.voters = setup.list(keys::voters::NAMES).to_vec(),
             // Groups whose names start with `~` are internal to placement.
             keys::group::KIND if !path.starts_with("group/~") => self.groups.push(Group {
@@ -249,6 +260,7 @@ impl Default for Inventory {
             teams: Vec::new(),
             calls: Vec::new(),
             members: Vec::new(),
+            has_self_renewal: false,
             seeds: None,
             voters: Vec::new(),
             groups: Vec::new(),

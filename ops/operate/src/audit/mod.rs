@@ -6,7 +6,7 @@
 //!
 #![doc = include_str!("coverage.md")]
 
-mod inventory;
+pub(crate) mod inventory;
 mod load;
 mod rules;
 #[cfg(test)]

@@ -113,6 +113,7 @@ fn clean() -> Inventory {
             game_day: Some(now - 100 * DAY),
         }],
         public_dashboards: Vec::new(),
+        has_self_renewal: false,
         deployment: Some(Deployment {
             grace: Some(30 * SECOND),
             killed_after: Some(11 * SECOND),

@@ -108,6 +108,17 @@ impl Map {
             }
         }
 
+        // Without voters, the nodes are interchangeable and each start has a new name. A node that is
+        // gone matters only until the others have its ranges.
+        let has_ranges = nodes.0.values().any(|node| node.ranges > 0);
+        let has_voters = nodes.0.values().any(|node| node.role.is_some());
+        if has_ranges && !has_voters {
+            nodes.0.retain(|_, node| {
+                let is_gone = !node.is_local && matches!(&*node.state, "down" | "left");
+                !is_gone || node.ranges > 0 || node.replicas > 0
+            });
+        }
+
         // The shardings refer to the nodes, so they are built when that list is complete.
         let nodes: Vec<_> = nodes.0.into_values().collect();
         let shardings = overviews.below("sharding/");
@@ -189,6 +200,22 @@ mod tests {
 
     use super::*;
     use crate::ClusterNode;
+
+    #[test]
+    fn replica_that_is_down_is_listed_only_while_it_has_ranges() {
+        let mut reading = crate::reading::nothing();
+        reading.nodes.push(ClusterNode {
+            name: "a".into(),
+            state: "alive".into(),
+            members: ["b", "c"].map(|name| (name.into(), "down".into())).into(),
+        });
+        for (voters, expected) in [("", "ac"), ("a\tleader\n", "abc")] {
+            let overviews = [("consensus", voters), ("sharding/shop", "a\t\nc\t\n")];
+            let overviews = Overviews(overviews.map(|(a, b)| (a.into(), b.into())).into());
+            let nodes = Map::of(&reading, &overviews).nodes.into_iter();
+            assert_eq!(nodes.map(|node| node.name).collect::<String>(), expected);
+        }
+    }
 
     #[test]
     fn map_shows_moves_a_lost_leader_and_a_restarted_member() {

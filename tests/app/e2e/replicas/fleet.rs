@@ -14,7 +14,9 @@ use axum::extract::Path;
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use treewarden::app::{App, Stored};
-use treewarden_test_support::{TempDir, free_port, http, temp_dir, this_test, until_blocking};
+use treewarden_test_support::{
+    TempDir, built, free_port, http, temp_dir, this_test, until_blocking,
+};
 
 pub(super) const KEYS: u64 = 32;
 const CLIENTS: u64 = 4;
@@ -127,6 +129,16 @@ impl Process {
     pub(super) fn ready(mut self) -> Self {
         until_blocking("the process is ready", || self.is_ready());
         self
+    }
+
+    /// Returns the output of `treewarden` for this process.
+    pub(super) fn cli(&self, arguments: &[&str]) -> String {
+        let mut command = Command::new(built("treewarden"));
+        command
+            .args(arguments)
+            .arg(format!("127.0.0.1:{}", self.operate + 1));
+        let output = command.output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     }
 
     pub(super) fn log(&self) -> String {

@@ -5,6 +5,7 @@ mod feeds;
 mod inbox;
 mod objects;
 mod owners;
+mod pending;
 
 use std::process::Command;
 use std::time::Duration;

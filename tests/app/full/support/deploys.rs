@@ -51,7 +51,7 @@ fn reduced(app: &mut App) -> Built {
     Ok(None)
 }
 
-fn problems(app: &Cluster) -> String {
+pub(super) fn problems(app: &Cluster) -> String {
     format!("{:?}", app.system(0).health().read())
 }
 
@@ -145,7 +145,7 @@ fn operator_completes_an_activity_that_the_release_cannot_run() {
     }
 }
 
-async fn pending(app: &Cluster) -> String {
+pub(super) async fn pending(app: &Cluster) -> String {
     let table = act(app, "app/test/pending", "list", "").await.unwrap();
     table.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -175,6 +175,26 @@ fn timers_that_cannot_run_are_reported_long_before_they_are_due() {
             sleep(60 * SECOND).await;
             assert_eq!(problems(&app), "[]");
             assert_eq!(pending(&app).await, "no work is pending");
+        });
+    }
+}
+
+#[test]
+fn report_on_an_entity_names_the_work_that_cannot_run() {
+    for (release, subject) in [reduced, other_input]
+        .into_iter()
+        .zip(["timers", "from it"])
+    {
+        simulate_small(async || {
+            let (mut app, world) = start(single(), hourly()).await;
+            bill(&app, "k").plan(1, 30 * DAY).await.unwrap();
+            bill(&app, "k").pay().await.unwrap();
+            sleep(5 * SECOND).await;
+
+            deploy(&mut app, &world, release).await;
+            let problems = report(&app, "k").await["problems"].to_string();
+            assert_has(&problems, &format!("{subject} cannot run in this release"));
+            assert_eq!(problems.matches("cannot run").count(), 1);
         });
     }
 }

@@ -3,8 +3,14 @@
 mod comparison;
 mod deploys;
 mod history;
+mod input;
 mod repairs;
+mod replies;
 mod steps;
+#[allow(
+    unreachable_pub,
+    reason = "the book shows it as a program would write it"
+)]
 mod trip;
 
 use std::collections::BTreeSet;
@@ -103,6 +109,13 @@ impl Bill {
     pub fn ask(&self, cx: &mut Context<Self>, other: String) {
         cx.request(cx.of::<Self>(other).credit(1), BillClient::paid);
     }
+
+    pub fn ask_all(&self, cx: &mut Context<Self>) {
+        let calls = ["x", "y"].map(|other| cx.of::<Self>(other).credit(1));
+        cx.request_all(calls, BillClient::gathered);
+    }
+
+    pub fn gathered(&self, _outcome: Outcome<Vec<u64>>) {}
 
     pub fn plan(&self, cx: &mut Context<Self>, count: u32, delay: Duration) {
         for number in 0..count {

@@ -2,6 +2,7 @@
 
 use treewarden::testkit::{LogCapture, NodeFault};
 
+use super::deploys::problems;
 use super::*;
 
 #[test]
@@ -163,4 +164,55 @@ fn retry_for_outlasts_an_outage_that_ends_the_defaults() {
         sleep(70 * SECOND).await;
         assert_eq!(outcomes(&app, "k").await, [Outcome::Done(500)]);
     });
+}
+
+#[test]
+fn retry_of_a_paused_activity_names_the_pause() {
+    simulate_small(async || {
+        let (app, _) = start(single(), hourly()).await;
+        bill(&app, "k").pay().await.unwrap();
+        sleep(5 * SECOND).await;
+        act(&app, "app/test/deliveries", "pause", "activity/charge")
+            .await
+            .unwrap();
+
+        let id = row(&app, "k").await["id"].take();
+        let retried = act(&app, CHARGES, "retry-one", id.as_str().unwrap()).await;
+        assert_has(retried.unwrap_err(), "it is paused; use the action resume");
+    });
+}
+
+#[test]
+fn quarantined_activity_offers_its_release_and_ends_without_a_record() {
+    for verb in ["release", "complete", "discard"] {
+        simulate_small(async || {
+            let (mut app, world) = start(single(), hourly()).await;
+            world.set_down(&[]);
+            bill(&app, "k").pay().await.unwrap();
+            for attempt in 1..=4 {
+                while world.calls().len() < attempt {
+                    sleep(SECOND / 10).await;
+                }
+                app.kill(0);
+                app.restart(0).await.unwrap();
+            }
+            sleep(10 * SECOND).await;
+            assert_has(problems(&app), "quarantine");
+
+            let row = row(&app, "k").await;
+            let retried = act(&app, CHARGES, "retry-one", row["id"].as_str().unwrap()).await;
+            assert_has(retried.unwrap_err(), "it is quarantined");
+            assert_eq!(act(&app, CHARGES, "retry", "").await.unwrap(), "retried: 0");
+            assert!(!row["actions"].to_string().contains("retry-one"));
+
+            let mut actions = row["actions"].as_array().unwrap().iter();
+            let action = actions.find(|action| action["verb"] == verb).unwrap();
+            let [path, id] = ["path", "value"].map(|field| action[field].as_str().unwrap());
+            let result = if verb == "complete" { " 7" } else { "" };
+            act(&app, path, verb, &[id, result].concat()).await.unwrap();
+            sleep(10 * SECOND).await;
+            assert_eq!(outcomes(&app, "k").await.len(), 1);
+            assert_eq!(problems(&app), "[]");
+        });
+    }
 }

@@ -1,20 +1,33 @@
 //! The steps of an activity, and the saga of the book.
 
 use treewarden::resilience::IdempotencyKey as Key;
+use treewarden::testkit::LogCapture;
 
-use super::trip::{Trip, book};
+use super::trip::{Stage, Trip, book};
 use super::*;
+
+pub(super) type Customer = u128;
 
 #[derive(Serialize, Deserialize, Stored)]
 #[stored(name = "mail", version = 1)]
 pub(super) struct Mail(pub(super) String);
 
 impl World {
-    pub(super) async fn book(&self, supplier: &str, key: Key) -> Result<bool, ActivityError> {
+    pub(super) async fn book(
+        &self,
+        supplier: &str,
+        _trip: u64,
+        key: Key,
+    ) -> Result<bool, ActivityError> {
         self.call(supplier, key).await
     }
 
-    pub(super) async fn cancel(&self, supplier: &str, key: Key) -> Result<bool, ActivityError> {
+    pub(super) async fn cancel(
+        &self,
+        supplier: &str,
+        _trip: u64,
+        key: Key,
+    ) -> Result<bool, ActivityError> {
         self.call(&format!("cancel {supplier}"), key).await
     }
 
@@ -38,15 +51,18 @@ async fn agency() -> (TestCluster<Entities<Trip>>, World) {
 #[test]
 fn saga_is_exact_although_it_is_killed_in_every_step() {
     let declined = "flight, hotel, car, charge 999, cancel car, cancel hotel, cancel flight";
-    for (cents, end, effects) in [
-        (500, Trip::Confirmed, "flight, hotel, car, charge 500"),
-        (999, Trip::Cancelled, declined),
+    let undone = "flight, hotel, cancel hotel, cancel flight";
+    for (cents, down, end, effects) in [
+        (500, "", Stage::Confirmed, "flight, hotel, car, charge 500"),
+        (999, "", Stage::Cancelled, declined),
+        (500, "hotel", Stage::Cancelled, undone),
     ] {
         // The kill comes during the outside call, or at the moment when its result is stored.
         for delay in [SECOND / 2, SECOND] {
             simulate_small(async || {
                 let (mut app, world) = agency().await;
-                app.node(0).of(1).place(cents).await.unwrap();
+                world.set_down(&[down]);
+                app.node(0).of(1).place(7, cents).await.unwrap();
                 app.node(0).of(1).decide(true).await.unwrap().unwrap();
 
                 let steps = effects.split(", ").count();
@@ -62,12 +78,12 @@ fn saga_is_exact_although_it_is_killed_in_every_step() {
                 let ended = app
                     .node(0)
                     .of(1)
-                    .wait_until(|trip| *trip != Trip::Booking)
+                    .wait_until(|trip| trip.stage != Stage::Booking)
                     .await;
-                assert_eq!(ended.unwrap(), end);
+                assert_eq!(ended.unwrap().stage, end);
                 assert_eq!(world.effects().join(", "), effects);
                 assert!(
-                    world.calls().len() <= 2 * steps,
+                    world.calls().iter().filter(|call| call.0 != down).count() <= 2 * steps,
                     "a finished step has run again"
                 );
             });
@@ -76,14 +92,38 @@ fn saga_is_exact_although_it_is_killed_in_every_step() {
 }
 
 #[test]
+fn saga_gives_up_a_supplier_but_neither_a_charge_nor_a_cancellation() {
+    for (down, end, hotel_calls) in [
+        (["hotel", "cancel flight"], Stage::Cancelled, 10),
+        (["charge 500", ""], Stage::Confirmed, 1),
+    ] {
+        simulate_small(async || {
+            let (app, world) = agency().await;
+            world.set_down(&down);
+            let trip = app.node(0).of(1);
+            trip.place(7, 500).await.unwrap();
+            trip.decide(true).await.unwrap().unwrap();
+            sleep(HOUR / 4).await;
+            assert_eq!(trip.get().await.unwrap().stage, Stage::Booking);
+
+            world.set_down(&[]);
+            sleep(70 * SECOND).await;
+            assert_eq!(trip.get().await.unwrap().stage, end);
+            let calls = world.calls().into_iter();
+            assert_eq!(calls.filter(|call| call.0 == "hotel").count(), hotel_calls);
+        });
+    }
+}
+
+#[test]
 fn approval_expires_and_cannot_be_given_later() {
     simulate_small(async || {
         let (app, world) = agency().await;
-        app.node(0).of(1).place(500).await.unwrap();
+        app.node(0).of(1).place(7, 500).await.unwrap();
         app.advance(4 * DAY).await;
         assert_eq!(
             app.node(0).of(1).decide(true).await.unwrap(),
-            Err(Trip::Cancelled)
+            Err(Stage::Cancelled)
         );
         assert_eq!(world.calls(), []);
     });
@@ -100,6 +140,7 @@ enum Script {
     Retyped,
     Unfinished,
     Counting,
+    Null,
 }
 
 async fn scripted(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
@@ -125,7 +166,11 @@ async fn scripted(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
             cx.save_progress(&1).await?;
             step("a").await?;
         }
-        Script::TooLarge => _ = text(70_000).await?,
+        Script::TooLarge => _ = text(70_000).await,
+        Script::Null => {
+            let field = cx.step("a", async |_| Ok::<_, Failure>(Some(Value::Null)));
+            return Ok(field.await?.is_some().into());
+        }
         Script::Retyped if cx.attempt() == 1 => _ = step("a").await?,
         Script::Retyped => _ = text(1).await,
         Script::Unfinished => _ = tokio::join!(step("bank"), step("a")).0?,
@@ -185,29 +230,31 @@ fn concurrent_and_refused_steps_do_not_run_again() {
 }
 
 #[test]
-fn misuse_of_steps_fails_with_its_cause() {
+fn broken_step_waits_for_another_release_beyond_the_total_timeout() {
     for (script, cause) in [
         (Script::SameName, "an earlier step has this name"),
         (Script::Mixed, "cannot use both"),
         (Script::TooLarge, "the limit is 65536"),
+        (Script::Retyped, "failed to store or read the step"),
     ] {
         simulate_small(async || {
+            let logs = LogCapture::start(tracing::Level::WARN);
             let (app, _) = run(script).await;
-            assert_has(format!("{:?}", outcomes(&app, "k").await), cause);
+            app.advance(2 * DAY).await;
+            assert_has(row(&app, "k").await, cause);
+            assert_eq!(outcomes(&app, "k").await, []);
+            assert_has(format!("{:?}", logs.take()), "it waits for a release");
         });
     }
 }
 
 #[test]
-fn step_with_another_type_waits_beyond_the_total_timeout() {
+fn result_that_changes_in_storage_is_returned_with_a_warning() {
     simulate_small(async || {
-        let (app, _) = run(Script::Retyped).await;
-        app.advance(2 * DAY).await;
-        assert_has(
-            row(&app, "k").await,
-            "failed to decode its progress: the step",
-        );
-        assert_eq!(outcomes(&app, "k").await, []);
+        let logs = LogCapture::start(tracing::Level::WARN);
+        let (app, _) = run(Script::Null).await;
+        assert_eq!(outcomes(&app, "k").await, [Outcome::Done(0)]);
+        assert_has(format!("{:?}", logs.take()), "returns a changed result");
     });
 }
 

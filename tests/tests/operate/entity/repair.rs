@@ -172,6 +172,11 @@ async fn call_needs_a_confirmation_and_the_right_to_act_and_is_recorded() {
     ];
     assert_has(&cli(page, &call[..6]), &["exit 1", "not confirmed"]);
     assert!(!cli(read_only.page_addr().unwrap(), &call).starts_with("exit 0"));
+    for (command, json) in [("pya", "{}"), ("pay", "{"), ("pay", r#"{"card": 5}"#)] {
+        let invalid = cli(page, &["call", "orders", KEY, command, json, "--yes"]);
+        assert_has(&invalid, &["exit 2", "failed to call"]);
+    }
+    assert_has(&cli(page, &["act", "/", "snapshot"]), &["exit 0"]);
     assert_has(&cli(page, &["pending"]), &["exit 0: no work is pending"]);
 
     assert_eq!(cli(page, &call), "exit 0: \"<img src=x> secret reply\"\n");
@@ -194,4 +199,16 @@ async fn call_needs_a_confirmation_and_the_right_to_act_and_is_recorded() {
 
     let complete = ["act", "app/test/activity/charge", "complete", "0:1 7"];
     assert_has(&cli(page, &complete), &["exit 1", "not confirmed"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn app_whose_only_type_is_retired_is_still_an_app() {
+    let starting = TestCluster::start(1, |app| {
+        app.retire_entities("orders");
+        Ok(())
+    });
+    let app = starting.await.unwrap();
+    let (_server, _, page) = serve(&Operate::attach(app.system(0)));
+    let output = cli(page, &["entity", "orders", "1"]);
+    assert_has(&output, &["has no entity type", "treewarden pending"]);
 }

@@ -1,6 +1,6 @@
 //! The parts of an entity's report that the owners of ranges read.
 //!
-//! No part sends the entity a command or runs the user's code. Each has its own timeout, so a hung
+//! No part sends the entity a command or runs a handler. Each has its own timeout, so a hung
 //! store leaves the parts that are in memory.
 
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use treewarden_persistence::{ReadError, Store};
 use treewarden_runtime::Failure;
 
 use crate::base::Range;
-use crate::delivery::listing::add_attempts_left;
+use crate::delivery::listing::complete_listing;
 use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::command_history::{ENTRIES_MAX, HistoryEntry, journal_of};
@@ -38,7 +38,13 @@ pub(super) fn serve(wiring: &mut Wiring) {
         .services
         .add(INCOMING, move |range, store, query: Query| {
             let state = shared.get::<Messaging>().range(range, &store);
-            async move { within(state.sent_to(&query.entity(), query.has_content)).await }
+            let shared = shared.clone();
+            async move {
+                let entity = query.entity();
+                let mut listing = within(state.sent_to(&entity, query.has_content)).await?;
+                complete_listing(&shared, &state.holds, &entity, &mut listing);
+                Ok(listing)
+            }
         });
 }
 
@@ -75,7 +81,7 @@ async fn read(
     // Each part has its own timeout, so that a part that hangs leaves only one gap. The scan fills
     // `outgoing` in place, so that its partial result survives a timeout.
     let mut outgoing = Listing::default();
-    let (activity, held, stored, history, timers, scanned) = tokio::join!(
+    let (activity, held, stored, history, mut timers, scanned) = tokio::join!(
         within(activity),
         within(held(&state, &query)),
         within(stored(&store, &query)),
@@ -83,7 +89,9 @@ async fn read(
         within(state.timers_of(&entity, has_content)),
         within(state.sent_by(&entity, has_content, &mut outgoing)),
     );
-    add_attempts_left(shared.get(), &mut outgoing);
+    for listing in timers.iter_mut().chain([&mut outgoing]) {
+        complete_listing(&shared, &state.holds, &entity, listing);
+    }
     let running = entity_type.and_then(|entity_type| entity_type.running(key));
     let recovery_error = entity_type.and_then(|entity_type| entity_type.recovery_error(key));
 

@@ -98,19 +98,16 @@ fn failed_activity(entries: &[HistoryEntry]) -> Option<String> {
 
 fn listing(app: &str, listing: &Listing) -> Value {
     let mut json = json!(listing);
-    for (
-        index,
-        Listed {
+    for (index, listed) in listing.listed.iter().enumerate() {
+        let Listed {
             queue, id, stage, ..
-        },
-    ) in listing.listed.iter().enumerate()
-    {
+        } = listed;
         let path = format!("app/{app}/{queue}");
         let mut actions = Vec::new();
-        if matches!(
-            stage,
-            Stage::Failing | Stage::Dead | Stage::Retrying | Stage::Running
-        ) {
+        if let Some(suspect) = &listed.suspect {
+            actions.push(action(&format!("app/{app}/quarantine"), "release", suspect));
+        }
+        if !listed.is_quarantined && !matches!(stage, Stage::Paused | Stage::Waiting) {
             actions.push(action(&path, "retry-one", id));
         }
         if *stage == Stage::Paused && QueueKind::parse(queue).is_some() {
@@ -210,6 +207,10 @@ fn delivery_problems(subject: &str, listing: &Listing) -> Vec<String> {
         if listed.iter().any(|entry| entry.stage == stage) {
             problems.push(format!("{subject} {problem}."));
         }
+    }
+
+    if listed.iter().any(|entry| entry.is_unsupported) {
+        problems.push(format!("{subject} cannot run in this release."));
     }
 
     let mut running = listed.iter().filter(|entry| entry.stage == Stage::Running);

@@ -107,6 +107,11 @@ pub(super) fn certificate_ends(inventory: &Inventory) -> Found {
 const TOGETHER: Duration = Duration::from_secs(12 * 3600);
 
 pub(super) fn certificates_together(inventory: &Inventory) -> Found {
+    // No operator can miss such a renewal. If it fails, `certificate_ends` reports that.
+    if inventory.has_self_renewal {
+        return Found::new();
+    }
+
     let of_member = |member: &Member| member.certificate_ends;
     let mut ends: Vec<_> = inventory.members.iter().filter_map(of_member).collect();
     ends.sort();

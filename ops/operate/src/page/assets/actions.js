@@ -58,7 +58,7 @@ function confirmAction(action, token) {
   };
   showDialog(`${action.verb} ${action.path}`, form);
   form.querySelector("input").focus();
-  if (action.effect.endsWith("Changes nothing.") && !action.input && action.value == null && !token) {
+  if (action.is_read_only && !action.input && action.value == null && !token) {
     form.querySelector(".do").disabled = true;
     act(action, { by: localStorage.getItem("name") || ANONYMOUS });
   }
