@@ -84,16 +84,31 @@ impl Claim {
         floor: Epoch,
         mode: Mode,
     ) -> Result<Self, StorageError> {
-        let found = epochs(directory)?;
-        let highest = found.iter().map(|(epoch, _)| *epoch).max();
+        let highest = epochs(directory)?.iter().map(|(epoch, _)| *epoch).max();
         let first = Epoch(highest.unwrap_or_default().max(floor).0 + 1);
+        Self::from_epoch(lock, directory, first, mode)
+    }
+
+    /// Takes the first free epoch from `first` on, and fences every writer but the newest.
+    fn from_epoch(
+        lock: Lock,
+        directory: &Path,
+        first: Epoch,
+        mode: Mode,
+    ) -> Result<Self, StorageError> {
         let (epoch, epoch_file) = create_epoch_file(directory, first, mode)?;
 
-        // Make the new file durable before removing the older ones, so that one always exists.
+        // Without a lock, other claims may have run since `first` was chosen. Each claim lists the
+        // files after it has created its own, so of any two, at least one sees both.
+        let mut fenced = epochs(directory)?;
+        let newest = fenced.iter().map(|(epoch, _)| *epoch).max();
+        fenced.retain(|(epoch, _)| Some(*epoch) != newest);
+
+        // Make the newest file durable before removing the older ones, so that one always exists.
         sync_directory(directory)?;
 
         // Removing the file of an earlier writer fences that writer.
-        for (_, older) in found {
+        for (_, older) in fenced {
             match fs::remove_file(&older) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     let attempt = format!("remove {}", older.display());
@@ -104,6 +119,13 @@ impl Claim {
         }
         sync_directory(directory)?;
 
+        if newest != Some(epoch) {
+            let attempt = format!(
+                "write to {}; another process has claimed it at the same time",
+                directory.display()
+            );
+            return Err(StorageError::new(StorageErrorKind::InUse, attempt));
+        }
         Ok(Self {
             lock,
             epoch,
@@ -172,4 +194,41 @@ fn epochs(directory: &Path) -> Result<Vec<(Epoch, PathBuf)>, StorageError> {
         }
     }
     Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_test_support::temp_dir;
+
+    use super::*;
+
+    /// Finishes a claim that has already chosen its epoch, on a file system without locks.
+    fn claim_from(directory: &Path, first: u64) -> Result<Claim, StorageError> {
+        let mode = Mode::OWNER_ONLY;
+        let file = mode.writing().create(true).open(directory.join(LOCK));
+        Claim::from_epoch(Lock(file.unwrap()), directory, Epoch(first), mode)
+    }
+
+    #[test]
+    fn second_of_two_concurrent_claims_fences_the_first() {
+        let dir = temp_dir();
+        let first = claim_from(dir.path(), 1).unwrap();
+        let second = claim_from(dir.path(), 1).unwrap();
+
+        assert!(first.is_lost());
+        assert!(!second.is_lost());
+    }
+
+    #[test]
+    fn overtaken_claim_fails_and_revives_no_earlier_writer() {
+        let dir = temp_dir();
+        let fenced = claim_from(dir.path(), 1).unwrap();
+        let newest = claim_from(dir.path(), 2).unwrap();
+
+        let error = claim_from(dir.path(), 1).unwrap_err();
+
+        assert_eq!(error.kind, StorageErrorKind::InUse);
+        assert!(fenced.is_lost());
+        assert!(!newest.is_lost());
+    }
 }
