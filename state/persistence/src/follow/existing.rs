@@ -352,6 +352,7 @@ pub(super) async fn find_deleted(
     if follow.without_deleted {
         return Ok(None);
     }
+
     let shared = store.inner.shared.clone();
     let follow = follow.clone();
     let search = async move {
@@ -368,6 +369,8 @@ pub(super) async fn find_deleted(
                 first: head.deleted() + 1,
             }));
         }
+
+        // The visit of the log's index ends at the first journal with deleted events.
         let mut error = None;
         let mut visit = |_, entry: &Journal| {
             if !super::selection::is_state(entry)

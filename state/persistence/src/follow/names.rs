@@ -101,9 +101,11 @@ impl Names {
         reader: &Tail,
         number: u64,
     ) -> Result<(), FollowError> {
+        // The search continues where the last one ended, so no frame is read ahead twice.
         let ahead = self.ahead.take();
         let ahead = ahead.filter(|ahead| ahead.position() > reader.position());
         let mut ahead = ahead.unwrap_or(*reader);
+
         let known = &mut self.known;
         let end = shared.index().position;
         let mut bytes = 0;
@@ -116,6 +118,8 @@ impl Names {
                         known.entry(entry.subject).or_insert(name.map(Arc::from));
                     }
                 }
+
+                // Reading past the wanted deletion saves the searches for those that follow it.
                 bytes += frame.head.length;
                 if known.contains_key(&number) && bytes >= AHEAD_MIN {
                     Visit::Stop
@@ -126,6 +130,7 @@ impl Names {
             .await;
         search?;
         self.ahead = Some(ahead);
+
         if !self.known.contains_key(&number) {
             let what = "an entry belongs to a journal that has no name";
             return Err(reader.damaged(reader.position(), what).into());

@@ -278,18 +278,8 @@ impl StoreOptions {
             storage = Box::new(BlockingOnly(storage));
         }
         let is_async = storage.as_async().is_some();
-        let opening = Opening {
-            on_damage: match self.give_up_from {
-                Some(position) => OnDamage::GiveUpFrom(position),
-                None => OnDamage::Refuse,
-            },
-            reads_all: self.checks_all,
-            begins_history: false,
-            is_restoring: false,
-            is_internal: self.is_internal,
-            token: self.token,
-            index_cache: self.index_cache.clone(),
-        };
+
+        // A storage that supports rows can still hold a log, until that is converted.
         let backend = storage.row_backend();
         let has_rows = match &backend {
             Some(backend) => {
@@ -305,11 +295,13 @@ impl StoreOptions {
                 (Engine::Rows(Box::new(rows)), shared, 0)
             }
             None => {
-                let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
+                let (log, opened) =
+                    Log::open_unless(cancellation, storage, self.log_opening()).await?;
                 let shared = Shared::of_log(log.shared().clone());
                 (Engine::Log(Box::new(log)), shared, opened.scanned)
             }
         };
+
         let epoch = log.epoch();
         let store = &shared.store;
         let position = log.position();
@@ -319,6 +311,8 @@ impl StoreOptions {
         } else {
             tracing::info!(%store, position, scanned, "opened a store");
         }
+
+        // The writer and the handles of the store share these.
         let queue = Arc::new(Queue::new(self.queue_bytes));
         let counters = Arc::new(Counters {
             index_rebuilds: shared
@@ -331,6 +325,8 @@ impl StoreOptions {
         let written = watch::Sender::new(log.position());
         let copies = Arc::new(Copies::new(self.copies, queue.clone(), durable.clone()));
         let fence = Arc::new(OnceLock::new());
+
+        // An inline store has no background work: it tidies during its calls, and never scrubs.
         let tidier = if self.is_inline {
             Tidier::Inline
         } else {
@@ -345,6 +341,7 @@ impl StoreOptions {
                 scrub::start(shared.log.clone(), pacer)
             }
         });
+
         let budget = self.budget.clone().filter(|_| !self.is_inline && !has_rows);
         let writer = Writer {
             budget: budget.clone(),
@@ -362,6 +359,7 @@ impl StoreOptions {
         } else {
             self.spawn_writer(writer, queue.clone(), is_async, runtime)
         };
+
         let inner = Inner {
             shared,
             epoch,
@@ -385,11 +383,28 @@ impl StoreOptions {
         let store = Store {
             inner: Arc::new(inner),
         };
+
         store.load_bookmarks().await;
         if let Some(budget) = budget {
             budget.join(&store.inner.shared, &store.inner.queue);
         }
         Ok(store)
+    }
+
+    /// Returns the options that only the log engine uses when it opens a store.
+    fn log_opening(&self) -> Opening {
+        Opening {
+            on_damage: match self.give_up_from {
+                Some(position) => OnDamage::GiveUpFrom(position),
+                None => OnDamage::Refuse,
+            },
+            reads_all: self.checks_all,
+            begins_history: false,
+            is_restoring: false,
+            is_internal: self.is_internal,
+            token: self.token,
+            index_cache: self.index_cache.clone(),
+        }
     }
 
     fn spawn_writer(

@@ -126,6 +126,9 @@ impl Runner {
         let system = self.host.system();
         let registered = report::register(system, self.name.clone(), self.status.clone());
         self.log = registered.log.clone();
+
+        // A command or a backoff can itself be interrupted. That interruption is then handled
+        // before another instance starts.
         let mut next = None;
         loop {
             let interruption = match next.take() {
@@ -135,6 +138,7 @@ impl Runner {
                 },
             };
             self.status.reached.send_replace(None);
+
             let outcome = match interruption {
                 Interruption::Stopped => return,
                 Interruption::Command(command) => self.execute(command, &mut factory).await,
@@ -305,6 +309,7 @@ impl Runner {
                 batch: batch.clone(),
                 range: start..end,
             };
+
             self.delivering = Some(part.clone());
             let events = self.unskipped(&part);
             // The box keeps the future of an idle projection small.
@@ -312,6 +317,9 @@ impl Runner {
             let handled = self
                 .call("Projection::handle", Some(part.clone()), handling)
                 .await;
+
+            // The projection can ask for a smaller part. That is a failure only if the part cannot
+            // be shortened.
             if let Err(Interruption::Failed(error)) = &handled
                 && let Some(&BatchTooLarge(fewer)) = error.downcast_ref()
                 && shorten(&batch, (start, end), fewer).is_some()
@@ -320,12 +328,15 @@ impl Runner {
                 continue;
             }
             handled?;
+
             self.delivering = None;
             self.suspects.locked().passed(&part);
             self.count_skipped(&part);
             if end == batch.len() {
                 return Ok(());
             }
+
+            // A stop or a command need not wait for the remaining parts.
             start = end;
             self.interruptible(tokio::task::yield_now()).await?;
         }
