@@ -109,11 +109,16 @@ impl Layout {
         Range::all().filter(move |range| self.home(*range) == *range)
     }
 
-    pub(crate) fn home(self, range: Range) -> Range {
+    /// Returns the ranges that share a store with `range`.
+    pub(crate) fn ranges(self, range: Range) -> Ranges {
         match self {
-            Self::OneStore => Ranges::All.home(),
-            Self::StorePerRange => range,
+            Self::OneStore => Ranges::All,
+            Self::StorePerRange => Ranges::One(range),
         }
+    }
+
+    pub(crate) fn home(self, range: Range) -> Range {
+        self.ranges(range).home()
     }
 }
 

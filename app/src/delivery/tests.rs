@@ -14,7 +14,7 @@ use treewarden_test_support::seeds::{Random, for_seeds};
 
 use super::kinds::work_of;
 use super::worker::Worker;
-use crate::base::{AppConfig, Now, Range};
+use crate::base::{AppConfig, Now, Range, Ranges};
 use crate::deployment::alone::{Alone, PROFILE};
 use crate::node::Shared;
 use crate::protocol::{
@@ -712,6 +712,20 @@ async fn trial_that_starts_before_the_worker_of_its_range_is_not_a_crash() {
 }
 
 #[tokio::test]
+async fn purge_needs_the_workers_of_all_ranges_of_its_store() {
+    let (messaging, store) = messaging().await;
+    let start = |range| Worker::new(messaging.range(range, &store));
+    let purge = || messaging.purge(&store, Ranges::All, Duration::ZERO);
+
+    let _first = start(Range(0));
+    let error = purge().await.unwrap_err().to_string();
+    assert!(error.contains("is not running"), "{error}");
+
+    let _others: Vec<_> = Range::all().skip(1).map(start).collect();
+    purge().await.unwrap();
+}
+
+#[tokio::test]
 async fn purge_does_not_copy_a_timer_that_was_just_cancelled() {
     let (messaging, store) = messaging().await;
     // The worker does not run, like one that is busy.
@@ -731,7 +745,8 @@ async fn purge_does_not_copy_a_timer_that_was_just_cancelled() {
     let ended = [TimerEnded { entity, name }.encode()];
     append(journal, TimerEnded::NAME, &ended).await.unwrap();
 
-    messaging.purge(&store, Duration::ZERO).await.unwrap_err();
+    let purging = messaging.purge(&store, Ranges::One(Range(0)), Duration::ZERO);
+    purging.await.unwrap_err();
     timers.with(|queue, _| {
         assert_eq!(queue.purge_to, 2);
         assert!(queue.records.to_carry_past(2).is_empty());

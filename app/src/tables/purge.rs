@@ -1,6 +1,7 @@
 //! Deletes the finished records of messaging at once, because they name entities and contain their
 //! commands. Pending records are copied to the end of their journals.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
@@ -8,24 +9,30 @@ use treewarden_persistence::outbox::plumbing::is_same_opening;
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::Failure;
 
-use super::{Messaging, maintenance};
+use super::{Messaging, RangeState, maintenance};
+use crate::base::Ranges;
 
 const CHECK_EVERY: Duration = Duration::from_millis(20);
 
 impl Messaging {
     /// Deletes all records of a store's ranges that are finished now.
-    pub(crate) async fn purge(&self, store: &Store, limit: Duration) -> Result<(), Failure> {
+    pub(crate) async fn purge(
+        &self,
+        store: &Store,
+        ranges: Ranges,
+        limit: Duration,
+    ) -> Result<(), Failure> {
         let deadline = Instant::now() + limit;
-        let mut states = Vec::new();
-        loop {
-            // The workers of a store start a moment after it was opened.
-            states.extend(self.served());
-            states.retain(|state| is_same_opening(&state.store, store));
-            if !states.is_empty() {
-                break;
+
+        // The workers of a store start one after another, a moment after it was opened.
+        let states = loop {
+            let is_own = |state: &Arc<RangeState>| is_same_opening(&state.store, store);
+            let states: Vec<_> = self.served().filter(is_own).collect();
+            if states.len() == ranges.iter().count() {
+                break states;
             }
             pause(store, deadline, "the messaging of the range is not running").await?;
-        }
+        };
 
         let mut requested = Vec::new();
         for state in states {

@@ -106,11 +106,12 @@ impl Admin {
 }
 
 pub(super) fn serve(services: &mut RangeServices, admin: Arc<Admin>) {
-    services.add(PURGE, move |_, store: Store, (): ()| {
+    services.add(PURGE, move |home, store: Store, (): ()| {
         let admin = admin.clone();
         async move {
             let messaging = admin.shared.get::<Messaging>();
-            messaging.purge(&store, READER_TIMEOUT).await?;
+            let ranges = admin.shared.profile.layout.ranges(home);
+            messaging.purge(&store, ranges, READER_TIMEOUT).await?;
             store.purge(READER_TIMEOUT).await?;
             Ok::<(), Failure>(())
         }
