@@ -60,12 +60,12 @@ fn resembled_option(argument: &str, has_value: bool) -> Option<&'static str> {
     letters.retain(|letter| letter.is_ascii_alphanumeric());
     let is_near = |meant: &str| is_within_one_typo(letters.as_bytes(), meant.as_bytes());
     let spellings = "checkconfig checkconf checkcfg checkconfiguration configcheck";
-    let is_flag = !has_value && name == argument;
-    if spellings.split(' ').any(is_near) || (is_flag && letters == "check") {
+    if spellings.split(' ').any(is_near) {
         return Some("--check-config");
     }
 
     // In a short name, a new letter more likely makes another word, such as `--heap` or `--versions`.
+    let is_flag = !has_value && name == argument;
     ["--help", "--version"].into_iter().find(|option| {
         let meant = &option[2..];
         let is_subset = letters.chars().all(|letter| meant.contains(letter));
@@ -111,7 +111,6 @@ mod tests {
             ("--hlep", "--help"),
             ("-help", "--help"),
             ("--verison", "--version"),
-            ("--check", "--check-config"),
         ] {
             assert_eq!(mode(typo), Mode::Misspelled(typo.into(), meant));
         }
@@ -128,7 +127,7 @@ mod tests {
             "--heap",
             "--versions",
             "--version=3",
-            "--check all",
+            "--check",
             "--queue help",
             "--check-conflicts",
         ] {
