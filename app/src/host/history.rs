@@ -162,19 +162,21 @@ pub(super) fn entry_of(
     }
 }
 
-/// Describes a report with which an operator completes an activity. No other report has an entry.
+/// Describes a report with which an operator ends an activity. No other report has an entry.
 pub(super) fn entry_of_report(report: &[u8], origin: &Origin) -> Option<Box<HistoryEntry>> {
     let Origin::Report { timer } = origin else {
         return None;
     };
-    let Ok(Report::Completed { operator, .. }) = Report::decode(Report::NAME, 1, report) else {
-        return None;
+    let (verb, operator) = match Report::decode(Report::NAME, 1, report).ok()? {
+        Report::Completed { operator, .. } => ("complete", operator),
+        Report::Discarded { operator } => ("discard", operator),
+        _ => return None,
     };
 
     let activity = ActivityTimer::parse(timer).filter(|activity| !activity.is_cleanup())?;
     Some(Box::new(HistoryEntry {
         at: now_ms(),
-        name: format!("complete {}", activity.queue()),
+        name: format!("{verb} {}", activity.queue()),
         origin: EntryOrigin::Operator,
         source: Some(operator),
         ..HistoryEntry::default()

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::cbor;
 
 use super::encoding::{ASKING, split_request};
-use super::{Decoders, Horizon, PAYLOAD_BYTES_MAX, Record, Refusal};
+use super::{Horizon, PAYLOAD_BYTES_MAX, Record};
 
 /// The function in the name of a request's timer. It has no queue.
 pub(crate) const REQUEST: &str = "$request";
@@ -102,24 +102,6 @@ impl ReturnAddress {
 }
 
 impl Answer {
-    /// Fails if this release cannot decode the awaiting command with this reply.
-    ///
-    /// The two can be from different releases. If such a reply were stored, none might ever decode it.
-    pub(crate) fn check(&self, decoders: &Decoders) -> Result<(), Refusal> {
-        if let Answered::Replied(reply) = &self.result
-            && let Some([before, after]) = &self.to.then
-            && let Some(decode) = decoders.of(&self.to.entity)
-        {
-            let start = match self.to.part {
-                // The reply is checked as the only item of an array.
-                Part::Item { .. } => done(b"\x81"),
-                _ => done(b""),
-            };
-            decode(&[&before[..], &start, reply, after].concat()).map_err(Refusal::unfit)?;
-        }
-        Ok(())
-    }
-
     pub(crate) fn command(&self) -> Bytes {
         [ANSWERING, &self.encode()].concat().into()
     }

@@ -1,13 +1,10 @@
 //! How records and commands are encoded.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
 
-use super::Recode;
 pub(crate) use super::variants::Variant;
 
 /// The size limit of a stored command or reply.
@@ -97,21 +94,6 @@ pub(crate) fn encode_command<C: Serialize + DeserializeOwned>(
         Err(_) => Err(format!("it does not decode: {error}").into()),
         Ok(_) => Err(error),
     }
-}
-
-/// The decoder of each entity type's commands.
-#[derive(Default)]
-pub(crate) struct Decoders(pub(crate) BTreeMap<&'static str, Recode>);
-
-impl Decoders {
-    pub(crate) fn of(&self, entity: &str) -> Option<Recode> {
-        self.0.get(type_of(entity)).copied()
-    }
-}
-
-/// Returns the type of the entity `type/key`.
-pub(crate) fn type_of(entity: &str) -> &str {
-    entity.split('/').next().unwrap_or_default()
 }
 
 /// Splits a wrapped command into the encoded address and the command.

@@ -27,6 +27,7 @@ pub(crate) mod command_history;
 mod compact;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
+mod decoders;
 mod encoding;
 pub(crate) mod entered;
 pub(crate) mod exact;
@@ -71,7 +72,7 @@ pub use self::{
     activity::*, answers::*, idempotency_key::*, position::*, selection::*, view::*, write_token::*,
 };
 pub(crate) use self::{
-    call_id::*, cause_id::*, causes::*, compact::*, encoding::*, holds::*, keys::*, lanes::*,
-    lineage::*, origin::*, outline::*, progress::*, queues::*, records::*, refusal::*, remote::*,
-    request::*, senders::*, service::*, suspect::*, timer::*, timer_names::*, trace::*,
+    call_id::*, cause_id::*, causes::*, compact::*, decoders::*, encoding::*, holds::*, keys::*,
+    lanes::*, lineage::*, origin::*, outline::*, progress::*, queues::*, records::*, refusal::*,
+    remote::*, request::*, senders::*, service::*, suspect::*, timer::*, timer_names::*, trace::*,
 };

@@ -151,6 +151,8 @@ fn activity_is_discarded_by_its_entity_which_the_log_names() {
         sleep(SECOND).await;
         assert_eq!(outcomes(&app, "a").await, [Outcome::Cancelled]);
         assert_eq!(outcomes(&app, "b").await, []);
+        let timeline = timeline(&app, "a").await;
+        assert_eq!(timeline[1], "discard activity/charge operator eve");
     });
 }
 
