@@ -751,6 +751,11 @@ fn call_of_an_activity_outlives_the_owner_of_its_own_entity() {
 fn cancelled_activity_on_an_earlier_owner_cannot_call_other_entities() {
     simulate_small(async || {
         let (app, outside, moved) = start_moved_caller().await;
+        // A renewal that waits for the range to open could follow the cancellation, and would stop
+        // the attempt before its call.
+        notes(&app, &moved).await;
+        sleep(SECOND / 4).await;
+
         act(&app, &moved, [cancel("a")]).await;
         assert_eq!(outside.running(), 16);
         allow_calls_briefly(&outside).await;
