@@ -1,5 +1,7 @@
 //! The routes for health probes and metrics.
 
+use std::collections::BTreeSet;
+
 use axum::{
     Router,
     extract::State,
@@ -37,7 +39,12 @@ impl Operate {
 
 /// Returns the report with its reasons as JSON. The status is 503 if it is down, and otherwise 200.
 fn answer(report: &HealthReport) -> Response {
-    let why = report.why.iter().map(|why| {
+    // Each range of a replica reports its own problem, with details that a probe does not show.
+    let mut shown = BTreeSet::new();
+    let reasons = report.why.iter();
+    let distinct = reasons.filter(|why| shown.insert((&why.path, &why.text)));
+
+    let why = distinct.map(|why| {
         json!({
             "path": &*why.path,
             "since_seconds": why.since.map(|since| since.as_secs()),
@@ -64,4 +71,23 @@ async fn scrape(State(operate): State<Operate>) -> Response {
         (header::CACHE_CONTROL, "no-store"),
     ];
     (head, text).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::HealthReason;
+
+    #[tokio::test]
+    async fn probe_shows_a_repeated_reason_once() {
+        let reasons = ["a", "b", "a"].map(|path| HealthReason::new(path, None, "it is failing"));
+
+        let body = answer(&HealthReport::down(reasons.into())).into_body();
+        let body = axum::body::to_bytes(body, usize::MAX).await.unwrap();
+
+        let report: serde_json::Value = serde_json::from_slice(&body).unwrap();
+        let why = report["why"].as_array().unwrap();
+        let paths: Vec<_> = why.iter().map(|why| &why["path"]).collect();
+        assert_eq!(paths, ["a", "b"]);
+    }
 }
