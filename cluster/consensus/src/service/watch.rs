@@ -49,7 +49,6 @@ pub enum Change {
 pub struct Watch {
     consensus: Consensus,
     seen: Seen,
-    is_cut: bool,
 }
 
 /// The events that were delivered and those that are pending (sans-I/O).
@@ -61,6 +60,8 @@ struct Seen {
     /// The revision up to which all changes are known, or `None` if a full listing is needed.
     revision: Option<u64>,
     pending: VecDeque<Change>,
+    /// Whether no [`Change::Current`] has followed the last [`Change::CutOff`].
+    is_cut: bool,
 }
 
 impl Watch {
@@ -71,7 +72,6 @@ impl Watch {
                 prefix: prefix.to_owned(),
                 ..Seen::default()
             },
-            is_cut: false,
         }
     }
 
@@ -89,8 +89,6 @@ impl Watch {
                 Ok(answer) => {
                     if let Err(error) = self.seen.receive(answer) {
                         self.cut_off(&error);
-                    } else if std::mem::take(&mut self.is_cut) {
-                        self.seen.pending.push_back(Change::Current);
                     }
                 }
                 Err(error) => {
@@ -104,7 +102,7 @@ impl Watch {
     }
 
     fn cut_off(&mut self, error: &ConsensusError) {
-        if !std::mem::replace(&mut self.is_cut, true) {
+        if !std::mem::replace(&mut self.seen.is_cut, true) {
             let why = match error {
                 ConsensusError::Unserved(why) => why.to_string(),
                 other => other.to_string(),
@@ -147,11 +145,15 @@ impl Seen {
 
                 self.take(entries);
                 self.revision = Some(revision);
+                self.is_cut = false;
                 self.pending.push_back(Change::Current);
             }
             Served::Changes { entries, revision } => {
                 self.take(entries);
                 self.revision = self.revision.max(Some(revision));
+                if std::mem::take(&mut self.is_cut) {
+                    self.pending.push_back(Change::Current);
+                }
             }
             // The next full listing is compared with the known keys.
             Served::Forgotten => self.revision = None,
@@ -238,6 +240,32 @@ mod tests {
         .unwrap();
         assert_eq!(told(&mut seen), ["-a", "b=3"]);
         assert!(matches!(seen.request(), Call::Changes { after: 10, .. }));
+    }
+
+    #[test]
+    fn cut_off_watch_is_current_once_it_has_the_missed_changes() {
+        let entries = || vec![entry("a", Some("1"), 8)];
+        let changes = Served::Changes {
+            entries: entries(),
+            revision: 9,
+        };
+        let listing = Served::Entries {
+            entries: entries(),
+            revision: 9,
+        };
+
+        for answers in [vec![changes], vec![Served::Forgotten, listing]] {
+            let mut seen = Seen {
+                revision: Some(7),
+                is_cut: true,
+                ..Seen::default()
+            };
+            for answer in answers {
+                seen.receive(answer).unwrap();
+            }
+            assert_eq!(told(&mut seen), ["a=1", "current"]);
+            assert!(!seen.is_cut);
+        }
     }
 
     #[test]
