@@ -373,7 +373,8 @@ impl Term<'_> {
             }
         }
         let now = self.since.elapsed();
-        let reports = self.roster.broken_links();
+        let can_evict = self.shared.state.config.is_on_database();
+        let reports = self.roster.broken_links(can_evict);
         self.links.apply(now, &reports, &mut members);
         let cut_off = members.iter().filter(|member| member.has_broken_link);
         let cut_off: BTreeSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();

@@ -113,9 +113,10 @@ impl Roster {
 
     /// Returns the reports that can show a broken link. In a large cluster only a few nodes probe a
     /// failed one at first, so a report counts only if that peer responds to the coordinator.
-    pub(super) fn broken_links(&self) -> Reports {
+    /// The same holds for an evicted node, which loses its ranges before all peers have probed it.
+    pub(super) fn broken_links(&self, can_evict: bool) -> Reports {
         let mut reports = self.reports.clone();
-        if reports.len() > PROBES_MAX {
+        if can_evict || reports.len() > PROBES_MAX {
             for unreachable in reports.values_mut() {
                 unreachable.retain(|peer| self.reports.contains_key(peer));
             }

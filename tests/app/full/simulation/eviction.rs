@@ -355,3 +355,14 @@ fn write_to_a_moving_range_waits_for_few_round_trips() {
         assert!((6..=16).contains(&trips), "{trips}");
     });
 }
+
+#[test]
+fn evicted_replica_without_links_gets_no_peer_drained() {
+    seeds().seeds(6).run(async || {
+        let mut cluster = start(&[true; 3]).await;
+        let keys = [0, 1].map(|node| key_of(&cluster, node));
+        make_look_dead(&mut cluster, 2);
+        sleep(15 * SECOND).await;
+        assert_eq!(keys.map(|key| cluster.owner(key)), [Some(0), Some(1)]);
+    });
+}
