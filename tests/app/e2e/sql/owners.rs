@@ -118,6 +118,17 @@ async fn stale_copy_needs_a_take_over_even_if_the_owner_is_down() {
     until_refused(&copy).await;
     assert_eq!(server.sql(PENDING), "1");
 
+    // A restore of the target from an old dump brings back the first heartbeat.
+    copy.stop(0).await;
+    server.sql(
+        "UPDATE treewarden.inbox_lane SET app = regexp_replace(app, '[0-9]+$', '1') WHERE lane < 0;
+        UPDATE treewarden_read_models SET cursor = regexp_replace(cursor, '[0-9]+$', '1')
+        WHERE name ~ 'owner'",
+    );
+    copy.restart(0).await.unwrap();
+    until_refused(&copy).await;
+    assert_eq!(server.sql(PENDING), "1");
+
     take_over(&server.url(), "treewarden");
     take_over(&server.url(), "public");
     until_sql(&server, EXPORTED, "101").await;

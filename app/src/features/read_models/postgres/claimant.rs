@@ -97,6 +97,15 @@ impl Claimant {
         rival
     }
 
+    /// Returns whether this service has a heartbeat from stores whose original has lived on.
+    pub(super) fn is_proven_copy(&self, owner: &Owner, rival: Rival) -> bool {
+        if self.is_restored {
+            // Each backup is behind its original, so only a running owner shows a rehearsal.
+            return rival == Rival::Present;
+        }
+        owner.service == self.own.service && (1..owner.heartbeat).contains(&self.own.heartbeat)
+    }
+
     /// Decides about an object that this service does not hold. `rival` covers all its objects.
     pub(super) fn decide(&mut self, owner: &Owner, rival: Rival, now: Instant) -> Decision {
         let is_eligible = if owner.is_vacant() {

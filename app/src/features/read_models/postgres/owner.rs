@@ -327,10 +327,13 @@ impl Keeper {
         let now = Instant::now();
         let mut rival = self.claimant.observe(others, now);
 
-        // A restore beside the owner is a rehearsal, and must not win during a later deploy.
-        if self.claimant.is_restored && rival == Rival::Present {
-            self.claimant.own.heartbeat = 0;
-            self.save(&self.claimant.own).await?;
+        // Without its heartbeat, a copy cannot win during a later deploy, even if the target is
+        // then restored from a dump that is older than the copy.
+        if self.claimant.is_proven_copy(owner, rival) {
+            let mut own = self.claimant.own.clone();
+            own.heartbeat = 0;
+            self.save(&own).await?;
+            self.claimant.own = own;
             self.claimant.is_restored = false;
         }
         if owner.is_vacant() && self.object.has_other_history(&self.store).await? {
