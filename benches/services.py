@@ -22,6 +22,8 @@ Result = TypeVar("Result")
 def isolate() -> None:
     """Restarts this script in a network namespace that has only loopback. That needs root."""
     if os.environ.get("IS_ISOLATED"):
+        # A shell's background job ignores SIGINT. The servers would inherit that, and never stop.
+        signal.signal(signal.SIGINT, signal.default_int_handler)
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         return
     environment = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
