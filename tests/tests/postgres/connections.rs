@@ -125,6 +125,28 @@ async fn dropped_statement_ends_before_its_connection_is_replaced() {
 }
 
 #[tokio::test]
+async fn slow_statement_ends_when_its_process_dies() {
+    let Some((server, pooler)) = server_with_pooler() else {
+        return;
+    };
+    let running =
+        || server.sql("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'");
+
+    for port in [server.port, pooler.port] {
+        let url = server.trusted_url_at(port);
+        let process = tokio::runtime::Runtime::new().unwrap();
+        process.spawn(async move {
+            transact(&pool(&url, 1), Duration::ZERO, "SELECT pg_sleep(3600)").await
+        });
+        until("the statement runs", || running() == "1").await;
+
+        // As after a kill, the socket closes, and no task remains to cancel the statement.
+        process.shutdown_background();
+        until("the statement ends", || running() == "0").await;
+    }
+}
+
+#[tokio::test]
 async fn connections_leave_a_server_that_has_become_read_only() {
     let Some((old, new)) = server().zip(server()) else {
         return;

@@ -113,14 +113,21 @@ impl Connection {
     }
 }
 
-/// Starts a transaction. The server ends it if this process is paused while it holds a lock.
+/// Makes the server end a transaction, and release its locks, if this process is paused between two
+/// statements or dies during one. The second setting exists since PostgreSQL 14, and servers on
+/// some other operating systems reject it.
+const END_WITHOUT_CLIENT: &str = "SET LOCAL idle_in_transaction_session_timeout = '20s';
+    SELECT set_config('client_connection_check_interval', '1s', true)
+    WHERE current_setting('client_connection_check_interval', true) = '0'
+    AND version() LIKE '%linux%'";
+
+/// Starts a transaction that does not outlive this process.
 fn begin(client: &mut Client) -> Work<'_, Transaction<'_>, Error> {
     Box::pin(async {
         let builder = client.build_transaction();
         let builder = builder.isolation_level(IsolationLevel::ReadCommitted);
         let transaction = builder.start().await?;
-        let limit = "SET LOCAL idle_in_transaction_session_timeout = '20s'";
-        transaction.batch_execute(limit).await?;
+        transaction.batch_execute(END_WITHOUT_CLIENT).await?;
         Ok(transaction)
     })
 }

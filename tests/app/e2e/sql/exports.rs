@@ -478,10 +478,11 @@ async fn batch_that_waits_for_its_table_is_not_blamed_for_kills() {
     deposit(&app.node(0).0, &keys(1), 2).await;
 
     // Three kills during recorded work would quarantine it.
-    for kills in 0..4 {
-        let waiting = format!("SELECT count(*) > {kills} FROM pg_locks WHERE NOT granted");
-        until_sql(&server, &waiting, "t").await;
+    let is_waiting = "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted";
+    for _ in 0..4 {
+        until_sql(&server, is_waiting, "t").await;
         app.kill(0);
+        until_sql(&server, is_waiting, "f").await;
         app.restart(0).await.unwrap();
     }
     lock.batch_execute("COMMIT").await.unwrap();
