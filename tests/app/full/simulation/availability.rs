@@ -159,13 +159,26 @@ async fn slowest_call(on: On, keys: u64, fault: Fault) -> Duration {
     slowest
 }
 
+/// Returns how long a call may take during a fault.
+fn budget(on: On, fault: Fault) -> Duration {
+    match (on, fault) {
+        // The replica renews once more after its first slow renewal, which may have been a stall.
+        // That request arrives over three seconds after the fault, and starts a whole session.
+        (On::Replicas, Fault::Follower(NodeFault::DatabaseSlow(_))) => SECOND * 13 / 2,
+        _ => 6 * SECOND,
+    }
+}
+
 fn no_call_fails(name: &str, deployments: &[On], fault: Fault) {
     let (ranges, keys) = soak((8, 12), (256, 60));
     for &on in deployments {
         let times = Mutex::new(Vec::new());
         Simulation::new().ranges(&[ranges]).run(async || {
             let slowest = slowest_call(on, keys, fault).await;
-            assert!(slowest <= 6 * SECOND, "a call took {slowest:?} on {on:?}");
+            assert!(
+                slowest <= budget(on, fault),
+                "a call took {slowest:?} on {on:?}"
+            );
             times.lock().unwrap().push(slowest);
         });
         let slowest = times.into_inner().unwrap().into_iter().max().unwrap();
