@@ -8,8 +8,9 @@
 
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
-use std::sync::{Arc, LazyLock, Mutex, Weak};
+use std::sync::{Arc, Mutex, Weak};
 
+use treewarden_base::env::PerProcess;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
 
@@ -19,8 +20,8 @@ use crate::log_limit::LogPeriod;
 type Key = (usize, TypeId, Arc<str>);
 
 /// Only its system keeps a group alive, so a system at a reused address finds no old group.
-static GROUPS: LazyLock<Mutex<HashMap<Key, Weak<dyn Any + Send + Sync>>>> =
-    LazyLock::new(Mutex::default);
+static GROUPS: PerProcess<Mutex<HashMap<Key, Weak<dyn Any + Send + Sync>>>> =
+    PerProcess::new(Mutex::default);
 
 /// A component that is reported together with others of its name.
 pub(crate) trait Member: Send + Sync + 'static {
@@ -63,7 +64,8 @@ impl<M: Member> Group<M> {
         register: impl FnOnce(&System, Arc<Self>),
     ) -> Membership<M> {
         let key = key_of::<M>(system, &name);
-        let mut groups = GROUPS.locked();
+        let of_process = GROUPS.get();
+        let mut groups = of_process.locked();
         let existing = groups.get(&key).and_then(Weak::upgrade);
         let existing = existing.and_then(|group| group.downcast::<Self>().ok());
         let joined = existing.filter(|group| group.add(&member));

@@ -5,4 +5,5 @@ mod layers;
 mod manifests;
 mod manual;
 mod readme;
+mod statics;
 mod support;

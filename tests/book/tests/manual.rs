@@ -19,7 +19,7 @@ pub(crate) fn read(path: impl AsRef<Path>) -> String {
 }
 
 /// The crates that are published, as folders below the root: they have a readme of their own.
-fn crates() -> Vec<String> {
+pub(crate) fn crates() -> Vec<String> {
     let manifest = read(root().join("Cargo.toml"));
     let (_, members) = manifest.split_once("members = [").unwrap();
     let members = members.split(']').next().unwrap();

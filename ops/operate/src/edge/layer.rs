@@ -5,7 +5,7 @@ use std::{
     io::Write,
     num::NonZeroU64,
     pin::Pin,
-    sync::{Arc, LazyLock},
+    sync::Arc,
     task::{Context, Poll},
     time::Instant,
 };
@@ -19,6 +19,7 @@ use tower_layer::Layer;
 use tower_service::Service;
 use tracing::{Instrument, Span, field::Empty};
 use treewarden_base::{
+    env::PerProcess,
     random::{SharedRandom, fresh_seed},
     sync::MutexExt,
 };
@@ -32,7 +33,7 @@ const TRACE_PARENT: HeaderName = HeaderName::from_static("traceparent");
 const TRACE_STATE: HeaderName = HeaderName::from_static("tracestate");
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
-static REQUEST_IDS: LazyLock<SharedRandom> = LazyLock::new(|| SharedRandom::new(fresh_seed()));
+static REQUEST_IDS: PerProcess<SharedRandom> = PerProcess::new(|| SharedRandom::new(fresh_seed()));
 
 /// Sets `traceparent` and `tracestate` for a call to another service.
 ///
@@ -91,7 +92,7 @@ where
             .extensions_mut()
             .insert(ShutdownSignal(self.shared.clone()));
 
-        let id = NonZeroU64::new(REQUEST_IDS.next_u64()).unwrap_or(NonZeroU64::MAX);
+        let id = NonZeroU64::new(REQUEST_IDS.get().next_u64()).unwrap_or(NonZeroU64::MAX);
         let arrived = request.headers().get(TRACE_PARENT);
         let arrived = arrived.and_then(|parent| parent.to_str().ok());
         let arrived = arrived.and_then(|parent| parent.parse::<TraceContext>().ok());

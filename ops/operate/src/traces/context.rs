@@ -1,9 +1,10 @@
 //! The `traceparent` header of W3C Trace Context, level 1.
 
 use std::io::Write;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 use std::{fmt, str::FromStr};
 
+use treewarden_base::env::PerProcess;
 use treewarden_base::random::{SharedRandom, fresh_seed};
 
 const HEADER_BYTES: usize = 55;
@@ -32,14 +33,14 @@ struct Ids {
     next: SharedRandom,
 }
 
-static IDS: LazyLock<Ids> = LazyLock::new(|| Ids {
+static IDS: PerProcess<Ids> = PerProcess::new(|| Ids {
     process: fresh_seed(),
     next: SharedRandom::new(fresh_seed()),
 });
 
 /// Returns a random non-zero ID.
 fn id() -> u64 {
-    IDS.next.next_u64().max(1)
+    IDS.get().next.next_u64().max(1)
 }
 
 impl TraceContext {
@@ -47,7 +48,7 @@ impl TraceContext {
     #[must_use]
     pub fn root(is_sampled: bool) -> Self {
         Self {
-            trace_id: (u128::from(IDS.process) << 64) | u128::from(id()),
+            trace_id: (u128::from(IDS.get().process) << 64) | u128::from(id()),
             span_id: id(),
             is_sampled,
         }

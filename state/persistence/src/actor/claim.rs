@@ -3,30 +3,12 @@
 //! Two actors of the same type are not refused here, because an incarnation may overlap with its
 //! predecessor. The expected sequence of each append detects those.
 
-use std::any::{TypeId, type_name};
-use std::collections::HashMap;
 use std::ops::Deref;
-use std::sync::{Arc, LazyLock, Mutex};
-
-use treewarden_base::sync::MutexExt;
 
 use super::recovery::RecoveryError;
 use crate::Journal;
 
-/// The journals that running actors use, by the address of their open store.
-static IN_USE: LazyLock<Mutex<HashMap<usize, Vec<Users>>>> = LazyLock::new(Mutex::default);
-
-/// The running actors of one type in one store.
-struct Users {
-    actor_type: TypeId,
-    type_name: &'static str,
-    /// The number of actors that use each journal.
-    journals: HashMap<Arc<str>, u32>,
-}
-
 /// The journal of an actor. It can be reserved for the actor's type until it is dropped.
-///
-/// It keeps the store alive, so no other store can get the same address in the meantime.
 pub(super) struct Claim {
     journal: Journal,
     is_reserved: bool,
@@ -55,41 +37,17 @@ impl Claim {
             return Ok(());
         }
 
-        // The check and the reservation share one lock, so that two types cannot both pass.
         let name = self.journal.name();
-        let actor_type = TypeId::of::<A>();
-        let mut in_use = IN_USE.locked();
-        let types = in_use.entry(self.store_address()).or_default();
-        let mut others = types.iter().filter(|users| users.actor_type != actor_type);
-        if let Some(users) = others.find(|users| users.journals.contains_key(name)) {
-            return Err(RecoveryError::InUse {
-                journal: name.clone(),
-                by: users.type_name,
-            });
-        }
-
-        let own = types
-            .iter()
-            .position(|users| users.actor_type == actor_type);
-        let own = own.unwrap_or_else(|| {
-            types.push(Users {
-                actor_type,
-                type_name: type_name::<A>(),
-                journals: HashMap::new(),
-            });
-            types.len() - 1
-        });
+        let users = self.journal.store().inner.users.add::<A>(name);
+        let users = users.map_err(|other_type| RecoveryError::InUse {
+            journal: name.clone(),
+            by: other_type,
+        })?;
 
         // Another user of this type may be a predecessor, whose writes the recovery must await.
-        let users = types[own].journals.entry(name.clone()).or_default();
-        *users += 1;
-        self.overlaps = *users > 1;
+        self.overlaps = users > 1;
         self.is_reserved = true;
         Ok(())
-    }
-
-    fn store_address(&self) -> usize {
-        Arc::as_ptr(&self.journal.store().inner).addr()
     }
 }
 
@@ -112,33 +70,6 @@ impl Drop for Claim {
         {
             table.note_abandoned();
         }
-        let store = self.store_address();
-        let name = self.journal.name();
-        let mut in_use = IN_USE.locked();
-        let Some(types) = in_use.get_mut(&store) else {
-            return;
-        };
-        types.retain_mut(|users| users.release(name));
-        if types.is_empty() {
-            in_use.remove(&store);
-        }
-    }
-}
-
-impl Users {
-    /// Removes one user of `journal`, if this type has one. Returns whether any actors remain.
-    fn release(&mut self, journal: &str) -> bool {
-        let journals = &mut self.journals;
-        match journals.get_mut(journal) {
-            Some(1) => {
-                journals.remove(journal);
-                if journals.len() < journals.capacity() / 8 {
-                    journals.shrink_to(2 * journals.len());
-                }
-            }
-            Some(count) => *count -= 1,
-            None => {}
-        }
-        !journals.is_empty()
+        self.journal.store().inner.users.remove(self.journal.name());
     }
 }

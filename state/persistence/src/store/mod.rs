@@ -15,6 +15,7 @@
 //! | `purge` | removes deleted data from the files at once |
 //! | `validity` | whether state that was read from this opening is still valid |
 //! | `figures` | the metrics of a store |
+//! | `users` | the running actors that use each journal |
 //! | `queue` | the queue of pending writes |
 //! | `gathering` | whether a group commit waits for more appends (pure) |
 //! | `writer` | the task that writes |
@@ -44,6 +45,8 @@ mod scrubber;
 pub(crate) mod shared;
 mod tidier;
 mod transaction;
+#[cfg(feature = "actors")]
+mod users;
 mod validity;
 mod writer;
 
@@ -141,6 +144,8 @@ pub(crate) struct Inner {
     bookmarks: Bookmarks,
     #[cfg(feature = "actors")]
     memberships: Mutex<Vec<crate::group::Membership<figures::Registered>>>,
+    #[cfg(feature = "actors")]
+    pub(crate) users: users::JournalUsers,
     mode: Mode,
 }
 

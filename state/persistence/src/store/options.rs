@@ -378,6 +378,8 @@ impl StoreOptions {
             bookmarks: Bookmarks::default(),
             #[cfg(feature = "actors")]
             memberships: Mutex::default(),
+            #[cfg(feature = "actors")]
+            users: super::users::JournalUsers::default(),
             mode,
         };
         let store = Store {

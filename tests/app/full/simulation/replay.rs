@@ -3,11 +3,16 @@
 use std::collections::BTreeSet;
 use std::future::pending;
 use std::panic::{UnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use treewarden::app::prelude::*;
+use treewarden::operate::traces::TraceContext;
+use treewarden::persistence::StoreOptions;
+use treewarden::persistence::storage::SimulatedDisk;
+use treewarden::runtime::System;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster};
 use treewarden_test_support::{soak, this_test};
 
@@ -60,12 +65,16 @@ fn cluster_has_the_same_trace_in_two_processes() {
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "sleeper", version = 1)]
-struct Sleeper;
+struct Sleeper(u64);
 
 #[treewarden::entity(name = "sleepers", key = u64)]
 impl Sleeper {
     pub async fn hang(&self) {
         pending().await
+    }
+
+    pub fn count(&mut self) {
+        self.0 += 1;
     }
 }
 
@@ -107,6 +116,60 @@ fn kill_replays_exactly_whatever_the_process_has_run_before() {
     };
     let fingerprints: BTreeSet<_> = (0..5).map(fingerprint).collect();
     assert_eq!(fingerprints.len(), 1);
+}
+
+/// Registers the metrics of a new store under many names.
+fn register_a_store() {
+    let storage = SimulatedDisk::seeded(1).storage();
+    let store = StoreOptions::new().inline().open_blocking(storage).unwrap();
+    let system = System::new("stores");
+    for name in 0..300 {
+        store.register_metrics(&system, name.to_string());
+    }
+}
+
+/// Registers stores on a node whose writer is waiting for its disk.
+async fn register_during_a_write() {
+    let cluster = TestCluster::start(1, |app| Ok(app.entities::<Sleeper>()?));
+    let mut cluster = cluster.await.unwrap();
+    cluster.inject(0, NodeFault::DiskSlow(Duration::from_secs(1)));
+
+    let registering = cluster.spawn(0, async {
+        for _ in 0..20 {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+            register_a_store();
+        }
+    });
+    cluster.node(0).of(1).count().await.unwrap();
+    registering.await.unwrap();
+}
+
+#[test]
+fn run_does_not_depend_on_the_other_threads_of_its_process() {
+    let run = || Simulation::new().seed(1).run(register_during_a_write);
+    let alone = run();
+
+    let is_done = AtomicBool::new(false);
+    let beside_a_thread = std::thread::scope(|scope| {
+        scope.spawn(|| {
+            while !is_done.load(Relaxed) {
+                register_a_store();
+            }
+        });
+        let runs = catch_unwind(run);
+        is_done.store(true, Relaxed);
+        runs.unwrap()
+    });
+    assert_eq!(beside_a_thread[0].fingerprint, alone[0].fingerprint);
+}
+
+#[test]
+fn trace_ids_follow_from_the_seed() {
+    let run = || {
+        let note_an_id = async || Simulation::note(TraceContext::root(true));
+        Simulation::new().seed(1).run(note_an_id)[0].fingerprint
+    };
+    assert_eq!(run(), run());
 }
 
 /// Returns the timeline of a run without its times. The test draws a random number every `pause`.

@@ -5,11 +5,10 @@
 
 use std::{
     hash::{Hash, Hasher},
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, PoisonError, RwLock, Weak},
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
-use treewarden_base::sync::MutexExt;
 use treewarden_runtime::wire::Site;
 
 use super::{ActorHandle, Route};
@@ -26,7 +25,7 @@ enum Reference {
 }
 
 /// The nodes of this process. Serde passes no context, so a reference finds its node here.
-static NODES: Mutex<Vec<KnownNode>> = Mutex::new(Vec::new());
+static NODES: RwLock<Vec<KnownNode>> = RwLock::new(Vec::new());
 
 struct KnownNode {
     site: Site,
@@ -38,7 +37,7 @@ pub(crate) fn add_site(directory: &Arc<Directory>) {
     let Some(links) = directory.links() else {
         return;
     };
-    let mut nodes = NODES.locked();
+    let mut nodes = NODES.write().unwrap_or_else(PoisonError::into_inner);
     nodes.retain(|node| node.directory.strong_count() > 0);
     nodes.push(KnownNode {
         site: links.site(),
@@ -58,7 +57,7 @@ impl CurrentNode {
             running nodes, and cannot be stored; store a name instead";
 
         let site = Site::current();
-        let nodes = NODES.locked();
+        let nodes = NODES.read().unwrap_or_else(PoisonError::into_inner);
         let node = nodes.iter().find(|node| node.site == site).ok_or(NO_NODE)?;
         let directory = node.directory.upgrade().ok_or(NO_NODE)?;
         drop(nodes);

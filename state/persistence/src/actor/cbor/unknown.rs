@@ -6,9 +6,7 @@
 //! decides: the field is ignored if replacing its content leaves the decoded value unchanged.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Mutex;
-
-use treewarden_base::sync::MutexExt;
+use std::sync::{PoisonError, RwLock};
 
 use super::items::Item;
 use crate::abbreviated::Abbreviated;
@@ -24,11 +22,15 @@ const FIELDS_MAX: usize = 64;
 /// The number of fields that are counted separately. Further ones share the name `*`.
 const COUNTED_MAX: usize = 256;
 
-static COUNTS: Mutex<BTreeMap<(&str, String), u64>> = Mutex::new(BTreeMap::new());
+/// Simulated processes share the counts, so that a test can read the metrics of its nodes.
+static COUNTS: RwLock<BTreeMap<(&str, String), u64>> = RwLock::new(BTreeMap::new());
 
 /// Returns how often this process has ignored each field, by the names of its type and the field.
 pub fn unknown_fields() -> BTreeMap<(&'static str, String), u64> {
-    COUNTS.locked().clone()
+    COUNTS
+        .read()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone()
 }
 
 /// Counts an ignored field, and logs its first occurrence and each doubling of its count.
@@ -36,7 +38,7 @@ pub(super) fn report(name: &'static str, path: &[&str]) {
     let field = Abbreviated(path.last().copied().unwrap_or_default());
     let mut key = (name, field.to_string());
     let count = {
-        let mut counts = COUNTS.locked();
+        let mut counts = COUNTS.write().unwrap_or_else(PoisonError::into_inner);
         if counts.len() >= COUNTED_MAX && !counts.contains_key(&key) {
             key.1 = "*".into();
         }
