@@ -93,6 +93,31 @@ async fn neither_a_stranger_nor_a_copy_takes_the_target() {
 }
 
 #[tokio::test]
+async fn rehearsal_takes_no_silent_export_of_a_running_owner() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let backups = temp_dir();
+    let dir = backups.path().to_owned();
+    let builder = TestClusterBuilder::new(1).configure(move |config| config.backup_dir(&dir));
+    let mut production = production(&server, builder).await;
+    back_up(production.system(0)).await;
+    server.sql(&push("500", 0..1));
+    until_sql(&server, EXPORTED, "101").await;
+
+    // The next release lacks the export, so only the inbox has heartbeats.
+    production.stop(0).await;
+    let next = lists(&server.url(), EXPOSED);
+    production.restart_with(0, next).await.unwrap();
+
+    let dir = backups.path().to_owned();
+    let builder = TestClusterBuilder::new(1).configure(move |config| config.restore_from(&dir));
+    let rehearsal = builder.start(shop(server.url())).await.unwrap();
+    until_refused(&rehearsal).await;
+    assert_eq!(server.sql(EXPORTED), "101");
+}
+
+#[tokio::test]
 async fn stale_copy_needs_a_take_over_even_if_the_owner_is_down() {
     let Some(server) = Server::start() else {
         return;

@@ -98,6 +98,7 @@ impl Claimant {
     }
 
     /// Returns whether this service has a heartbeat from stores whose original has lived on.
+    /// `rival` covers all its objects.
     pub(super) fn is_proven_copy(&self, owner: &Owner, rival: Rival) -> bool {
         if self.is_restored {
             // Each backup is behind its original, so only a running owner shows a rehearsal.

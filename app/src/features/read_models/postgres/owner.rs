@@ -326,6 +326,13 @@ impl Keeper {
         }
         let now = Instant::now();
         let mut rival = self.claimant.observe(others, now);
+        if owner.is_vacant() && self.object.has_other_history(&self.store).await? {
+            rival = Rival::Present;
+        }
+
+        // A running owner can be silent for one object, whose connections are all busy or which
+        // its present release lacks. So the signs of all objects count.
+        let rival = self.report(rival);
 
         // Without its heartbeat, a copy cannot win during a later deploy, even if the target is
         // then restored from a dump that is older than the copy.
@@ -336,11 +343,7 @@ impl Keeper {
             self.claimant.own = own;
             self.claimant.is_restored = false;
         }
-        if owner.is_vacant() && self.object.has_other_history(&self.store).await? {
-            rival = Rival::Present;
-        }
 
-        let rival = self.report(rival);
         let decision = self.claimant.decide(owner, rival, now);
         if decision == Decision::Take && !owner.is_vacant() {
             let object = &ownership.name;
