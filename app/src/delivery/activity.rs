@@ -429,6 +429,11 @@ impl Activity<'_> {
                 self.permit(rate).await?;
                 left = left.saturating_sub(begun.elapsed()).max(self.extension());
             }
+
+            // An operator may have paused the function during the wait for the cluster's slot.
+            if self.is_other_name_paused() {
+                return Err(Attempted::NotStarted);
+            }
             Ok(Admitted {
                 local,
                 slot,

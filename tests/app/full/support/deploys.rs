@@ -248,3 +248,30 @@ fn pause_covers_each_name_of_a_function() {
         });
     }
 }
+
+#[test]
+fn pause_of_an_alias_holds_attempts_that_wait_for_a_cluster_slot() {
+    simulate_small(async || {
+        let options = hourly().alias("debit").cluster_concurrency(1);
+        let (app, world) = start(TestClusterBuilder::new(3), options).await;
+        world.set_down(&[]);
+        for key in 0..24 {
+            bill(&app, &key.to_string()).pay().await.unwrap();
+        }
+        sleep(2 * SECOND).await;
+
+        act(&app, "app/test/deliveries", "pause", "activity/debit")
+            .await
+            .unwrap();
+        sleep(SECOND / 10).await;
+        let calls = world.calls().len();
+        sleep(30 * SECOND).await;
+        assert_eq!(world.calls().len(), calls);
+
+        act(&app, "app/test/deliveries", "resume", "activity/debit")
+            .await
+            .unwrap();
+        sleep(120 * SECOND).await;
+        assert_eq!(world.effects().len(), 24);
+    });
+}
