@@ -115,13 +115,13 @@ impl Lanes {
     /// Continues with stored lanes. Those of earlier owners get the clock of the moment `opened`.
     pub(crate) fn adopt(&mut self, mut stored: Self, opened: Now) {
         for (number, lane) in &mut stored.lanes {
-            (lane.anchor, lane.lead_ms) = match self.lanes.get(number) {
-                Some(known) => (known.anchor, known.lead_ms),
-                None => (
-                    Some(opened),
-                    lane.valid_from_ms.saturating_sub(opened.unix_ms),
-                ),
-            };
+            if let Some(known) = self.lanes.get(number) {
+                lane.anchor = known.anchor;
+                lane.lead_ms = known.lead_ms;
+            } else {
+                lane.anchor = Some(opened);
+                lane.lead_ms = lane.valid_from_ms.saturating_sub(opened.unix_ms);
+            }
         }
         *self = stored;
     }

@@ -61,8 +61,10 @@ pub(crate) struct User {
 impl User {
     pub(crate) fn register(&mut self, cx: &mut Context<Self>, login: String, email: String) {
         if self.status == Status::Missing {
-            (self.status, self.tenant) = (Status::Claiming, cx.key().tenant.clone());
-            (self.login, self.email) = (login, email);
+            self.status = Status::Claiming;
+            self.tenant = cx.key().tenant.clone();
+            self.login = login;
+            self.email = email;
             let claims = self.names(cx).map(|name| name.claim(cx.key().user));
             cx.request_all(claims, UserClient::claimed);
         }

@@ -334,7 +334,7 @@ impl<W: Write> Progress<W> {
     }
 
     fn refuse(&mut self, node: usize, TooLate { token, highest }: TooLate) {
-        self.standstill.is_over(node);
+        self.standstill.end(node);
         self.story.tell(format_args!(
             "the result of {} is refused: its token is {token}, and {highest} was shown before",
             Self::name(node)
@@ -463,7 +463,7 @@ impl<W: Write> Progress<W> {
         ));
         self.ended.insert(node);
         self.cuts.ended(node);
-        self.standstill.is_over(node);
+        self.standstill.end(node);
         self.victims.push(Victim {
             node,
             killed_at,
@@ -480,7 +480,7 @@ impl<W: Write> Progress<W> {
     /// Fails if the job cannot be completed without the node.
     pub fn on_end(&mut self, node: usize, status: Option<ExitStatus>) -> Result<(), JobError> {
         self.cuts.ended(node);
-        self.standstill.is_over(node);
+        self.standstill.end(node);
         if !self.ended.insert(node) {
             return Ok(());
         }

@@ -43,7 +43,7 @@ impl Standstill {
     }
 
     /// Records that this node's result was rejected, or that the node has exited.
-    pub(super) fn is_over(&mut self, node: usize) {
+    pub(super) fn end(&mut self, node: usize) {
         if let Self::Stands(stands, _) | Self::Late(stands, _) = *self
             && stands == node
         {

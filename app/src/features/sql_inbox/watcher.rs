@@ -36,7 +36,8 @@ const POLL_QUICKLY_FOR: Duration = Duration::from_secs(5);
 /// How often a full lane checks its queue, and how often it searches for other receivers.
 const FULL_PAUSE: Duration = Duration::from_millis(20);
 const SKIP_EVERY: Duration = Duration::from_secs(1);
-const RETRY: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(2));
+const RETRY_FIRST: Duration = Duration::from_millis(100);
+const RETRY_MAX: Duration = Duration::from_secs(2);
 /// Counting more dead letters in each poll would take too long.
 const DEAD_MAX: usize = 10_000;
 
@@ -106,7 +107,7 @@ pub(super) async fn run(shared: &Shared, inbox: &Inbox) {
             let Err(error) = watch(inbox, &pool, &signals, &mut failures).await;
             inbox.monitor.note(Task::Poll, Some(&error));
             failures += 1;
-            sleep(grown(RETRY.0, RETRY.1, 2.0, failures)).await;
+            sleep(grown(RETRY_FIRST, RETRY_MAX, 2.0, failures)).await;
         }
     };
     tokio::select! {
@@ -145,7 +146,7 @@ async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
                 }
                 Err(_) => {
                     failures += 1;
-                    sleep(grown(RETRY.0, RETRY.1, 2.0, failures)).await;
+                    sleep(grown(RETRY_FIRST, RETRY_MAX, 2.0, failures)).await;
                 }
             }
         }

@@ -33,21 +33,21 @@ fn run(plan: cli::Plan) -> io::Result<()> {
         );
     }
 
-    let felt = runtime.block_on(async {
+    let latencies = runtime.block_on(async {
         match tokio::spawn(storm::measure()).await {
-            Ok(felt) => felt,
+            Ok(latencies) => latencies,
             Err(ended) => std::panic::resume_unwind(ended.into_panic()),
         }
     });
     println!(
         "a sibling's answers, p99: {:.1} us quiet, {:.1} us while another child is restarted {} times",
-        felt.quiet_p99_us, felt.storm_p99_us, felt.restarts
+        latencies.quiet_p99_us, latencies.storm_p99_us, latencies.restarts
     );
     results.push(json!({
         "experiment": "storm",
-        "quiet_p99_us": felt.quiet_p99_us,
-        "storm_p99_us": felt.storm_p99_us,
-        "restarts": felt.restarts,
+        "quiet_p99_us": latencies.quiet_p99_us,
+        "storm_p99_us": latencies.storm_p99_us,
+        "restarts": latencies.restarts,
     }));
 
     println!(

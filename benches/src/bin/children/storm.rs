@@ -10,7 +10,7 @@ const ASKS: usize = 20_000;
 const PAUSE: Duration = Duration::from_micros(50);
 
 /// The sibling's latency with and without the restart storm.
-pub(crate) struct Felt {
+pub(crate) struct Latencies {
     pub(crate) quiet_p99_us: f64,
     pub(crate) storm_p99_us: f64,
     pub(crate) restarts: u64,
@@ -41,7 +41,7 @@ impl Actor for Doomed {
     }
 }
 
-pub(crate) async fn measure() -> Felt {
+pub(crate) async fn measure() -> Latencies {
     let system = System::new("storm");
     let tree = Supervisor::one_for_one("tree")
         .intensity(u32::MAX, Duration::from_secs(1))
@@ -58,7 +58,7 @@ pub(crate) async fn measure() -> Felt {
     let storm_p99_us = p99_us(&sibling).await;
     let restarts = doomed.incarnation() - 1;
     tree.shutdown().await;
-    Felt {
+    Latencies {
         quiet_p99_us,
         storm_p99_us,
         restarts,

@@ -12,7 +12,7 @@ use crate::fault::{DISPATCHER, Fault, Subtree, Wall};
 use crate::neighbour::{Neighbour, p99_us};
 
 /// The neighbour's latency without and with the fault.
-struct Felt {
+struct Latencies {
     quiet_p99_us: f64,
     neighbour_p99_us: f64,
 }
@@ -25,7 +25,7 @@ pub(crate) fn run(plan: Plan) -> io::Result<()> {
     let mut results = Vec::new();
     for fault in Fault::ALL {
         for wall in Wall::ALL {
-            let Felt {
+            let Latencies {
                 quiet_p99_us,
                 neighbour_p99_us,
             } = measure(fault, wall, plan.seconds);
@@ -51,7 +51,7 @@ fn workers(count: usize) -> Runtime {
         .expect("a runtime with workers")
 }
 
-fn measure(fault: Fault, wall: Wall, seconds: Duration) -> Felt {
+fn measure(fault: Fault, wall: Wall, seconds: Duration) -> Latencies {
     let common = workers(2);
     let own = workers(1);
     let system = System::builder("isolation")
@@ -68,7 +68,7 @@ fn measure(fault: Fault, wall: Wall, seconds: Duration) -> Felt {
     drop(on_common);
     common.shutdown_background();
     own.shutdown_background();
-    Felt {
+    Latencies {
         quiet_p99_us,
         neighbour_p99_us,
     }

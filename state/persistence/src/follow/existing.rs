@@ -151,7 +151,8 @@ impl Existing {
             self.appended.read(shared, start..end).await?;
             rest.retain_mut(|journal| self.appended.cut(journal) > 0);
             rest.reverse();
-            (self.unlisted.start, self.uncovered) = (next.unwrap_or(end), rest.len());
+            self.unlisted.start = next.unwrap_or(end);
+            self.uncovered = rest.len();
 
             let later = self.appended.firsts.split_off(&self.unlisted.start);
             for (number, first) in std::mem::replace(&mut self.appended.firsts, later) {

@@ -193,7 +193,8 @@ impl ExistingRows {
             let last = page
                 .last()
                 .filter(|(row, _)| row.created < self.begun && row.number + 1 < end);
-            (self.unlisted, self.estimate) = (last.map(|(row, _)| (row.number + 1, 0)), 0);
+            self.unlisted = last.map(|(row, _)| (row.number + 1, 0));
+            self.estimate = 0;
 
             for (row, head) in page {
                 if row.is_erased_before(self.begun) || !filter.follow.has_journal(&row.name) {

@@ -193,7 +193,8 @@ impl Postgres {
 
     /// Makes changed options take effect, even if the storage was already used.
     fn unlinked(mut self) -> Self {
-        (self.link, self.writer) = Default::default();
+        self.link = OnceLock::new();
+        self.writer = Writer::default();
         self
     }
 

@@ -23,10 +23,26 @@ use crate::storage::StorageErrorKind::{Failed, Fenced, InUse};
 /// How long a claim waits for the previous writer's transaction before terminating it.
 const OTHERS_MAX: Duration = Duration::from_secs(3);
 
-/// The rows that a writer locks, each as a table `s` and a condition on the store's name `$1`.
-pub(super) const FORMAT1_ROW: (&str, &str) = ("store", "$1 = ''");
-pub(super) const LOG_ROW: (&str, &str) = ("log", "s.name = $1");
-pub(super) const HEAD_ROW: (&str, &str) = ("store_head", "s.name = $1");
+/// A row that a writer locks.
+#[derive(Clone, Copy)]
+pub(super) struct LockedRow {
+    table: &'static str,
+    /// Selects the row from the table `s`, given the store's name `$1`.
+    condition: &'static str,
+}
+
+pub(super) const FORMAT1_ROW: LockedRow = LockedRow {
+    table: "store",
+    condition: "$1 = ''",
+};
+pub(super) const LOG_ROW: LockedRow = LockedRow {
+    table: "log",
+    condition: "s.name = $1",
+};
+pub(super) const HEAD_ROW: LockedRow = LockedRow {
+    table: "store_head",
+    condition: "s.name = $1",
+};
 
 /// The right to write.
 #[derive(Clone, Copy, Debug, Default)]
@@ -53,7 +69,7 @@ impl Right {
 /// That transaction was not acknowledged. If it is a batch, its other stores repeat their requests.
 pub(super) async fn terminate_stuck_writer(
     attempt: &Attempt,
-    (table, row): (&str, &str),
+    locked: LockedRow,
 ) -> Result<(), Failure> {
     let since = attempt.locked_since;
     if since.is_none_or(|since| since.elapsed() < OTHERS_MAX) {
@@ -61,6 +77,8 @@ pub(super) async fn terminate_stuck_writer(
     }
     let link = &attempt.link;
     let schema = &attempt.link.schema;
+    let table = locked.table;
+    let row = locked.condition;
     // A locked row has the id of the locking transaction in its column `xmax`. If the whole table
     // is locked, as by a migration, the query would wait, and nothing is terminated.
     let exclusive = format!(

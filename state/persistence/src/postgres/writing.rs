@@ -109,7 +109,8 @@ impl AsyncStorage for Postgres {
                 let lengths = files
                     .iter()
                     .map(|(file, _)| (file.name.clone(), file.length));
-                (self.writer.ids, self.writer.lengths) = (ids.collect(), lengths.collect());
+                self.writer.ids = ids.collect();
+                self.writer.lengths = lengths.collect();
             }
             Ok(files.into_iter().map(|(file, _)| file).collect())
         })

@@ -8,8 +8,10 @@ use treewarden_runtime::{Failure, HealthProblem};
 use super::journals::Journals;
 use crate::protocol::{ASIDE, Definition, RowData, Span, entries};
 
-/// How many rows and entries of an index are compared for each range of a store, and at most.
-const SAMPLE: (usize, usize) = (4, 512);
+/// How many rows and entries of an index are compared for each range of a store.
+const SAMPLE_PER_RANGE: usize = 4;
+/// The most rows and entries of an index that are compared for a store.
+const SAMPLE_MAX: usize = 512;
 
 pub(super) fn problem(view: &str, aside: &str) -> HealthProblem {
     HealthProblem::degraded(format!("read-model/{view}"), "an index lacks rows").with_detail(
@@ -35,7 +37,7 @@ impl Journals {
         generation: u64,
         index: &Definition,
     ) -> Result<bool, Failure> {
-        let limit = (SAMPLE.0 * self.ranges.iter().count()).min(SAMPLE.1);
+        let limit = (SAMPLE_PER_RANGE * self.ranges.iter().count()).min(SAMPLE_MAX);
         for above in ["", ASIDE] {
             for (place, row) in self
                 .rows_at(generation, Span::starting_at(&index.name, above, limit))
@@ -49,7 +51,7 @@ impl Journals {
         }
         let mut rows = std::pin::pin!(self.read_rows(generation, self.ids(None, limit).await?));
         let mut expected = BTreeSet::new();
-        while expected.len() < SAMPLE.1
+        while expected.len() < SAMPLE_MAX
             && let Some(row) = rows.try_next().await?
         {
             expected.extend(entries(std::slice::from_ref(index), row.as_ref())?);

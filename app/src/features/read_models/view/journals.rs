@@ -203,7 +203,8 @@ impl Journals {
                         // A view can be larger than one transaction.
                         if writes >= shortcuts::sized(PAGE) {
                             transaction.commit().await?;
-                            (transaction, writes) = (self.store.transaction(), 0);
+                            transaction = self.store.transaction();
+                            writes = 0;
                         }
                     }
                 }

@@ -128,7 +128,8 @@ impl<E, Row> IndexQuery<E, Row> {
     /// Applies the cursor and the token of an HTTP request, and its limit if it has one.
     pub fn page(mut self, request: PageRequest) -> Self {
         let own = &mut self.plan.request;
-        (own.after, own.limit) = (request.after, request.limit.or(own.limit));
+        own.after = request.after;
+        own.limit = request.limit.or(own.limit);
         self.including(&request.token)
     }
 }

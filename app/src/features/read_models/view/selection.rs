@@ -21,9 +21,11 @@ use crate::node::Shared;
 use crate::protocol::{Definition, IndexRange, RowData, RowId};
 
 const PAGE: usize = 500;
-/// How long an entity waits for its view to be built, and to catch up. It then serves its other
-/// commands until the next attempt.
-const CHECK_TIMEOUT: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
+/// How long an entity waits for its view to be built. It then serves its other commands until the
+/// next attempt.
+const BUILD_TIMEOUT: Duration = Duration::from_millis(200);
+/// How long an entity waits for a view that is built to catch up.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The indexes of each view.
 #[derive(Default)]
@@ -90,10 +92,10 @@ pub(super) fn is_in_range<'a>(
         if projection.failure().is_some() {
             return Err(behind());
         }
-        let generation = table.built(projection, None, CHECK_TIMEOUT.0).await?;
+        let generation = table.built(projection, None, BUILD_TIMEOUT).await?;
         // An empty commit waits for the writes that are not durable yet.
         table.transaction().commit().await?;
-        let caught_up = timeout(CHECK_TIMEOUT.1, projection.caught_up()).await;
+        let caught_up = timeout(CATCH_UP_TIMEOUT, projection.caught_up()).await;
         caught_up.map_err(|_| behind())??;
         let rows = table.rows(generation, vec![RowId::of(key)]).await?;
         match rows.first() {

@@ -349,7 +349,8 @@ impl Table {
         let mut has_more = true;
         while has_more && found.len() < limit {
             let mut ids = self.journals.ids(after.as_deref(), limit).await?;
-            (has_more, after) = (ids.len() == limit, ids.last().map(|id| id.slot.clone()));
+            has_more = ids.len() == limit;
+            after = ids.last().map(|id| id.slot.clone());
             if may_have_empty_rows {
                 let rows = self.journals.read_rows(generation, ids.clone());
                 let exist: Vec<_> = rows.map_ok(|row| row.is_some()).try_collect().await?;

@@ -478,7 +478,8 @@ impl Runner {
             return;
         }
         self.backoff = BACKOFF_MIN;
-        (self.delivering, self.failing) = (None, None);
+        self.delivering = None;
+        self.failing = None;
         let failure = self.status.failure.locked().take();
         if failure.is_some() {
             tracing::info!(path = %self.status.path, "a read model has recovered");

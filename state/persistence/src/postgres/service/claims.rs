@@ -51,12 +51,14 @@ impl Acknowledged {
     pub(super) fn changed(&mut self, change: &Change, right: Right) {
         match change {
             Change::Append(append) => {
-                (self.file, self.length) = (append.id, append.offset + append.bytes.len() as i64);
+                self.file = append.id;
+                self.length = append.offset + append.bytes.len() as i64;
             }
             Change::Truncate { .. } | Change::Remove { .. } => self.length = 0,
             Change::Create(_) | Change::Settle(_) | Change::Mark(_) | Change::Check => {}
         }
-        (self.right, self.pending) = (right, None);
+        self.right = right;
+        self.pending = None;
     }
 
     /// Returns whether the server has certainly lost something.

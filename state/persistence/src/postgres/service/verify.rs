@@ -107,7 +107,8 @@ impl Service {
             // Tables of format 1 have no record that a guard could check.
             Verdict::Unguarded => {
                 let mut state = self.state.locked();
-                (state.is_doubted, state.status.refusal) = (false, None);
+                state.is_doubted = false;
+                state.status.refusal = None;
                 Ok(state.guard.insert(Arc::new(Guard::NONE)).clone())
             }
             // `refuse` also revokes the claims of all stores of this process.
@@ -307,9 +308,11 @@ impl Service {
         }
         let is_replaced =
             verified.is_replaced || previous.is_some_and(|previous| previous != timeline);
-        (state.guard, state.is_doubted) = (Some(guard.clone()), false);
+        state.guard = Some(guard.clone());
+        state.is_doubted = false;
         let status = &mut state.status;
-        (status.timeline, status.refusal) = (Some(timeline.cast_unsigned()), None);
+        status.timeline = Some(timeline.cast_unsigned());
+        status.refusal = None;
         status.replacements += u64::from(is_replaced);
         status.rollbacks += u64::from(lost > 0);
         drop(state);
