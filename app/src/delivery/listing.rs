@@ -61,9 +61,24 @@ pub(crate) fn complete_listing(
     entity: &str,
     listing: &mut Listing,
 ) {
+    let functions = shared.get::<Functions>();
     for listed in &mut listing.listed {
+        let function = functions.named(&listed.queue);
+
+        // A range knows only the pause of the activity's own queue, and not the function's aliases.
+        if function.is_some()
+            && let Some(pause) =
+                holds.read(|state| functions.pause_of(&listed.queue, &state.stored))
+        {
+            if !matches!(listed.stage, Stage::Running | Stage::Dead) {
+                listed.stage = Stage::Paused;
+            }
+            listed.next_at = None;
+            listed.timeout_at = None;
+            listed.pause = Some(pause.to_string());
+        }
+
         // An activity gets a last attempt even if a release has lowered the limit.
-        let function = shared.get::<Functions>().named(&listed.queue);
         let limit = function.map(|function| function.options.attempts_max);
         let limit = limit.filter(|limit| *limit < u32::MAX);
         listed.attempts_left = limit.map(|limit| limit.saturating_sub(listed.failures).max(1));

@@ -75,6 +75,8 @@ pub(crate) struct Listed {
     pub(crate) counts: Option<String>,
     pub(crate) trace: Option<String>,
     pub(crate) content: Option<String>,
+    /// The paused name that holds an activity. It can be an alias of its function.
+    pub(crate) pause: Option<String>,
 }
 
 impl Listed {

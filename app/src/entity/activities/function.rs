@@ -256,6 +256,16 @@ impl Functions {
             .or_else(|| self.0.values().find(has_queue))
     }
 
+    /// Returns the name of the pause that holds a queue. It is the queue's own name if that is
+    /// paused, and otherwise another name of the same function.
+    pub(crate) fn pause_of(&self, queue: &str, holds: &StoredHolds) -> Option<Arc<str>> {
+        if holds.paused.contains(queue) {
+            return Some(queue.into());
+        }
+        let mut names = self.named(queue)?.queues();
+        names.find(|name| holds.paused.contains(&**name))
+    }
+
     pub(crate) fn of_type(&self, type_id: TypeId) -> Option<&Function> {
         self.0
             .values()

@@ -16,6 +16,7 @@ use crate::base::{RANGES, Range};
 use crate::delivery::kinds::work_of;
 use crate::delivery::monitor::queue_names;
 use crate::deployment::Wiring;
+use crate::entity::Functions;
 use crate::node::Shared;
 use crate::protocol::inspection::{abbreviated, content};
 use crate::protocol::{
@@ -76,8 +77,8 @@ async fn operate(
     let count = match operation {
         QueueOperation::List => return part.list().await,
         QueueOperation::Retry => part.retry().await?,
-        QueueOperation::RetryOne(id) => match part.hold_of(&name, &id) {
-            Some(hold) => return Ok((0, vec![hold.into()])),
+        QueueOperation::RetryOne(id) => match part.hold_of(&shared, &name, &id) {
+            Some(hold) => return Ok((0, vec![hold])),
             None => part.retry_one(&shared, &id).await?,
         },
         QueueOperation::Discard(wanted) => part.discard(&shared, &wanted, &by).await?,
@@ -340,17 +341,20 @@ impl Part {
     }
 
     /// Returns the reason why a retry would not run this record.
-    fn hold_of(&self, name: &str, wanted: &str) -> Option<&'static str> {
+    fn hold_of(&self, shared: &Shared, name: &str, wanted: &str) -> Option<String> {
         let (_, id) = parse_id(wanted)?;
+        let functions = shared.get::<Functions>();
         let holds = &self.state.holds;
         self.queue.with(|queue, _| {
             if !queue.records.contains(id) || queue.is_running(id) {
                 None
             } else if queue.was_quarantined(id) {
-                Some("it is quarantined; use the action release of app/NAME/quarantine")
+                Some("it is quarantined; use the action release of app/NAME/quarantine".into())
             } else {
-                let is_paused = holds.read(|holds| holds.stored.paused.contains(name));
-                is_paused.then_some("it is paused; use the action resume of app/NAME/deliveries")
+                let pause = holds.read(|holds| functions.pause_of(name, &holds.stored))?;
+                Some(format!(
+                    "it is paused; use the action resume of app/NAME/deliveries with {pause}"
+                ))
             }
         })
     }

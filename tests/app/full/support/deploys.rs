@@ -239,6 +239,21 @@ fn pause_covers_each_name_of_a_function() {
             sleep(400 * SECOND).await;
             assert_eq!(world.calls(), calls);
 
+            // Each row leads to the paused name, whichever queue has the activity.
+            let listed = report(&app, "k").await["outgoing"]["listed"].take();
+            let rows = listed.as_array().unwrap();
+            assert!(!rows.is_empty());
+            for row in rows {
+                assert_eq!(row["stage"], "paused", "{row}");
+                let mut actions = row["actions"].as_array().unwrap().iter();
+                let resume = actions.find(|action| action["verb"] == "resume").unwrap();
+                assert_eq!(resume["value"], paused);
+
+                let path = format!("app/test/{}", row["queue"].as_str().unwrap());
+                let retried = act(&app, &path, "retry-one", row["id"].as_str().unwrap()).await;
+                assert_has(retried.unwrap_err(), &format!("deliveries with {paused}"));
+            }
+
             world.set_down(&[]);
             act(&app, "app/test/deliveries", "resume", paused)
                 .await

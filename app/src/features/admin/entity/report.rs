@@ -111,7 +111,8 @@ fn listing(app: &str, listing: &Listing) -> Value {
             actions.push(action(&path, "retry-one", id));
         }
         if *stage == Stage::Paused && QueueKind::parse(queue).is_some() {
-            actions.push(action(&format!("app/{app}/deliveries"), "resume", queue));
+            let pause = listed.pause.as_ref().unwrap_or(queue);
+            actions.push(action(&format!("app/{app}/deliveries"), "resume", pause));
         }
         if QueueKind::Activity.has(queue) {
             // The operator's input follows the value, after a space.
