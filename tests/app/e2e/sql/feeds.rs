@@ -147,6 +147,32 @@ async fn read_model_in_postgres_gets_sequence_numbers_and_times() {
     assert_eq!(server.sql("TABLE renames"), latest);
 }
 
+#[tokio::test]
+async fn second_service_cannot_change_a_read_model_in_postgres() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("CREATE TABLE renames (name text, sequence int8, at timestamptz NOT NULL)");
+    let service = || {
+        let target = PostgresTarget::new(&server.url()).unwrap();
+        move |app: &mut App| {
+            let profiles = app.entities::<Profile>()?;
+            let renames = app.postgres_read_model(&profiles, "renames", &target, Renames)?;
+            Ok::<_, Failure>((profiles, renames))
+        }
+    };
+    let owner = TestCluster::start(1, service()).await.unwrap();
+    let (profiles, renames) = owner.node(0);
+    profiles.of(1).rename("ann".into()).await.unwrap();
+    retry(|| renames.caught_up()).await;
+
+    let stranger = TestCluster::start(1, service()).await.unwrap();
+    let (profiles, _) = stranger.node(0);
+    profiles.of(1).rename("eve".into()).await.unwrap();
+    until_reported(stranger.system(0), "belongs to another service").await;
+    assert_eq!(server.sql("SELECT name FROM renames"), "ann");
+}
+
 /// A target that follows the guide. It keeps the version of a deletion too.
 #[derive(Default)]
 struct SearchIndex {

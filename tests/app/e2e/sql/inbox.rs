@@ -559,6 +559,31 @@ async fn accepted_messages_wait_in_order_through_a_rollback_and_a_rename() {
 }
 
 #[tokio::test]
+async fn notify_setting_accepts_each_spelling_of_a_boolean() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    start(&server).await.stop(0).await;
+
+    // The output of psql names the channel of each notification that its session has received.
+    let notifies = |value: &str| {
+        let listen = r#"LISTEN treewarden; LISTEN """treewarden""""#;
+        let send = push("1", 0..1);
+        let output = server.sql(&format!(
+            "{listen}; SET treewarden.notify = '{value}'; {send}"
+        ));
+        output.contains("treewarden")
+    };
+    for value in ["on", "true", "YES", "1", ""] {
+        // A session of the stopped app may still hold the lock that mutes notifications.
+        until_async("send notifies", async || notifies(value)).await;
+    }
+    for value in ["off", "OFF", "false", "f", "no", "0"] {
+        assert!(!notifies(value), "{value}");
+    }
+}
+
+#[tokio::test]
 async fn due_message_precedes_later_ones_and_keys_need_no_cast() {
     let Some(server) = Server::start() else {
         return;

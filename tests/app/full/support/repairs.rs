@@ -111,6 +111,8 @@ fn retries_of_an_operator_leave_the_attempts_and_the_schedule() {
         sleep(5 * SECOND).await;
         let before = row(&app, "k").await;
         assert_eq!(before["idempotency_key"], world.calls()[0].1);
+        // The activity's internal timeout is not listed as a timer.
+        assert_eq!(report(&app, "k").await["timers"]["listed"], json!([]));
 
         for verb in ["retry", "retry-one"].repeat(4) {
             act(&app, CHARGES, verb, before["id"].as_str().unwrap())
