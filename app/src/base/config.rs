@@ -316,7 +316,8 @@ impl AppConfig {
 
     /// Lets the other [replicas](Self::cluster_on_postgres) evict this one if its process crashes.
     /// Its callers then wait for less than a second instead of a whole [session](Self::session).
-    /// The default is `false`.
+    /// A lone replica that is restarted at once takes up to about 1.1 seconds. The default is
+    /// `false`.
     ///
     /// The replica sends about three times as many idle statements, and its reads wait after 0.3
     /// seconds without the database. If it is evicted while it still runs, the outside effects of
