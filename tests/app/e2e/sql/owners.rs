@@ -160,6 +160,20 @@ async fn stale_copy_needs_a_take_over_even_if_the_owner_is_down() {
 }
 
 #[tokio::test]
+async fn idle_export_reports_that_it_has_lost_its_ownership() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let production = production(&server, TestClusterBuilder::new(1)).await;
+
+    // Another service leaves such a record if it takes over while the owner is cut off.
+    server.sql(
+        "UPDATE treewarden_read_models SET cursor = 'other token there 1' WHERE name ~ 'owner'",
+    );
+    until_reported(production.system(0), REFUSAL).await;
+}
+
+#[tokio::test]
 async fn laptop_does_not_get_an_export_before_production_has_it() {
     let Some(server) = Server::start() else {
         return;

@@ -323,23 +323,34 @@ fn check(cursors: &Cursors, home: Range, saved: Option<Saved>) -> Result<Saved, 
 }
 
 /// Makes idle projections resume after another process has changed their cursors. That happens
-/// after a reset, and when the database was restored or has failed over to an older state.
+/// after a reset, and when the database was restored or has failed over to an older state. They
+/// also resume after another service has taken the read model, so that they report the refusal.
 pub(super) async fn watch_cursors<W: Writer>(
     database: Arc<Database<W>>,
     parts: Arc<Parts<PostgresPart<W>>>,
 ) {
     let compare = || async {
-        database.open().await?;
+        let is_open = database.open().await.is_ok();
 
         // The rows in memory are read first, so that a projection's own write is no difference.
         let parts = parts.all();
         let before: Vec<_> = parts.iter().map(|part| part.target.saved()).collect();
-        let found = database.cursors.load_all().await?;
+        let found = if is_open {
+            Some(database.cursors.load_all().await?)
+        } else {
+            None
+        };
 
         let mut resuming = Vec::new();
         for (part, before) in parts.iter().zip(before) {
-            let own = found.get(&part.target.home.0.into());
-            if part.target.differs(before, own) {
+            let must_resume = match &found {
+                Some(found) => part
+                    .target
+                    .differs(before, found.get(&part.target.home.0.into())),
+                // The service has lost the read model. The resume fails, which reports the cause.
+                None => before.is_some(),
+            };
+            if must_resume {
                 resuming.push(part.projection.resume());
             }
         }
