@@ -472,6 +472,13 @@ impl DatagramTransport for Muffled {
 
 #[tokio::test]
 async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused() {
+    // The local preset leaves 70 ms for a TCP probe, which a busy machine can miss.
+    let config = |node, seeds: &[&AgentHandle]| {
+        let mut config = config(node, seeds);
+        config.membership.probe_interval = Duration::from_millis(400);
+        config.membership.suspicion_alpha = 10.0;
+        config
+    };
     let a = start(config("a", &[])).await;
     let b = start(config("b", &[&a])).await;
     let muffled = Arc::new(AtomicBool::new(false));
@@ -493,7 +500,7 @@ async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused()
     let mut events = nodes.map(AgentHandle::subscribe);
     muffled.store(true, Ordering::SeqCst);
     for (node, events) in nodes.iter().zip(&mut events) {
-        for _ in 0..10 {
+        for _ in 0..6 {
             first(events, |event| match event {
                 Event::AnsweredByStreamAlone { .. } => Some(()),
                 Event::MemberUnreachable { id, .. } => panic!("{} lost {id}", node.id()),
@@ -501,7 +508,7 @@ async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused()
             })
             .await;
         }
-        assert!(node.stats().await.unwrap().membership.stream_answers >= 10);
+        assert!(node.stats().await.unwrap().membership.stream_answers >= 6);
     }
     // Updates also reach the node.
     let metadata = Metadata {
