@@ -78,6 +78,7 @@ impl Recorder {
         let Some(name) = deleting_operation(entity, effects) else {
             return Ok(());
         };
+        // An operation that is already a cleanup outlives the deletion, and needs no successor.
         let Some(activity) = ActivityTimer::parse(&name).filter(|timer| !timer.is_cleanup()) else {
             return Ok(());
         };
@@ -114,6 +115,8 @@ impl Recorder {
         let mut started = Started::of_envelope(&record).map_err(undecodable)?;
         let key = !activity.key;
         started.timer = ActivityTimer { key, ..activity }.to_string();
+
+        // `with_cleanups` recognizes the successor only if its timer directly follows its record.
         effects.push(Effect::Deliver(
             activity.queue(),
             started.queued_with(key, record.order, record.queued_ms),

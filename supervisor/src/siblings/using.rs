@@ -54,6 +54,8 @@ impl<S> Using<S> {
     {
         let factory = Arc::new(Mutex::new(factory));
         let mut child = Child::placed(id, move |context, place| {
+            // This runs when the supervisor builds the child, and checks the dependencies only if
+            // the whole tree is being built. `find` resolves them at each start.
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let factory = factory.clone();
             Child::host_actor::<A, _, _>(context, move |init| {
@@ -92,6 +94,7 @@ impl<S> Using<S> {
     {
         let factory = Arc::new(Mutex::new(factory));
         Child::placed(id, move |context, place| {
+            // As for an actor, `find` resolves the dependencies at each start.
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let factory = factory.clone();
             let start = move |context| -> TaskFuture {
@@ -141,6 +144,7 @@ impl<S> Using<S> {
     {
         let function = Arc::new(function);
         Child::placed(id, move |context, place| {
+            // As for an actor, `find` resolves the dependencies at each start.
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let function = function.clone();
             Ok(Child::host_blocking(context, move |cx| {

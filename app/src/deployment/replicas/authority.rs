@@ -162,12 +162,15 @@ impl Lease for Leases {
                 return Err(LeaseError::Held);
             }
 
+            // A request with a known token can only renew the lease. A delayed renewal therefore
+            // cannot acquire an expired lease for a holder that has given up.
             let known = self
                 .held
                 .locked()
                 .get(name)
                 .filter(|holder| holder.0 == owner)
                 .map(|holder| holder.1);
+
             // The requests for the coordinator's lease can share the statements of the session.
             let is_candidacy = self.purpose == Purpose::Candidacy;
             let delay = if is_candidacy && self.was_refused.load(Relaxed) {
@@ -194,6 +197,7 @@ impl Lease for Leases {
             self.was_refused.store(granted.is_none(), Relaxed);
             let mut held = self.held.locked();
             let Some(Entry { revision, .. }) = granted else {
+                // Without the token, the owner's next request can acquire the lease again.
                 held.retain(|lease, holder| lease != name || holder.0 != owner);
                 return Err(LeaseError::Held);
             };

@@ -103,6 +103,7 @@ impl Readiness {
             Change::Started => self.has_started = true,
             Change::TreeEnded { path, orderly } => {
                 self.leave(&path, now);
+                // A tree that was stopped or has finished is not an outage, so it is forgotten.
                 if orderly {
                     self.trees.remove(&path);
                 } else {
@@ -223,6 +224,9 @@ impl Readiness {
         if !self.has_started {
             why.extend(self.startup(now).why);
         }
+
+        // A core child that has never run gets no grace period. This does not apply to trees,
+        // because a tree that is added after startup must not make the node unready.
         let never_ran = |part: &Part| matches!(part, Part::Expected(_));
         if self.unwell || self.core.values().any(never_ran) {
             why.extend(self.missing(self.parts(), now));

@@ -74,6 +74,7 @@ pub(super) fn start(operate: &Operate) -> io::Result<()> {
         is_stopping: AtomicBool::new(false),
         is_failing: AtomicBool::new(false),
     };
+    // `stop` sends on the thread of its caller, which a full socket must not block.
     systemd.socket.set_nonblocking(true)?;
 
     // If an earlier call has set the socket, a second thread must not start.
@@ -86,9 +87,14 @@ pub(super) fn start(operate: &Operate) -> io::Result<()> {
     let thread = thread::Builder::new().name("operate-systemd".into());
     thread.spawn(move || {
         while let Some(systemd) = operate.shared.systemd.get() {
+            // This also repeats an announcement that has failed. It precedes the update, so that a
+            // process that is stopping does not report its first readiness.
             if operate.system().is_closed() || systemd.is_stopping.load(Ordering::Relaxed) {
                 systemd.stop();
             }
+
+            // Unlike `ready`, this call needs no runtime. It omits only the protections that block
+            // calls, which never make a node unready.
             let ready = operate.ready_by_itself();
             let is_live = operate.live().is_ready();
             systemd.send(|notifier| notifier.update(&ready, is_live));

@@ -170,14 +170,19 @@ impl Existing {
     /// is extrapolated from the first `SAMPLE` unlisted journals.
     async fn count(&self, shared: &Shared, filter: &Filter) -> Result<u64, ReadError> {
         let listed: u64 = self.rest.iter().map(|rest| rest.end - rest.next).sum();
+
+        // Without index files, all journals are in memory, and counting them reads nothing.
         let sample = if shared.index().has_files() {
             SAMPLE
         } else {
             u64::MAX
         };
+
         let mut left = 0;
         let mut visited = 0;
         let mut share = 1.0;
+        // An estimate is not worth the search that `has_states` may need, so states count only if
+        // they are known to be followed.
         let has_states = filter.knows_states(shared) == Some(true);
         let mut add = |number, journal: &Journal| {
             let rest =
@@ -185,6 +190,8 @@ impl Existing {
             if let Some(mut rest) = rest.filter(|rest| has_states || rest.state.is_none()) {
                 left += self.appended.cut(&mut rest);
             }
+
+            // If the sample ends early, `share` is the part of the unlisted numbers that it covers.
             visited += 1;
             let Range { start, end } = self.unlisted;
             if visited == sample && number < end {
@@ -192,6 +199,7 @@ impl Existing {
             }
             number < end && visited < sample
         };
+
         if !self.unlisted.is_empty() {
             shared
                 .for_each_journal(self.unlisted.start, &mut add)

@@ -197,6 +197,8 @@ impl Filter {
         if let Some(has_states) = self.knows_states(shared) {
             return Ok(has_states);
         }
+
+        // One selected journal with events decides the result, so the search stops at the first.
         let follow = &self.follow;
         let mut has_events = false;
         let mut visit = |_, journal: &index::Journal| {
@@ -212,9 +214,13 @@ impl Filter {
         } else {
             shared.for_each_journal(0, &mut visit).await?;
         }
+
         if has_events || self.is_entity_type(shared) {
             return Ok(*self.has_states.insert(!has_events));
         }
+
+        // This result is not stored, because the entity type may be recorded later. Until then,
+        // `has_warned` prevents further searches and warnings.
         self.has_warned = true;
         tracing::warn!(
             journals = ?follow.journals,

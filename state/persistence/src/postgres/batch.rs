@@ -238,11 +238,13 @@ fn execute<'p>(
 ) -> BoxFuture<'p, ()> {
     Box::pin(async move {
         let calls: Vec<&Call> = batch.iter().map(|waiting| &waiting.call).collect();
+        // The connection returns to the pool here, before the parts of a failed batch need one.
         let result = match connection {
             Some(Ok(connection)) => connection.watch(send(&connection, &calls)).await,
             Some(Err(failure)) => Err(failure),
             None => query(pool, &calls).await,
         };
+
         let failure = match result.and_then(|rows| by_request(rows, calls.len())) {
             Ok(replies) => {
                 for (waiting, rows) in batch.into_iter().zip(replies) {
@@ -252,6 +254,9 @@ fn execute<'p>(
             }
             Err(failure) => failure,
         };
+
+        // The server has rolled a rejected statement back, so its calls can be repeated in parts.
+        // If there are no parts, all calls remain in `batch` and receive the failure.
         let lengths = split(&calls, &failure);
         let mut batch = batch.into_iter();
         let parts = lengths.iter().map(|&length| {
@@ -312,6 +317,8 @@ pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec
             statement,
             "{union}SELECT {columns} FROM {schema}.{function}("
         );
+
+        // Plain SQL cannot raise an error, so a false guard reads a setting that does not exist.
         let _ = match &calls[0].guard {
             None => write!(statement, "'{schema}'"),
             Some(guard) => write!(
@@ -319,9 +326,13 @@ pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec
                 "CASE WHEN {guard} THEN '{schema}' ELSE current_setting('{GUARD_SETTING}') END"
             ),
         };
+        // This setting lasts for the whole transaction, so only the first function call needs it.
         if first == 0 && calls[0].function.is_write() {
             let _ = write!(statement, " || {SHOW_WARNINGS}");
         }
+
+        // The requests are numbered across all function calls, so that `by_request` can assign each
+        // row to its caller.
         let requests = Array::Numbers((first..).take(calls.len()).collect());
         let arguments = (0..calls[0].arguments.len()).map(|index| Array::of(calls, index));
         for array in [requests].into_iter().chain(arguments) {
@@ -331,6 +342,7 @@ pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec
         statement.push(')');
         first += calls.len() as i64;
     }
+
     let parameters: Vec<_> = arrays.iter().map(Array::parameter).collect();
     // Activations wait for these reads, whose text is always the same for one schema.
     if matches!(calls[0].function, Function::ReadRows)

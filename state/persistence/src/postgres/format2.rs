@@ -131,12 +131,15 @@ pub(super) async fn change(
     let link = &attempt.link;
     let encoded;
     let action = match change {
+        // An append keeps the stamp, so it does not use `next`.
         Change::Append(append) => {
             let result = link.call(append_call(link, right, append)).await;
             return append_outcome(attempt, right, append, result).await;
         }
         Change::Create(file) => Action::new("create", file.as_str(), 0),
         Change::Truncate { file, length, .. } => Action::new("truncate", file.as_str(), *length),
+        // The length is not sent to the server. It only counts as the size of the call, so that the
+        // removal of a large file does not delay a batch.
         Change::Remove { file, length } => Action {
             deleted: *length,
             ..Action::new("remove", file.as_str(), 0)
@@ -151,6 +154,7 @@ pub(super) async fn change(
         }
         Change::Check => Action::new("check", "", 0),
     };
+
     done(link.call(action.call(link, right, next)).await?, right)?;
     Ok(())
 }
@@ -177,21 +181,27 @@ pub(super) async fn append_outcome(
     let id = append.id;
     let offset = append.offset;
     let bytes = &append.bytes;
+
     match result {
         Ok(accepted) if !accepted.is_empty() => return Ok(()),
+        // The result does not tell whether the writer is fenced, the store's row is locked, or the
+        // file ends elsewhere. The check below finds the cause.
         Ok(_) => {}
         // An earlier attempt was still in flight, and has committed.
         Err(failure) if attempt.is_again && failure.is_duplicate() => {}
         Err(failure) => return Err(failure),
     }
+
     // The check locks the store's row, so its commit also waits until an earlier attempt is
     // durable.
     let check = Action::new("check", "", id).call(link, right, right.stamp);
     let end: i64 = done(link.call(check).await?, right)?.try_get("file_length")?;
+
     if end == offset {
         // The append was skipped, and the lock has been released since.
         Err(Failure::Locked)
     } else if attempt.is_again && end == offset + bytes.len() as i64 {
+        // The writer is not fenced, so its own earlier attempt has appended these bytes.
         Ok(())
     } else {
         Err(lost(&format!("bytes of a file (it now ends at {end})")))
@@ -205,6 +215,8 @@ pub(super) async fn list(link: &Link) -> Result<Option<(Listing, Option<DurableE
         return Ok(None);
     };
     let mark: Option<&[u8]> = first.try_get("log_mark")?;
+
+    // A store without files has one row, whose file name is null.
     let mut files = Vec::new();
     for row in &rows {
         if let Some(name) = row.try_get("file_name")? {
@@ -226,6 +238,8 @@ pub(super) async fn read(
     let arguments = [name, Number(id), Number(start), Number(end)];
     let read = call(link, Function::Read, arguments, (end - start) as usize);
     let rows = link.call(read).await?;
+
+    // An existing file has at least one row, even if no chunk overlaps the range.
     if rows.is_empty() {
         Err(Failure::no_file())
     } else {

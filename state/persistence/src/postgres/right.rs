@@ -75,6 +75,7 @@ pub(super) async fn terminate_stuck_writer(
     if since.is_none_or(|since| since.elapsed() < OTHERS_MAX) {
         return Ok(());
     }
+
     let link = &attempt.link;
     let schema = &attempt.link.schema;
     let table = locked.table;
@@ -90,11 +91,13 @@ pub(super) async fn terminate_stuck_writer(
         "SELECT l.pid FROM {schema}.{table} s JOIN pg_catalog.pg_locks l ON l.transactionid = s.xmax \
          WHERE {row} AND l.granted AND l.mode = 'ExclusiveLock' AND l.pid IS NOT NULL"
     );
+
     let client = link.server.pool.get().await?;
     let terminate = async {
         if client.execute_typed(&exclusive, &[]).await? > 0 {
             return Ok(());
         }
+
         let store: &str = &link.store;
         for holder in client
             .query_typed(&holders, &[(&store, Type::TEXT)])
@@ -104,6 +107,7 @@ pub(super) async fn terminate_stuck_writer(
             let terminate = "SELECT pg_terminate_backend($1)";
             let terminated = client.query_typed(terminate, &[(&pid, Type::INT4)]).await;
             match terminated.map_err(Failure::from) {
+                // A retry does not give this role the privilege, so the request fails at once.
                 Err(failure) if failure.is_rejection() => {
                     let text = format!(
                         "the server process {pid} has locked the store in an open transaction, and \
@@ -114,6 +118,7 @@ pub(super) async fn terminate_stuck_writer(
                 }
                 terminated => terminated?,
             };
+
             let server = link.place();
             tracing::warn!(
                 server,

@@ -104,12 +104,16 @@ fn listing(app: &str, listing: &Listing) -> Value {
         } = listed;
         let path = format!("app/{app}/{queue}");
         let mut actions = Vec::new();
+
         if let Some(suspect) = &listed.suspect {
             actions.push(action(&format!("app/{app}/quarantine"), "release", suspect));
         }
+        // A retry does not end a quarantine or a pause, and a waiting delivery has not failed.
         if !listed.is_quarantined && !matches!(stage, Stage::Paused | Stage::Waiting) {
             actions.push(action(&path, "retry-one", id));
         }
+        // Only an outbox or an activity is paused as a queue. `problems` offers the action that
+        // ends the pause of an entity.
         if *stage == Stage::Paused && QueueKind::parse(queue).is_some() {
             let pause = listed.pause.as_ref().unwrap_or(queue);
             actions.push(action(&format!("app/{app}/deliveries"), "resume", pause));
@@ -120,10 +124,13 @@ fn listing(app: &str, listing: &Listing) -> Value {
             complete["input"] = "The result, as JSON".into();
             actions.push(complete);
         }
+
+        // Without the prefix, an ID may not select a delivery that is neither failing nor dead.
         actions.push(match stage {
             Stage::Failing | Stage::Dead => action(&path, "discard", id),
             _ => action(&path, "discard", &format!("pending:{id}")),
         });
+
         json["listed"][index]["actions"] = actions.into();
     }
     json

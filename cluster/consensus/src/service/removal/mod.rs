@@ -123,6 +123,8 @@ impl Removing<'_> {
         if has_vote {
             self.consensus.newcomer(self.removal.new.as_deref()).await?;
         }
+
+        // The removal of a misspelled name would have nothing to do, and would report success.
         let old = &self.removal.old;
         let has_work = !self.remaining().await?.is_empty();
         let is_member = *old == self.me() || self.consensus.inner.node.member(old).is_some();
@@ -164,6 +166,8 @@ impl Removing<'_> {
             return Ok(Progress::Failed(why));
         }
 
+        // An error in `remaining` is returned only at the end, so that it does not delay the
+        // replacement of a lost voter.
         let remaining = self.remaining().await;
         let voters = self.voters().await?;
 
@@ -178,6 +182,9 @@ impl Removing<'_> {
             self.consensus
                 .change_voters(Some(self.removal.old.clone()), new)
                 .await?;
+
+            // A leaving node gets here only without remaining work, so its removal is done. Any
+            // other removal inspects the work again in the next step.
             if !self.is_leaving() {
                 return Ok(Progress::Waiting("the voters have changed".into()));
             }

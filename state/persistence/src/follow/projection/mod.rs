@@ -246,16 +246,21 @@ impl ProjectionOptions {
     {
         let id = id.into();
         let store = store.clone();
+
+        // The store retains the log for a stopped reader only if that reader has a name.
         let name = follow.name.clone().unwrap_or_else(|| id.clone());
         let follow = follow.named(name.clone());
+
         let factory = Arc::new(Mutex::new(factory));
         let handle = ProjectionHandle::new();
         let shared = handle.clone();
         // Shared by the incarnations, so that a restart after a stall isolates the event too.
         let suspects = Arc::default();
+
         let child = Child::task(id, move |context| {
             let host = Host::Child(Arc::new(context));
             let runner = Runner::new(host, &store, &follow, name.clone(), &self, &suspects);
+            // Each incarnation has its own status, so the handle is attached at each start.
             shared.attach(runner.status());
             let factory = factory.clone();
             async move {

@@ -69,6 +69,7 @@ impl PostgresRows {
             arguments: arguments.into(),
             bytes,
         };
+
         // The first attempt nearly always succeeds, and needs no task.
         let mut first = match self
             .link
@@ -80,6 +81,9 @@ impl PostgresRows {
             Some(Err(failure)) => Some(failure),
             None => None,
         };
+
+        // The retry loop receives that failure as the result of its own first attempt. The loop
+        // thus decides whether to retry, and reports the failure to the service.
         let repeating = self.link.request(move |Attempt { link, .. }| {
             let call = call.clone();
             let first = first.take();

@@ -159,6 +159,8 @@ pub(super) fn optional(number: Option<u64>) -> i64 {
 
 /// Returns the parameters 1 to 20, which describe the commits and their entries.
 fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
+    // The entries of all drafts share their arrays, so `owners` has the number of each entry's
+    // draft. The numbers start at 1, because the SQL uses them as array indices.
     let count = drafts.iter().map(|draft| draft.commit.entries.len()).sum();
     let mut owners = Vec::with_capacity(count);
     let mut entries: Vec<&Entry> = Vec::with_capacity(count);
@@ -166,10 +168,13 @@ fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
         entries.extend(&draft.commit.entries);
         owners.resize(entries.len(), nth);
     }
+
     let drafts = || drafts.iter().map(|draft| &**draft);
     let of_drafts = |field: fn(&Draft) -> i64| Array::Numbers(drafts().map(field).collect());
     let entries = || entries.iter().copied();
     let of_entries = |field: fn(&Entry) -> i64| Array::Numbers(entries().map(field).collect());
+
+    // `commit.sql` and `call_function` refer to these arrays by position.
     vec![
         Array::Numbers((1..).take(drafts().len()).collect()),
         Array::Texts(drafts().map(|draft| &*draft.store).collect()),
@@ -187,6 +192,7 @@ fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
         of_drafts(|draft| draft.tag),
         Array::Bytes(drafts().map(|draft| &*draft.commit.header).collect()),
         of_drafts(|draft| draft.commit.creates_marker.into()),
+        // The parameters 10 to 20 have one element for each entry.
         Array::Numbers(owners),
         of_entries(|entry| signed(entry.journal)),
         of_entries(|entry| signed(entry.sequence)),

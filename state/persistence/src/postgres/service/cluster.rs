@@ -145,11 +145,14 @@ async fn call(
             "the schema has tables of format 1; run `treewarden store migrate`",
         ));
     };
+
     // The function recognizes the statements of dead replicas by the start of this text.
     let select = format!(
         "SELECT * FROM {schema}.cluster_exchange($1, {DURABLY} AND {instance} AND \
          $2 = (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}'), $2, $3, $4, $5, $6, $7, $8)"
     );
+
+    // The function takes one array for each field of the requests.
     let each = || requests.iter();
     let verbs: Vec<_> = each()
         .map(|request| match request.verb {
@@ -177,8 +180,13 @@ async fn call(
         (&revisions as _, Type::INT8_ARRAY),
         (&millis as _, Type::INT8_ARRAY),
     ];
+
+    // The last row confirms that the batch has run. The function returns no rows if the server
+    // instance or the timeline differs from the guard's.
     let rows = client.query_typed(&select, &values).await?;
     let (_confirmation, rows) = rows.split_last().ok_or_else(changed)?;
+
+    // A request can have any number of rows. Each row has its request's number, counted from 1.
     let mut replies = vec![Vec::new(); requests.len()];
     for row in rows {
         replies[row.try_get::<_, i64>(0)? as usize - 1].push(Entry {
@@ -206,6 +214,9 @@ async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
 async fn create(link: &Link) -> Result<(), Failure> {
     let schema = &link.schema;
     let client = link.server.pool.get().await?;
+
+    // Replicas can start at the same time. The lock precedes the check, so that only the first
+    // replica changes the schema.
     let creating = transaction(&client, async {
         let lock = format!(
             "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.cluster_entry', 0)), {DURABLY}"
@@ -217,6 +228,8 @@ async fn create(link: &Link) -> Result<(), Failure> {
         }
         Ok(())
     });
+
+    // A permanent rejection, such as a missing privilege, is an error only if there is no table.
     match client.watch(creating).await {
         Err(failure) if failure.is_rejection() && !failure.may_pass() => {
             let reason = format!(
@@ -229,6 +242,7 @@ async fn create(link: &Link) -> Result<(), Failure> {
                 let text = format!("failed to create the table for replicas: {reason}");
                 return Err(Failure::Refused(text));
             }
+
             // The functions of earlier releases have the same arguments and results.
             tracing::warn!(
                 "failed to update the table for replicas, which therefore lacks evictions and the \

@@ -369,6 +369,8 @@ impl<'a> Tables<'a> {
         stores: &[(&str, Acknowledged)],
     ) -> Result<Vec<Found>, Failure> {
         let schema = self.schema;
+        // The caller pairs the rows with `stores` by position, so the outer join keeps a row for a
+        // missing store. Its epoch is 0, which counts as a loss.
         let select = format!(
             "SELECT coalesce(l.epoch, 0), coalesce(l.stamp, 0), coalesce((
                  SELECT c.at + length(c.bytes) FROM {schema}.chunk c
@@ -377,6 +379,7 @@ impl<'a> Tables<'a> {
              FROM unnest($1, $2) WITH ORDINALITY s (name, file, nth)
              LEFT JOIN {schema}.log l ON l.name = s.name ORDER BY s.nth"
         );
+
         let (names, files): (Vec<&str>, Vec<i64>) = stores
             .iter()
             .map(|(name, store)| (*name, store.file))
@@ -385,6 +388,7 @@ impl<'a> Tables<'a> {
             (&names as _, Type::TEXT_ARRAY),
             (&files as _, Type::INT8_ARRAY),
         ];
+
         let mut found = Vec::new();
         for row in self.client.query_typed(&select, &values).await? {
             let epoch = row.try_get(0)?;

@@ -292,6 +292,9 @@ impl Service {
             ..
         } = verified;
         let guard = Arc::new(Guard::new(&self.link.schema, timeline, &place));
+
+        // The claims and the guard change under one lock. `Member::claimed` checks the timeline
+        // under the same lock, so it cannot add a claim of the previous timeline afterwards.
         let mut state = self.state.locked();
         let previous = state
             .known
@@ -306,6 +309,9 @@ impl Service {
                 );
             }
         }
+
+        // If another process has started the new timeline, the verification may have found no
+        // replacement. This process has still lost its claims, so it counts one.
         let is_replaced =
             verified.is_replaced || previous.is_some_and(|previous| previous != timeline);
         state.guard = Some(guard.clone());
@@ -316,6 +322,7 @@ impl Service {
         status.replacements += u64::from(is_replaced);
         status.rollbacks += u64::from(lost > 0);
         drop(state);
+
         let server = self.place();
         if lost > 0 {
             tracing::error!(
