@@ -88,6 +88,8 @@ pub(crate) fn call<'a>(
         let pending = to.calls.start(key);
         let (context, deadline) = context_of(shared, &options);
 
+        // An activity that has ended must not call other entities. The owner of the activity's
+        // range confirms that it is pending, because this node may have lost that range.
         if let Some(caller) = Caller::outside_of(entity_type, key)
             && let Err(error) = Box::pin(caller.check(shared, deadline)).await
         {
@@ -132,6 +134,8 @@ pub(crate) fn call<'a>(
         let result = match (&admitted, options.idempotency_key) {
             (Err(error), _) => Err((*error).into()),
             (Ok(_), Some(idempotency_key)) => {
+                // A key that is used again after its expiry starts a new command. The window keeps
+                // the keys that the two commands derive apart, so a unique key needs none.
                 let window = if options.is_key_unique {
                     0
                 } else {
@@ -248,6 +252,9 @@ async fn ask(
     });
     let begun = Instant::now();
     let deadline = context.deadline();
+
+    // An entity sheds a request soon after its start or shortly before its deadline. A refusal in
+    // between means that the route to the owner was blocked, and a retry may find another owner.
     let was_shed = || {
         begun.elapsed() < SHED_WITHIN
             || deadline.is_some_and(|at| at < Instant::now() + SHED_WITHIN)

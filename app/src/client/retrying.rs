@@ -102,6 +102,7 @@ where
                 state.on_attempt(Instant::now());
             }
             () = sleep_until(state.next_at()), if state.has_timer() => {
+                // After a refusal, the timer only limits the wait for the other pending attempts.
                 if state.is_refused() {
                     break;
                 }

@@ -169,6 +169,7 @@ async fn run_function(
         run.clone(),
         attempt.share(),
     );
+    // A cancellation waits until the key has left this set. Dropping `activity` removes the key.
     function.attempted.send_if_modified(|keys| keys.insert(key));
     let is_extra = link
         .queue
@@ -406,7 +407,8 @@ impl Activity<'_> {
         let attempt = self.attempt;
         let function = self.function;
         let run = &self.reporter.run;
-        // Until it asks for a slot, it waits for an attempt on the previous owner.
+        // `call_outside` polls `admission` only after any attempt on the previous owner has ended.
+        // The activity counts as running during that wait.
         let elsewhere = run.running();
         let admission = async {
             drop(elsewhere);
@@ -427,6 +429,7 @@ impl Activity<'_> {
                 let begun = Instant::now();
                 turn = Some(function.rate_turn.take(attempt.share(), 1).await);
                 self.permit(rate).await?;
+                // The wait counts toward the total timeout, but a pause of the function does not.
                 left = left.saturating_sub(begun.elapsed()).max(self.extension());
             }
 
@@ -471,6 +474,7 @@ impl Activity<'_> {
             .boxed()
         };
 
+        // A report ends the activity, so `attempted` matters only if there is none.
         let attempted = attempt.call_outside(Some(run), admission, call).await;
         Ok((report.ok_or(attempted)?, called_at.elapsed()))
     }
@@ -642,6 +646,7 @@ impl Activity<'_> {
         self.function.failures.fetch_add(1, Ordering::Relaxed);
         let text = abbreviated(&error.cause, ERROR_BYTES_MAX);
         let attempts = self.attempt.begin.attempt;
+        // An attempt that has saved new progress restarts the count of failures.
         let failures = if self.reporter.has_advanced.load(Ordering::Relaxed) {
             1
         } else {

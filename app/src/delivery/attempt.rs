@@ -191,6 +191,9 @@ impl Attempt {
                 Err(outcome) => return outcome,
             },
         };
+
+        // The admission can take long, so the range may have left or the queue may have been paused
+        // since the dispatcher started this attempt.
         if self.departure.has_started() || holds.read(|holds| holds.stored.paused.contains(&**name))
         {
             return Attempted::NotStarted;

@@ -63,6 +63,8 @@ impl Compactor<'_> {
             self.queue.wake();
         }
 
+        // A stale copy was written after its record had ended. It needs its own `done` event before
+        // the deletion below, or the next owner would take it for a pending record.
         let (stale, needless) = self.queue.with(|queue, read| {
             let stale = queue.stale_copies.iter().map(|&id| numbers(&[id]));
             let stale: Vec<_> = stale.collect();

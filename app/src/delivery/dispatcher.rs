@@ -148,6 +148,7 @@ impl Dispatcher<'_> {
         };
         self.count_dead_letters().await?;
 
+        // The store does not fence outside calls, and an evicted owner may still be making some.
         if is_external {
             tokio::select! {
                 biased;
@@ -353,6 +354,7 @@ impl Dispatcher<'_> {
     async fn start(&mut self, selected: Selected) -> Result<(), Failure> {
         let id = selected.begin.id;
         let queued = match payload_ahead(self.queue, id).await {
+            // Returning the error would drop the running activities, so only this record waits.
             Err(error) if self.has_long_attempts() => {
                 return self.finish(id, failure(Cause::Waiting, error)).await;
             }
@@ -387,6 +389,7 @@ impl Dispatcher<'_> {
 
         match selected.round {
             Some((round, first, ahead)) => self.start_round(attempt, round, first, ahead).await?,
+            // An operator can interrupt an outside call, for which `apply_changes` uses `aborts`.
             None if self.terms.is_external => {
                 let (attempt, abort) = abortable(self.work.attempt(attempt, self.state));
                 self.aborts.insert(id, abort);
@@ -480,6 +483,7 @@ impl Dispatcher<'_> {
 
     /// Gives the scheduler the outcome of an attempt, and carries out its decision.
     async fn finish(&mut self, id: u64, attempted: Attempted) -> Result<(), Failure> {
+        // The backlog counts a blocked message against its sender, which only the payload names.
         let mut sender = 0;
         if let Attempted::Failed(Cause::Blocked(_), ..) = attempted
             && let Some(queued) = payload_ahead(self.queue, id).await?

@@ -169,6 +169,8 @@ impl RangeState {
         for outbox in self.added_queues() {
             outbox.catch_up().await?;
             let ids = outbox.with(|queue, _| {
+                // A sender is recorded under `name`, which abbreviates a long address. A record
+                // without a sender has its entity as the ordering key.
                 let is_wanted = |&id: &u64| match queue.sender(id) {
                     Some(sender) => sender.from == name,
                     None => queue

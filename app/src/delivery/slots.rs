@@ -98,6 +98,7 @@ impl Holder {
                 None => {}
             }
         };
+        // A node requests one slot of a function at a time, and the next request can start now.
         drop(turn);
 
         let _busy = self.shared.get::<Messaging>().drain.calling();

@@ -177,6 +177,9 @@ pub(super) async fn serve(
                 outbox.wake();
             }
         }
+
+        // Gathered calls and timers on disk are not events of these journals, so they do not start
+        // the work that maintains them.
         if state.calls.has_gathered() {
             state.calls.wake();
         }

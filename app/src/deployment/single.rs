@@ -317,6 +317,7 @@ impl SingleStore {
             },
         }
 
+        // A restored store starts at the initial format level, as a new one does.
         let is_new = is_new || self.is_restoring.load(Ordering::Relaxed);
         self.formats.read(&store, is_new).await?;
         self.is_restoring.store(false, Ordering::Relaxed);

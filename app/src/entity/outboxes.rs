@@ -101,6 +101,9 @@ impl Outboxes {
             let shared = shared.clone();
             Box::pin(async move {
                 let (options, handler) = &*shared;
+
+                // `check` makes an undecodable message a transient failure, because its range may
+                // have moved to a node that has not been upgraded yet.
                 if let Err(error) = check::<T>(&queued) {
                     return Outcome::Failed(error);
                 }

@@ -126,6 +126,10 @@ impl Guard {
             if request.is_pipelined() {
                 return refuse(request, Refusal::declined());
             }
+
+            // `admit` finds the recorded crashes itself. `Call` is more lenient than `None`: a
+            // caller is waiting, so the command runs without a trial unless its next crash would
+            // quarantine it.
             let suspicion = if is_delivery {
                 Suspicion::None
             } else {

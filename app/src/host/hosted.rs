@@ -97,6 +97,7 @@ async fn dispatch<E: DurableEntity>(
         let handler = pin!(async {
             match decoded {
                 Some(decoded) => state.handle(decoded, cx).await?,
+                // A deletion is not one of the entity's commands, so it has no decoded value.
                 None => cx.delete(),
             }
             if !cx.draft.effects.is_empty() || cx.draft.needs_trace {
@@ -200,6 +201,7 @@ impl<E: DurableEntity> Hosted<E> {
             return Ok(NO_REPLY);
         }
 
+        // An entity whose key does not parse can only be deleted.
         if entity.key.is_none() && *command != DELETE {
             return Err(invalid_key(entity).into());
         }
@@ -219,6 +221,9 @@ impl<E: DurableEntity> Hosted<E> {
         );
         let handled = handling.await;
         steps.keep_transients(&mut cx.draft, handled.is_ok());
+
+        // `fail` remembers the refusal, so that the attempts that have joined this one get it too,
+        // without another run of the handler.
         let trace = match handled {
             Ok(trace) => trace,
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),

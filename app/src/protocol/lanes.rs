@@ -208,6 +208,7 @@ impl Lanes {
             LANES_MAX / 2
         };
         let number = match self.lanes.iter().find(|(_, lane)| fits(lane)) {
+            // A timer fails to fit its own lane only if it is due too soon to be moved to disk.
             _ if !fits(&own) => return None,
             Some((&number, _)) => number,
             None => (0..lanes_max as u8).find(|lane| !self.lanes.contains_key(lane))?,

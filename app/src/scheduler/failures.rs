@@ -99,6 +99,8 @@ impl Scheduler {
                 self.records.pause(now + wait.unwrap_or(BREAKER_PAUSE));
             }
 
+            // A failed probe of a circuit breaker says nothing about the record, so it is not
+            // recorded as the record's failure.
             Attempted::Failed(cause @ Cause::Probe, _, wait) => {
                 self.put_back(id, now);
                 self.records.put_off(id, cause.failed(wait), now, random);
@@ -163,6 +165,10 @@ impl Scheduler {
             tried.is_in_flight = false;
             tried.was_quarantined = cause == Cause::Quarantined;
             tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_) | Cause::Looping);
+
+            // A record is suspect if its last run may have ended with its process. An unavailable
+            // entity gives no evidence either way. An outside call that has returned an error, or
+            // an activity that has timed out, has left its process alive.
             tried.is_suspect = match cause {
                 Cause::Transient => tried.is_suspect && !terms.is_external,
                 Cause::Unsupported => false,

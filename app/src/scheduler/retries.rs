@@ -74,6 +74,9 @@ impl Pending {
         let attempts = self.records.attempts(id).saturating_add(1);
         let before = self.failures(id);
         let is_extra = self.has_extra_attempt(id);
+
+        // `attempts - before` counts the attempts that were not failures. An outbox has no total
+        // timeout, so its requested delays count as failures beyond a limit.
         let may_request_delay = self.terms.is_long || attempts - before <= OUTBOX_DELAYS_MAX;
         let is_excused = is_extra || (requested.is_some() && may_request_delay);
         let failures = before.saturating_add(u32::from(!is_excused));

@@ -180,6 +180,7 @@ async fn compact(queue: &Queue, damaged: &[u64], may_lose: bool) -> Result<(), F
         return Err(Failure::msg("a pending record is unreadable"));
     }
 
+    // A journal whose rows are all missing accepts no `done` events, but it accepts a deletion.
     if journal.is_lost() {
         return Ok(maintenance::delete_to(journal, last).await?);
     }

@@ -51,6 +51,8 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         };
 
         // Keys age by elapsed time, so that a jump of the wall clock cannot expire them.
+        // The ages are saved only at the end of a step. The first steps are short, so that keys
+        // also age under an owner that does not last long.
         ages.observe(newest);
         let observed = now();
         let step = (started.elapsed() / 2).clamp(EXPIRY_STEP_MIN, EXPIRY_STEP_MAX);

@@ -42,6 +42,8 @@ impl Work for TimerWork {
 
         Box::pin(async move {
             let request = match request {
+                // This release does not have the type of the schedule's entity. `Delivered` ends
+                // the timer without setting the next one, which removes the schedule.
                 Ok(request) if is_orphaned(&attempt.shared, &request) => {
                     return Attempted::Delivered;
                 }
@@ -52,6 +54,7 @@ impl Work for TimerWork {
             if let Some(((queue, timers), timer)) = queues.zip(activity_of(&request)) {
                 match Box::pin(may_fire(&attempt, &queue, &timers, &request.entity, timer)).await {
                     Ok(true) => {}
+                    // The timer was replaced, so this record must end without firing.
                     Ok(false) => return Attempted::Delivered,
                     Err(error) => return failure(Cause::Transient, error),
                 }

@@ -89,6 +89,7 @@ impl Peers {
 
     /// Proposes the level of a new cluster, or waits a moment for its members.
     async fn propose(&self, started: Instant) -> Result<(), Failure> {
+        // A service whose database has stores is not new, even if its Raft store is.
         if self.has_data || !self.formats.starts_upgraded() {
             return self.sharding.propose_formats(OLDEST).await;
         }

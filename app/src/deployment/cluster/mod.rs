@@ -134,6 +134,9 @@ impl Foundation {
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
             has_data = !database.store_names().await?.is_empty();
+
+            // A cluster on a copy of this database can have the same names, secrets and addresses.
+            // The boots that are registered in the database keep the two clusters apart.
             let admission = Boots::read(&*database.service).await?;
             node = node.admission(admission.clone());
             boots = Some((admission, database.service.clone()));

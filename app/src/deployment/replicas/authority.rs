@@ -158,6 +158,7 @@ impl Lease for Leases {
         ttl: Duration,
     ) -> LeaseFuture<'l, Token> {
         Box::pin(async move {
+            // Of the replicas that cannot reach each other, only one group may hold leases.
             if !self.authority.takes_part.load(Relaxed) {
                 return Err(LeaseError::Held);
             }

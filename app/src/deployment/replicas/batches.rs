@@ -87,6 +87,8 @@ async fn run(
     mut queue: mpsc::Receiver<Waiting>,
     latencies: Arc<Latencies>,
 ) {
+    // The database assigns new revisions above this one, so they keep increasing even if a failover
+    // has lost the newest rows.
     let mut highest = 0;
     while let Some(first) = queue.recv().await {
         let mut due = first.due;
@@ -126,6 +128,9 @@ async fn run(
             // The caller may have given up.
             let _ = caller.send(reply);
         }
+
+        // The next renewals may already be due. They get a moment to join the next statement,
+        // because waiting behind it would double their time.
         if sent.elapsed() >= SLOW_STATEMENT {
             sleep(PAUSE_FOR_RENEWALS).await;
         }

@@ -183,6 +183,9 @@ impl Replica {
                 if listed_at.replace(now).is_some() && (is_late || is_replaced) {
                     complete_at = now + self.ttl;
                 }
+
+                // Some peers may have stayed with the previous database, so the trust in a peer
+                // ends early unless its row appears in this one.
                 if is_replaced {
                     trust.limit_to(complete_at);
                 }

@@ -145,6 +145,9 @@ impl Request {
             .first()
             .map_or("", |(_, command)| command_name(command));
         let mut timer = awaiting(name, key, timeout.unwrap_or(Duration::MAX), self.command)?;
+
+        // Before the request times out, these ranges are asked for replies that are stored but not
+        // yet delivered.
         if let Some(awaited) = timer.activity.as_mut().filter(|_| timeout.is_some()) {
             awaited.repliers = calls.iter().map(|(key, _)| Range::of(key).0).collect();
         }
@@ -154,6 +157,8 @@ impl Request {
             timer.delay = Duration::ZERO;
         }
 
+        // Each call carries the awaiting command if it is small, so that the receiver can check its
+        // reply against that command.
         let then = match &timer.activity {
             Some(awaited) if timer.command.len() <= CARRIED_BYTES_MAX => {
                 Some(awaited.around(&timer.command))

@@ -103,6 +103,7 @@ impl ActivityContext {
             Ok(result) => return result,
             Err(bug) => format!("failed to store or read the step {name:?}: {bug}"),
         };
+        // The attempt watches `broken_step` and drops the function, so this future never completes.
         self.reporter.broken_step.send_replace(bug);
         pending().await
     }

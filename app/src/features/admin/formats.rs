@@ -136,7 +136,8 @@ pub(crate) fn install(wiring: &mut Wiring) {
             let mut level = OLDEST;
             while level < NEWEST {
                 level = formats.above(level).await;
-                // The stores are refused anyway, and the next start tries again.
+                // The record makes earlier releases refuse this directory. A failure is harmless,
+                // because they also refuse the stores, and the next start tries again.
                 if let Err(error) = record_level(dir.clone(), level).await {
                     tracing::debug!(target: "treewarden::app", %error, "failed to record the format level");
                 }

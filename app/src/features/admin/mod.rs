@@ -66,6 +66,7 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: entity::EntityTypes) {
     entity::install(wiring, &admin, entity_types);
     cancel::serve(&mut wiring.services, wiring.shared.clone());
     inspect::serve(&mut wiring.services);
+    // This service keeps `admin` alive. The actions have only weak references to it.
     purge::serve(&mut wiring.services, admin);
 
     activities::serve(wiring);

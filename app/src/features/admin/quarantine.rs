@@ -130,6 +130,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
                     .suspects()
                     .find(|suspect| suspect.subject.id(state.range) == id)?;
                 let subject = suspect.subject.clone();
+                // Released work keeps its record, and gets one more trial.
                 if forgets {
                     holds.forget(|other| *other == subject);
                 } else {

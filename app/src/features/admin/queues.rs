@@ -153,6 +153,7 @@ impl QueueActions {
         let ask = |range| async move {
             let asking = shared.call_range_within::<Found>(range, OPERATE_BY, request, limit);
             match asking.await {
+                // The owner runs release 0.1.5 or an earlier one, which takes no operator.
                 Err(error) if RangeErrorKind::UnknownService.matches(&error) => {
                     shared
                         .call_range_within(range, OPERATE, former, limit)
@@ -468,6 +469,7 @@ impl Part {
             } else if let Some(one) = wanted.strip_prefix(PENDING).and_then(parse_id) {
                 pending.filter(|&id| (range, id) == one).collect()
             } else if wanted == ALL {
+                // A stuck record is kept if it only waits for other deliveries or for the cluster.
                 stuck.filter(|&id| !queue.is_waiting(id)).collect()
             } else {
                 // The list has all activities, and the other records only if they are stuck.
@@ -554,6 +556,7 @@ impl Part {
         }
 
         self.queue.with(|queue, _| {
+            // The dispatcher drops the running calls of these records once it is woken.
             if queue.terms.is_external {
                 queue.interrupted.extend(&ids);
             }

@@ -40,6 +40,7 @@ impl Marks {
         mut keys: Vec<String>,
         has_next_page: bool,
     ) -> Result<Vec<String>, Failure> {
+        // An operation with a single page lists no further keys, so it ends without marks.
         if self.horizon.is_none() && !has_next_page {
             return Ok(keys);
         }
@@ -56,6 +57,7 @@ impl Marks {
         for (home, &mark) in layout.homes().zip(&self.checked) {
             let own = keys.iter().zip(&homes).filter(|(_, of)| **of == home);
             let own: Vec<&String> = own.map(|(key, _)| key).collect();
+            // An owner whose release has no marks gets `NO_MARK`, and all of its keys are kept.
             if !own.is_empty() && mark.end != NO_MARK.end {
                 asks.push(ask_owner(shared, home, (mark, entity_type, own)));
             }

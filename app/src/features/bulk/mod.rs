@@ -130,6 +130,8 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
             return Ok(known.counts);
         };
 
+        // Sending a batch does not remove its keys from the listing. Only the entity's cursor does,
+        // which an earlier or overlapping attempt may also have advanced.
         if progress.sent != known.sent {
             listing.skip_past(&progress.last_key);
         }

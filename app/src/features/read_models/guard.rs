@@ -165,6 +165,7 @@ impl Guard {
         let trial = holds.admit(|| subject.clone(), suspicion).await;
         let trial = trial.map_err(|held| Failure::msg(held.to_string()))?;
         let handled = watched(holds, move || subject.clone(), handling).await;
+        // Only a crash of the process counts against the events, so an error also clears them.
         trial.survived();
         handled
     }

@@ -116,6 +116,8 @@ impl Inbox {
             scripts::warn_of_hidden_table(schema, table);
         }
 
+        // The `SELECT` does not see the lanes that its own statement has inserted, so `None` means
+        // that they were just created.
         match found.try_get::<_, Option<&str>>(0)? {
             // A new inbox accepts messages before range 0 has claimed it.
             None => self.renew(transaction).await,

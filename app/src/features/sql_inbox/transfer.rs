@@ -136,6 +136,9 @@ impl Transfer<'_> {
         }
 
         let rows = self.select(transaction).await?;
+
+        // The rows of skipped receivers may remain, so the lane then counts as full instead of
+        // empty.
         if rows.is_empty() && self.skipped.is_empty() {
             return Ok(Transferred::Nothing);
         } else if rows.is_empty() {
@@ -201,6 +204,7 @@ impl Transfer<'_> {
 
         // A delayed row takes its place as if it was sent when it became due. The other rows keep
         // the order of their IDs, even if the clock has gone back.
+        // A row without a delay has '-infinity' as its `due_at`.
         let select = format!(
             "SELECT id, {SENT_US}, entity_type, key, command, arguments FROM (
                 SELECT *, sum(octet_length(arguments))

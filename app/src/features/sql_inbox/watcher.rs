@@ -222,6 +222,7 @@ async fn listen(inbox: &Inbox, client: &Client) -> Result<Duration, Failure> {
 /// Wakes the lanes that have rows, and returns the time until the next row is due.
 async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Duration, Failure> {
     let schema = &inbox.schema;
+    // A row without a delay has '-infinity' as its `due_at`, so its age is measured from `sent_at`.
     let select = format!(
         "SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead LIMIT {DEAD_MAX}) AS dead),
             lanes.lane::text, due_at <= now(),

@@ -115,6 +115,7 @@ fn gauges(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
             if let Some([open, streams, interrupted]) = of_type {
                 *streams += 1;
                 if is_interrupted {
+                    // A subscriber whose own read is retrying has already been counted.
                     *interrupted = (*interrupted + subscribers).min(*open);
                 }
             }

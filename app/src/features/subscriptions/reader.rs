@@ -114,6 +114,9 @@ impl Reader {
             self.source.clone(),
             start,
         );
+
+        // A task makes the request, so that a subscriber that stops polling cannot keep one of the
+        // store's read permits. The task also does not inherit the deadline of a request.
         self.hub.spawn(Box::pin(async move {
             tokio::select! {
                 biased;
@@ -127,6 +130,7 @@ impl Reader {
                 return Err(end.into());
             }
             self.position = page.position;
+            // `Start::End` only asks for the current position, and no subscription follows it.
             if self.feed.is_none() && !page.has_more && !matches!(start, Start::End) {
                 let link = self.hub.link(self.range);
                 self.feed = Some(link.join(&self.hub, &self.source, self.position)?);

@@ -129,6 +129,9 @@ impl Probe {
     fn adjust(&mut self, space: Space) -> io::Result<Option<u64>> {
         let mut limits = Limits::of(space.total, self.disk.reserve_max);
         let held = self.reserve.held();
+
+        // The disk may never have had space for a larger work part, so writes resume once the size
+        // from before the release fits again.
         if self.is_released {
             limits.work_max = limits.work_max.min(self.last_work);
         } else {
@@ -151,10 +154,13 @@ impl Probe {
                 self.resized = None;
                 self.reserve.release_work().map(|()| Some(needed))
             }
+            // The same request has already resulted in these sizes, even if they fall short of it.
             Plan::Keep(parts) if self.resized == Some((parts, held)) => Ok(None),
             Plan::Keep(parts) => {
                 match self.reserve.resize(parts) {
                     Err(error) if !lacks_space(&error) => return Err(error),
+                    // The disk is still full, whatever free space it reports. With none, the plan
+                    // is to release the reserve again.
                     Err(_) if self.is_released => return self.adjust(Space { free: 0, ..space }),
                     // A failed allocation may have taken all remaining space.
                     Err(_) => self.reserve.resize(held)?,

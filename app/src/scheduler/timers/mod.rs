@@ -87,6 +87,8 @@ impl Timers {
         let due = if timer.is_absolute {
             self.wall.add(id, valid_from_ms..record.queued_ms, now)
         } else {
+            // `delay` is at most the whole delay, even if the wall clock has gone back.
+            // A timer that returns from disk keeps the deadline that the mover has computed for it.
             (self.tracker.arriving.get(&id).copied()).unwrap_or(now.instant + delay.min(DELAY_MAX))
         };
 

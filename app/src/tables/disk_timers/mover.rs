@@ -156,6 +156,7 @@ impl<'a> Mover<'a> {
         self.state.timers.with(|queue, read| {
             let purge_to = queue.purge_to;
             let tracker = queue.tracker();
+            // These changes are needed only during the first read of the journal, which has ended.
             tracker.replayed.clear();
             if next.is_none() {
                 tracker.swept(read);
@@ -245,6 +246,9 @@ impl DiskTimers {
         let candidates = self.timers.with(|queue, _| {
             let oldest = queue.tracker().candidates.iter().take(MOVED_MAX);
             let oldest: Vec<_> = oldest.map(|(&id, &due)| (id, due)).collect();
+
+            // A timer that is cancelled or replaced during the move can still get a row. `leaving`
+            // makes the tracker note that change, so that a sweep deletes the row.
             queue.tracker().leaving = oldest.iter().map(|&(id, _)| id).collect();
             oldest
         });

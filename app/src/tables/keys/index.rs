@@ -367,6 +367,7 @@ impl KeyIndex {
         let first_key = self.keys.journal.first_sequence();
         let mut blocks = Vec::new();
         if last >= journal.first_sequence() && first_key <= self.keys.journal.last_sequence() {
+            // `newest` also updates `end`, which locates all other blocks.
             self.newest().await?;
             let last_key = self.end.locked().1;
             let count = (last_key + 1)
@@ -383,6 +384,9 @@ impl KeyIndex {
                 .iter()
                 .map(|block| NewEvent::new(Block::NAME, 1, block))
                 .collect();
+
+            // From now on, a lookup first makes the filter read the copies, because the old blocks
+            // are about to be deleted.
             self.rewritten.store(last + events.len() as u64, Relaxed);
             let appended = journal.append(Expected::Any, &events).await;
             self.end.locked().0 = appended

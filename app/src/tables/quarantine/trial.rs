@@ -153,15 +153,18 @@ impl Holds {
             let has_waited = state.waiting.contains_key(&subject);
             (before, running, has_waited)
         });
+        // A request and its handler both ask for admission, and share one trial.
         if let Some(running) = running {
             return Ok(Trial(running.upgrade()));
         }
 
         let needs_turn = match (&before, suspicion) {
             (Some(suspect), _) if suspect.is_quarantined() => return Err(self.quarantined(suspect)),
+            // A caller is waiting, so weak evidence does not hold the work.
             (Some(suspect), Suspicion::Call) if !suspect.is_last_chance() => {
                 return Ok(Trial::default());
             }
+            // Work without a counted crash waits for a turn only with the setting `suspects_wait`.
             (Some(suspect), _) if suspect.crashes == 0 => self.quarantine.all_wait,
             (Some(_), _) | (None, Suspicion::Crashed) => true,
             (None, Suspicion::Interrupted) if has_waited || self.opened.elapsed() < PROBATION => {
@@ -278,6 +281,7 @@ impl Holds {
                         before.take_if(|before| before.advance().is_some());
                         record.advance()
                     }
+                    // The channel closes without evidence if every holder has dropped the trial.
                     last => break last.is_some(),
                 },
                 // The abort has its culprit, and does not count against other work.

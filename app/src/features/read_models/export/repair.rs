@@ -41,6 +41,9 @@ impl Export {
     async fn present(&self, store: &Store, Stale { key, event }: &Stale) -> Result<Row, Failure> {
         let journal = self.journal(store, key);
         let mut sequence = journal.load().await?;
+
+        // `event` is 0 for a state, and for a request to delete events. In an export of events, 0
+        // is never stored, so the rows beyond the end of the journal are deleted.
         let is_stored = (journal.first_sequence().max(1)..=sequence).contains(event);
         if sequence == 0 || self.table.has_events && !is_stored {
             return Ok(Row::delete_after(key, sequence));
@@ -155,6 +158,9 @@ impl Export {
             .map(|range| range.0)
             .collect();
         let cursors = &self.table.cursors;
+
+        // The note of a refused row has the entity's key in the column `cursor`, and the sequence
+        // number of its event in `generation`.
         let select = format!(
             "SELECT cursor, generation, count(*) OVER () FROM {}
             WHERE app = '{}' AND starts_with(name, '{}') AND store = ANY (ARRAY{ranges:?}::int[])

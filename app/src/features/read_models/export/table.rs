@@ -198,6 +198,8 @@ impl Table {
             let is_large = part.iter().map(Row::size).sum::<usize>() > BATCH_BYTES;
             if let [row] = part {
                 if let Some(cause) = self.attempt(transaction, part, origin).await? {
+                    // A row with only the error replaces the previous value, which is outdated and
+                    // could keep another entity from taking a unique value.
                     if let Some(blank) = row.blank(&cause) {
                         self.attempt(transaction, &[blank], origin).await?;
                     }
@@ -268,6 +270,9 @@ impl Table {
     ) -> Result<(), Error> {
         let column = self.definition.column;
         let primary_key = self.definition.primary_key;
+
+        // A build repeats earlier changes, so only a row that was read from the entity's present
+        // state may replace one with a higher sequence number.
         let is_present = origin == Origin::Present;
         let given = "unnest($1, $2, $3, $4::jsonb[], $5, $6)";
         let delete = format!(

@@ -233,7 +233,13 @@ impl<W: Writer> Projection for PostgresProjection<W> {
 
         part.set_saved(None);
         let is_requested = matches!(why, FollowError::RebuildRequested);
+
+        // All stores get the same ID for one requested rebuild. It becomes the generation, by which
+        // the later stores recognize that the reset has happened.
         let requested = is_requested.then(|| part.requested.locked().take());
+
+        // A former owner of the store can mistake the current owner's cursor for an invalid one,
+        // and must not empty the tables because of that.
         if !is_requested && !matches!(why, FollowError::Outdated(_)) {
             part.check_ownership().await?;
         }

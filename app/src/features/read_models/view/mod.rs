@@ -53,6 +53,9 @@ impl ReadModels {
         let version = options.version;
         let indexes = Indexes::default();
         let defined = indexes.clone();
+
+        // This closure runs when a store is opened, so it sees the indexes that are added to the
+        // view after this function has returned.
         let target = move |ranges, store| ViewTarget::<E, Row> {
             table: Table::new(
                 ranges,

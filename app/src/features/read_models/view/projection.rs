@@ -117,6 +117,8 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             let change = RowChange::new(&self.0.table.indexes, id, before.as_ref(), after)?;
             bytes += change.size();
             if bytes > BATCH_BYTES && first > 0 {
+                // Nothing has been written. The projection retries with at most `first` events,
+                // which are those before this entity's first one.
                 return Err(BatchTooLarge(first).into());
             }
             changes.push(change);

@@ -84,7 +84,8 @@ impl Table {
     }
 
     pub(super) async fn resume(&self) -> Result<Cursor, Failure> {
-        // A commit of the previous instance may still be pending.
+        // A commit of the previous instance may still be pending, and the empty commit waits for
+        // it.
         if self.state.locked().generation.is_some() {
             self.transaction().commit().await?;
         }
