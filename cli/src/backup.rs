@@ -157,6 +157,8 @@ impl BackupArgs {
         let started = Instant::now();
         let mut line = ProgressLine::new();
         let reply = act("start", if self.full { "full" } else { "incremental" })?;
+        // The reply ends with the number of the run, which the action `progress` takes as its
+        // value.
         let run = reply.rsplit(' ').next().unwrap_or_default();
 
         let bytes = |text: &str| size(text.parse().unwrap_or_default());

@@ -383,6 +383,8 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
     );
 
     let rows = tree["rows"].as_array().into_iter().flatten();
+    // The service marks healthy internal rows as collapsed. Only their paths are listed, at the
+    // end.
     let (collapsed, rows): (Vec<_>, Vec<_>) = rows.partition(|row| row["collapsed"] == true);
     for row in rows.into_iter().take(ROWS_MAX) {
         let number = |name: &str| row[name].as_u64().unwrap_or(0);
@@ -401,6 +403,9 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
             let _ = writeln!(text, "{path}");
         }
         let first = if is_long { "" } else { &path };
+
+        // The field `waiting` counts the descendants that are neither running nor permanently
+        // stopped. The column with that title shows `queued` instead.
         let state = match number("waiting") {
             0 => shown(&row["state"], 14),
             _ if row["state"] != "running" => shown(&row["state"], 14),

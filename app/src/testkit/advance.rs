@@ -104,6 +104,8 @@ impl<T: Send + 'static> TestCluster<T> {
             let skip = (idle - margin).min(duration / skips).as_millis() as u64;
             let mut skip = Duration::from_millis(skip);
             if self.is_cluster() {
+                // A skip ends the sessions, and a node without a session cannot save the ages of
+                // its idempotency keys. The nodes therefore age their keys before the skip.
                 // The newest keys start to age only when the current step ends.
                 for part in [KEY_STEP, skip] {
                     running

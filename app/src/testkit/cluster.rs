@@ -629,6 +629,7 @@ impl<T: Send + 'static> TestCluster<T> {
         let others = self.nodes.iter().filter(is_seed);
         let settings = if let Some(url) = &self.replicas_url {
             config = config.database_url(url).cluster_on_postgres();
+            // A replica never repeats a name, so each start gets a new one.
             NodeConfig::new("test", format!("{}-{}", name(node), slot.starts))
         } else {
             NodeConfig::new("test", name(node))

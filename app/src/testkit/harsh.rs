@@ -232,6 +232,8 @@ impl<T: Send + 'static> TestCluster<T> {
         let limit = SERVES_WITHIN * factor;
         while let Err(why) = try_join_all(majority.iter().map(|&node| check(node))).await {
             if started.elapsed() >= limit {
+                // If a replica outside the majority still serves, the majority is allowed to wait
+                // for it.
                 for &rival in &rivals {
                     if check(rival).await.is_ok() {
                         return Vec::new();

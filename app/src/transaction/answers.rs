@@ -122,6 +122,7 @@ impl Recorder {
         decoders: &Decoders,
     ) -> Result<Option<Concluded>, Refusal> {
         let to = &answer.to;
+        // A return address has the name of the timer without the padding of an internal name.
         let name = internal(&to.timer);
         let key = ActivityTimer::parse(&name).map(|parsed| parsed.key);
         let Some((key, timer)) = key.zip(self.timer(&to.entity, &name).await?) else {

@@ -20,7 +20,8 @@ pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
         return effects;
     }
 
-    // An activity is two adjacent effects: its record, and then its timer.
+    // An activity is two adjacent effects: its record, and then its timer. A request has no such
+    // record, so a `Deliver` before its timer is unrelated to it.
     for at in 0..effects.len() {
         if let [
             Effect::Deliver(_, queued),
@@ -33,6 +34,7 @@ pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
                 |effect| matches!(effect, Effect::CancelActivities(name) if name == activity.name),
             )
         {
+            // The internal form of its name is what marks an activity as a cleanup.
             let name = &internal(activity.name);
             *timer = ActivityTimer { name, ..activity }.to_string();
 

@@ -105,6 +105,8 @@ pub(super) fn admit_effects(
     command: &[u8],
     effects: &[Effect],
 ) -> Result<Lineage, Refusal> {
+    // `relays` is the flow (entity type and command) of the message that is being handled. A
+    // command with any other origin starts a new lineage.
     let (mut lineage, relays) = match origin {
         _ if effects.is_empty() => return Ok(Lineage::default()),
         Some(Origin::Message(sent) | Origin::Pipelined(sent, _)) => {
@@ -152,6 +154,10 @@ pub(super) fn admit_effects(
                 "too many messages wait for {receiver:?}, or for the steps after it; see the \
                  setting backlog_max"
             );
+
+            // A blocked message stays in its own queue, which passes the backpressure on to its
+            // sender. `distance` counts the steps from the cause. In a cycle it grows until the
+            // backlog admits the message, which prevents a deadlock.
             match relays {
                 Some(_) => Refusal::blocked(distance, cause),
                 None => Refusal::overload(cause),

@@ -256,6 +256,7 @@ impl Recorder {
         let mut record = Vec::with_capacity(20 + stored.len());
         record.extend(id.to_bytes());
         let name = if self.state.store.has_rows() && self.use_level_3(messaging, &mut writes) {
+            // The store may join the payloads of gathered events, so the reply needs a length.
             put_sized(&mut record, stored);
             GATHERED
         } else {
@@ -357,6 +358,8 @@ impl Recorder {
             }
         }
 
+        // A queued record has no field for its sender, so a note follows the records of each
+        // outbox. The note is a `TRIED` event for an unused ID, which earlier releases ignore.
         for (outbox, tags) in tags {
             let from = name_of(entity);
             // The marks of the records cover their note.

@@ -82,6 +82,8 @@ impl Recorder {
             writes.count(&messaging.declared.schedules.overlaps);
         }
 
+        // Either the run was skipped, or the clock is before `valid_from_ms`, which means that the
+        // due time came from a wrong clock. In both cases, the next run is computed from now.
         let next = tick
             .cron
             .next_run(now_ms, Bytes::copy_from_slice(command))?;

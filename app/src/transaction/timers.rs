@@ -177,6 +177,7 @@ impl Recorder {
         let mut changes = TimerChanges::new();
         let mut writes = Writes::default();
         let mut end = |timer: Timer, stage, outcome: Bytes| -> Result<(), Refusal> {
+            // The entity of a cleanup was deleted, so no handler receives the outcome.
             if parsed.is_cleanup() {
                 let ended = ActivityTimer { stage, ..parsed };
                 note_cleanup(messaging, entity, ended, &mut writes);
@@ -224,6 +225,9 @@ impl Recorder {
                         self.note_progress(messaging, parsed);
                     }
                     *progress = Some(saved);
+
+                    // Storing a timer lengthens its delay slightly. Without this correction, each
+                    // progress report would postpone the activity's timeout.
                     timer.delay = timer.delay.saturating_sub(ROUNDING);
                     changes.insert(name.into(), Some(timer));
                 }

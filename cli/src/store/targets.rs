@@ -97,6 +97,9 @@ async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<
         schema.unwrap_or_default()
     );
 
+    // The first word of an owner's record identifies its service, and `ANY_SERVICE` in that place
+    // makes every service eligible. An inbox keeps that record in the column `app` of `OWNER_LANE`,
+    // while its other lanes have the name of the app there.
     let mut freed = Vec::new();
     for table in query(tables).await? {
         let schema: &str = table.get(0);

@@ -229,6 +229,8 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         .nodes
         .iter()
         .map(|node| match node.as_str() {
+            // The files of such a node would collide with those of the CA, or with another node's
+            // key.
             node if node == "ca" || node.ends_with("-key") => Err(CertsError::ReservedName),
             node => Identity::new(&cluster, node).map_err(CertsError::Name),
         })
@@ -265,6 +267,8 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         })?,
         None => {
             let authority = Authority::generate(&cluster, plan.days.saturating_mul(10))?;
+
+            // The key is written first, because a later run requires it as soon as `ca.pem` exists.
             put("ca-key.pem", &authority.issued().key, Access::Owner)?;
             put("ca.pem", &authority.issued().certificate, Access::Everybody)?;
             authority

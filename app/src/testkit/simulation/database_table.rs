@@ -66,6 +66,9 @@ impl ClusterTable {
     ) -> Option<u64> {
         let is_held =
             |name: &str, row: &Row| name.starts_with(SHARDING) && row.value.starts_with(holder);
+
+        // The value of a lease states how much of its remaining time an eviction may cut off. A
+        // session with no more than that left has missed its renewals.
         let is_silent = |row: &Row| {
             let part = evictable_part(&row.value).unwrap_or_default();
             !part.is_zero() && row.timeline == timeline && row.ends <= Some(now + part)
@@ -74,6 +77,7 @@ impl ClusterTable {
         let (_, session) = rows.find(|(name, row)| is_held(name, row) && is_silent(row))?;
         let token = session.revision;
 
+        // The row `EVICTION` lasts until all evicted sessions would have expired.
         let earlier = self.rows.get(EVICTION).and_then(|row| row.ends);
         let eviction = Row {
             revision: 0,
@@ -117,6 +121,8 @@ impl ClusterTable {
         let is_valid = |row: &Row| row.ends > Some(now);
 
         let changed = match (verb, self.rows.get_mut(&name)) {
+            // `moment` clears the timeline of expired leases at each tick, so a lease stays listed
+            // until the first tick after its expiry.
             (Verb::List, _) => {
                 self.rows
                     .retain(|_, row| row.ends.is_none_or(|ends| ends + ttl >= now));

@@ -312,6 +312,9 @@ impl env::Process for Process {
                 if self.threads.is_killed() {
                     return Poll::Ready(());
                 }
+
+                // A paused process misses rounds. The work waits until the process has resumed and
+                // `run_round` has brought its clock up to date.
                 if self.is_behind.load(Relaxed) {
                     return Poll::Pending;
                 }

@@ -60,7 +60,8 @@ impl Contacts {
         };
 
         // A follower need not hear from the other followers, so contact with its leader is enough.
-        // During a membership change, each set of voters needs its own majority.
+        // During a membership change, each set of voters needs its own majority. `voters` is empty
+        // if this member has no vote, and then it never reports a lost majority.
         let follows = leader.is_some_and(|leader| leader != me && is_reachable(&leader));
         if voters.is_empty() || follows || voters.iter().all(is_majority) {
             self.lost = None;

@@ -115,6 +115,7 @@ impl Engine {
             build: crate::raft::build_on_tokio,
         };
 
+        // This mode is for tests with paused time. It uses no other thread, even to open the log.
         if writes_in_task {
             let journal = open()?;
             let core = Core::open(environment, journal, |journal| {

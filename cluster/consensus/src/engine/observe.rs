@@ -72,6 +72,8 @@ impl<R: AsyncRuntime> Parts<R> {
         }
 
         let applied = self.applied.lock().last;
+        // `note_commit` sets the index that this voter must reach to count as caught up. A follower
+        // learns it from an append request, which a leader does not receive.
         if metrics.state == ServerState::Leader {
             self.note_commit(metrics.vote.into(), applied);
         }

@@ -179,6 +179,7 @@ impl LeaseTimers {
             }
 
             // The proposal may fail, so the lease is checked again until its expiry is applied.
+            // From now on, a renewal needs a log entry, which orders it with the expiry.
             timer.is_ending = true;
             timer.check = now + EXPIRY_RETRY;
             self.checks.push(Reverse((timer.check, name.clone())));

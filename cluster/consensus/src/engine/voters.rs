@@ -37,6 +37,7 @@ impl<R: AsyncRuntime> Core<R> {
             ));
         };
 
+        // openraft rejects a membership change until a new leader has committed its first entry.
         parts.group.await_first_commit().await;
         let status = self.status();
         if !status.voters.contains_key(&parts.me) {

@@ -76,6 +76,7 @@ impl Compaction {
         // A purge shrinks a large log without the cost of another snapshot.
         if is_large && covered > purged {
             self.purging = covered;
+            // `covered` is the first index after the snapshot, whereas a purge includes its index.
             return Some(Work::Purge(covered - 1));
         }
 

@@ -280,7 +280,8 @@ impl Client {
             self.known(|known| known.suspects.remove(voter));
         }
 
-        // If the caller drops this future while it waits, the guard can make the voter a suspect.
+        // If the caller drops this future while it waits, the guard can make the voter a suspect. A
+        // long poll is expected to wait, so dropping it casts no suspicion on the voter.
         let mut unanswered = Unanswered {
             client: self,
             voter,

@@ -168,6 +168,8 @@ impl Voter {
                      {name}`"
                 ));
             }
+
+            // The engine sends requests to the new voter before its status lists that voter's node.
             self.peers.introduce(VoterId(*id), name);
         }
 
@@ -190,6 +192,7 @@ impl Voter {
         let heard = self.greet(status.voters.values().cloned().collect()).await;
         let name = |id: VoterId| status.voters.get(&id).cloned();
 
+        // The version of a store consists of the token base and the applied index.
         let applied = |greeting: &Greeting| greeting.store.as_ref().map(|store| store.version.1);
         let newest = heard.values().filter_map(applied).max();
         let newest = newest.max(Some(status.applied)).unwrap_or_default();

@@ -78,7 +78,9 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
         };
         tracing::error!(%failure, "the voter has failed; retrying in {pause:?}");
 
-        // During the pause, a stand-in receives the messages of other nodes.
+        // During the pause, a stand-in receives the messages of other nodes. Without it, they would
+        // count as misdirected, and alert the operator to a wrong configuration instead of this
+        // failure.
         let actor =
             treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/absent", Absent);
         let _absent = Registration {

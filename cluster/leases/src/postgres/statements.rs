@@ -116,6 +116,8 @@ $$;
         );
 
         // `keep` and `take` each have a second form, for a table that lacks the column `renewed`.
+        // `DURABLY` filters no rows. It turns on `synchronous_commit` for the transaction if that
+        // is off.
         let keep = |ends: &str, renew: &str| {
             format!(
                 "UPDATE {schema}.lease SET ends = greatest({ends}, clock_timestamp() + $3 * interval '1 microsecond'){renew} \
@@ -130,7 +132,8 @@ $$;
         );
 
         // A locked row is being acquired, or is in use by a transaction that called
-        // `require_token`.
+        // `require_token`. `SKIP LOCKED` then refuses the request instead of waiting. The
+        // wall-clock time keeps tokens increasing if the row is deleted or a backup is restored.
         let take = |correct: &str, renew: &str, column: &str, value: &str| {
             format!(
                 "WITH {correct} free AS MATERIALIZED ( \

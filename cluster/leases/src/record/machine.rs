@@ -108,6 +108,8 @@ impl Acquire {
                 self.write(stored, time_left)
             }
 
+            // A new record is free and grants nothing. The read returns the version that a write
+            // needs.
             Answer::Created => Next::Request(Request::Read),
             Answer::Written(version) => {
                 // The version's age counts from now, not from the next time that it is read.

@@ -176,6 +176,8 @@ impl Agent {
             rest: config,
         } = Prepared::new(config, local)?;
 
+        // Only the handle gets a strong sender. The helper tasks get weak ones, so that the channel
+        // closes when the last handle is dropped.
         let (commands, inbox) = mpsc::channel(COMMANDS_WAITING_MAX);
         let (events, _) = broadcast::channel(config.events_waiting_max.max(1));
         let (notices, _) = broadcast::channel(config.events_waiting_max.max(1));
@@ -198,6 +200,9 @@ impl Agent {
             machine.config().packet_bytes_max,
             commands.downgrade(),
         );
+
+        // The task and the handles each get a guard that closes the sockets. Dropping the last
+        // handle thus frees the port at once, before the task is polled again.
         let sockets = Sockets {
             datagrams: socket,
             streams: streams.listener(),

@@ -60,6 +60,8 @@ impl Prepared {
         let peers_max = membership.members_max.saturating_mul(2);
         let sessions = match config.security {
             Security::Keyring(keyring) => {
+                // The configured limit applies to the sealed datagram, so the state machine must
+                // leave space for the encryption.
                 membership.packet_bytes_max = membership
                     .packet_bytes_max
                     .saturating_sub(OVERHEAD_BYTES_MAX);
@@ -86,6 +88,8 @@ impl Prepared {
 
         let known = config.seeds.iter().filter_map(Seed::addr).map(canonical);
         let known: Vec<SocketAddr> = known.collect();
+
+        // `Solitude` only logs a warning if this node finds no other member within this time.
         let patience = machine.config().contact_interval * ALONE_INTERVALS;
         let solitude = Solitude::new(patience, !config.seeds.is_empty());
         machine

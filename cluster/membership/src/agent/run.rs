@@ -93,6 +93,8 @@ impl<T: DatagramTransport> Shell<T> {
             if self.ended {
                 break;
             }
+
+            // This only logs a warning if the node has found no other member for too long.
             self.look_around();
 
             let due = [self.machine.poll_timeout(), self.conduct.solitude.due()];
@@ -278,6 +280,7 @@ impl<T: DatagramTransport> Shell<T> {
             }
             Event::Joined { .. } => self.conduct.solitude.end(),
             Event::Paused { late } => self.conduct.solitude.pause(*late),
+            // The result returns to the state machine later, as `Command::Lease`.
             Event::LeaseWanted { number, owner } => self.conduct.lease.ask(*number, owner.clone()),
             Event::Refuted { .. }
             | Event::PredecessorAhead { .. }

@@ -256,7 +256,8 @@ impl SecureSessions {
                 if self.may_be_recorded(now, from, envelope.sender) {
                     // The proof may be a replay, or come from a process that restarted after its
                     // clock was set back. Send a hello, whose response shows which boot is at the
-                    // address now.
+                    // address now. A short proof gets no hello, so that a response is never larger
+                    // than the datagram that caused it.
                     let hello = (rest.len() + COOKIE_BYTES >= HELLO_BYTES)
                         .then(|| self.seal_as(from, Kind::Hello, BootUid(0), &[0; HELLO_BYTES]));
                     return Err((Refusal::Replayed, hello));

@@ -105,6 +105,9 @@ async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<St
     };
     let refused = |why| Failure::msg(format!("nothing was changed: {why}"));
     removing.check().await.map_err(refused)?;
+
+    // This call is the first change. It drains this node if it is the one that leaves, or declares
+    // an unreachable old node down.
     removing.start().await.map_err(Failure::msg)?;
 
     // Replacing an earlier run drops its receiver, which stops its task after the current step.

@@ -28,6 +28,7 @@ impl Voters {
     /// Returns whether the old node still has a voter to give up, or why `me` must not remove it.
     pub(super) fn must_change(&self, removal: &Removal, me: &str) -> Result<bool, String> {
         let old = &removal.old;
+        // The map has each current voter, and whether that voter takes part in the store.
         match self.0.get(old) {
             None => return Ok(false),
             // The voter takes part, so it is not on the lost disk.

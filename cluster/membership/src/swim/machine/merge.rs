@@ -134,6 +134,8 @@ impl Machine {
             .claim
             .beats(update.incarnation, &member.claim, member.incarnation)
         {
+            // One member's verdict does not bind the others. Until the minimum suspicion timeout
+            // has passed locally, `doubt` treats the verdict as a suspicion with that timeout.
             if let Claim::Unreachable { accuser } = &update.claim {
                 let suspicion = member
                     .suspicion
@@ -146,6 +148,8 @@ impl Machine {
             member.unknown = update.unknown.clone();
             self.apply_claim(slot, update.incarnation, update.claim.clone());
         } else if update.incarnation == member.incarnation {
+            // An update that repeats the local claim counts as one of its transmissions (`heard`),
+            // because another member is gossiping it too.
             let known = update.claim.state() == member.state();
             let confirmed = match &update.claim {
                 Claim::Suspect { accuser } => self.confirm_suspicion(slot, accuser),
@@ -244,6 +248,8 @@ impl Machine {
                         .push_back(Event::MemberReachable { id: id.clone() });
                 }
                 self.begin_suspicion(slot, &accuser);
+                // A few members, chosen at random, probe the suspect next, so that a real failure
+                // is confirmed quickly.
                 if accuser != self.id.name {
                     self.volunteer(slot);
                 }
@@ -329,6 +335,9 @@ impl Machine {
         } else {
             self.config.gossip_fanout as u32
         };
+
+        // `add_to` takes the number of transmissions that count as already made, which leaves
+        // `times` of them.
         self.broadcasts.add_to(
             Subject::Member(slot),
             allowed.saturating_sub(times),
@@ -360,6 +369,7 @@ impl Machine {
             self.broadcast(Subject::Myself, true);
         }
 
+        // If this member was unreachable, the same outage explains the suspicions that only it has.
         if matches!(update.claim, Claim::Unreachable { .. }) {
             self.take_back_suspicions();
         }

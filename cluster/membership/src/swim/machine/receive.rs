@@ -60,6 +60,8 @@ impl Machine {
     pub(super) fn receive(&mut self, from: SocketAddr, packet: &Packet) {
         let boot = self.id.boot;
         for update in &packet.updates {
+            // A member that hung or was cut off suspects healthy members, so `is_void` filters out
+            // its accusations.
             if !self.is_void(&packet.header.from, update) {
                 self.merge(update);
             }
@@ -90,6 +92,9 @@ impl Machine {
                 if let Some(slot) = sender {
                     self.note_answer(slot, *seq);
                 }
+
+                // A conversation means that the packet came over a TCP stream. Such an ack prevents
+                // a suspicion, but the probe still waits for an ack by datagram.
                 if self.conversation.is_some() {
                     self.handle_streamed_ack(&packet.header.from, *seq);
                 } else {
@@ -189,7 +194,8 @@ impl Machine {
             std::cmp::Ordering::Equal => {}
         }
 
-        // A sender that counts as lost must learn of that, so that it can refute it or go down.
+        // A sender that counts as lost must learn of that, so that it can refute it or go down. A
+        // ping needs no extra packet, because its ack carries the claim against the sender.
         match member.state() {
             State::Down(_) => {
                 if header.phase == Phase::Up && !answers_by_itself(body) {

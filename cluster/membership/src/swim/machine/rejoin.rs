@@ -187,6 +187,8 @@ impl Machine {
                 (downed.heard.len() + 1) * 2 > downed.electorate
             }
         };
+
+        // Any packet, even one that offers no chance, makes `try_to_come_back` retry sooner.
         downed.was_heard = true;
         if chance {
             self.note_chance(from);

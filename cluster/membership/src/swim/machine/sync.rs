@@ -96,6 +96,9 @@ impl Machine {
             self.sync.view_changed_at + self.config.gossip_interval * SETTLE_ROUNDS <= self.now;
         let overdue =
             self.sync.started_at + self.config.sync_interval * OVERDUE_INTERVALS <= self.now;
+
+        // `fresh` means that no exchange has completed yet. The first one does not wait for a
+        // stable view.
         if !(settled || overdue || self.sync.fresh) {
             return;
         }
@@ -106,6 +109,8 @@ impl Machine {
             .filter(|member| member.state().is_reachable())
             .map(|member| member.record.addr)
         {
+            // If the packet came over a TCP stream, the request is addressed so that it uses that
+            // stream.
             let talking = self.conversation.as_ref().map(|talk| talk.with);
             self.request_sync(talking.unwrap_or(addr));
         }

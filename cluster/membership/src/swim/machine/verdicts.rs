@@ -69,6 +69,8 @@ impl Machine {
 
         let view = self.view();
         match self.policy.decide(&view) {
+            // The policy needs more members to confirm the current view. `call_the_roll` pings
+            // those that have not, and the policy runs again after they had time to respond.
             Verdict::Ask => {
                 self.call_the_roll();
                 self.timers.set(

@@ -175,6 +175,8 @@ impl Packet {
         let mut updates = Vec::new();
         let mut notices = Vec::new();
         while let Some(item) = next_item(&mut from)? {
+            // An update starts with the length of a name, which is never 0, so `NOTICE` is
+            // unambiguous.
             let is_notice = item.rest().first() == Some(&NOTICE) && version >= VERSION_OF_NOTICES;
             if is_notice {
                 notices.push(read_notice(item)?);
