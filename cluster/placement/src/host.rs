@@ -136,6 +136,8 @@ async fn serve(
     kinds: Kinds,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
+    // If the previous incarnation was killed, its tree may still be running, and its children would
+    // compete with the new ones for ports and names.
     last_tree.ended().await;
 
     // A child that keeps crashing gets a growing backoff, and does not affect its siblings.
@@ -228,6 +230,8 @@ impl Actor for HostActor {
                     let turn = turn(books, &starting, &start.id, deadline).await;
                     reply.send(match turn {
                         Ok(mut books) => {
+                            // While this start runs, `turn` lets a repeated request for the same
+                            // child wait, and rejects other requests after half of their timeout.
                             starting.send_replace(Some(start.id.clone()));
                             let started = books.start(start, is_over).await;
                             starting.send_replace(None);

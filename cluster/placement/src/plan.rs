@@ -235,11 +235,16 @@ impl Planner {
         let runs =
             |site: &Site| placed.contains(&at(site)) && !self.stopping.contains_key(&at(site));
         let holds = |site: &Site| runs(site) || self.starting.contains_key(&at(site));
+
+        // A site on which the item has failed may be tried again once its backoff has passed.
         let may_fail = |site: &Site| {
             let failed = self.failed.get(&at(site));
             failed.is_none_or(|(_, retry_at)| *retry_at <= now)
         };
         let lasts = |site: &Site| site.standing != Standing::Draining;
+
+        // An unreachable site counts as a holder, because it may still run its replica. The replica
+        // is replaced only when the node is down.
         let mut holders: Vec<&Site> = sites
             .iter()
             .filter(|site| holds(site) && lasts(site))

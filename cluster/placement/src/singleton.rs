@@ -158,6 +158,8 @@ async fn serve(
     make: Arc<impl Fn(Term, Deposed) -> Supervisor>,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
+    // If the previous incarnation was killed, its tree may still be running, and must not overlap
+    // with a new one.
     tokio::select! {
         biased;
         () = last_tree.ended() => cx.ready(),
@@ -191,6 +193,9 @@ async fn serve(
                 }
                 Some(SingletonCommand::Stop) => {
                     drop(name_precedence.take());
+
+                    // The tree reads this flag while it stops. A deposed holder does not work off
+                    // its mailbox, because its successor does not wait for it.
                     deposed.0.store(!election.is_handing_over(), Ordering::Relaxed);
                     stop(&mut tree, &election).await;
                     held.set(false);
@@ -219,6 +224,9 @@ async fn serve(
     if tree.0.is_some() {
         stop(&mut tree, &election).await;
     }
+
+    // The work has stopped, so the next candidate can start at once. Dropping the election would
+    // make it wait for the margin.
     election.resign();
     Ok(())
 }

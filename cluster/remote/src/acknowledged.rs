@@ -170,6 +170,9 @@ async fn attempt(
     deadline: Instant,
 ) -> Result<(), RemoteAskError> {
     let peer = &target.peer;
+
+    // If the attempt fails with an error that `AskError` cannot express, the peer stores that error
+    // here.
     let note: Note = Arc::new(OnceLock::new());
     let (answered, answer) = oneshot::channel();
     let number = next_number();
@@ -194,7 +197,8 @@ async fn attempt(
         })),
     };
 
-    // A timeout in the wait queue is `Expired`, because the message was certainly not sent.
+    // The guard unregisters the attempt when this function returns or is cancelled. A timeout in
+    // the wait queue is `Expired`, because the message was certainly not sent.
     let in_flight = InFlight { target, number };
     match target.send(outgoing) {
         Ok(None) => {}

@@ -30,6 +30,9 @@ const PINGS_PER_CHECK: u32 = 10;
 pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
     let mut stop = peer.stop_receiver();
     let mut route = Route::to(&links, &peer.id);
+
+    // An attempt has one `connect_timeout` to connect and one for the handshake. The third is a
+    // margin.
     let limit = links.config.connect_timeout.saturating_mul(3);
     let stale_at = after(limit.saturating_add(pause));
 
@@ -82,6 +85,8 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
 
             // A link that was closed as unused has lost nothing, so no operation fails.
             if peer.resume() {
+                // Only for `ShutDown` does `linger` wait until the other node has read the last
+                // frames.
                 return pipe::linger(greeted.reader, &LinkError::ShutDown, &links.config).await;
             }
             note_end(&links.counters, &why);

@@ -171,6 +171,8 @@ async fn dial_untimed(
         Err(reason) => return Err(refuse(connection.writer, reason).await),
     };
     let proof = local.keys.prove(Side::Dialer, &transcript, random()?);
+
+    // This time must precede all messages of the peer, so it is taken before the send.
     let opened_at = Instant::now();
     send(&mut connection.writer, &Frame::Confirm { proof: &proof }).await?;
     Ok(Greeted {
@@ -212,6 +214,9 @@ async fn accept_untimed(
         body: &body,
         proof: &proof,
     };
+
+    // The dialer can send messages as soon as it has the `Welcome`. This time must precede all of
+    // them, so it is taken before the send.
     let opened_at = Instant::now();
     send(&mut connection.writer, &frame).await?;
 

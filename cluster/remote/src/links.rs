@@ -801,6 +801,8 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
         &mut told_to_stop,
     )
     .await;
+
+    // This lets a newer link from the same caller start to read.
     drop(at_work);
     note_end(&shared.counters, &why);
     tracing::debug!(node = %caller.id, %why, "an accepted link ended");

@@ -614,6 +614,8 @@ where
             (context, Some(deadline)) => Some(context.unwrap_or_default().with_deadline(deadline)),
         };
 
+        // If the ask fails with an error that `AskError` cannot express, the peer stores that error
+        // here.
         let note: Note = Arc::new(OnceLock::new());
         let (answered, answer) = oneshot::channel();
         let message = (self.question)(Reply::from_fn(move |result| {
@@ -628,6 +630,8 @@ where
         // The guard exists before the request is queued, so that every exit unregisters the ask.
         let mut in_flight = InFlight::new(peer, &outgoing);
         match target.send(outgoing) {
+            // The request is queued. `hand_over` only drops the message, whose reply the encoding
+            // has taken out.
             Ok(None) => hand_over(message),
             Err((unsent, outgoing)) => {
                 outgoing.disarm();

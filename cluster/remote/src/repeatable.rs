@@ -74,6 +74,9 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
             let error = "the message does not contain its reply".into();
             return Err(RemoteAskError::Unencodable { error });
         };
+
+        // Further replies belong to other askers. A failure is passed on to them, so the request
+        // cannot be repeated.
         let can_repeat = originals.len() == 1;
         state.locked().originals = originals;
 

@@ -94,6 +94,9 @@ impl<'de> Deserialize<'de> for SharedBytes {
                 if bytes.len() < UNCOPIED_BYTES {
                     return Ok(Box::<[u8]>::from(bytes).into());
                 }
+
+                // A view keeps the whole receive buffer alive, so the bytes are shared only if they
+                // cover at least half of it.
                 let kept = owner_of(bytes, &ARRIVED, 2);
                 Ok(kept.unwrap_or_else(|| Bytes::copy_from_slice(bytes)))
             }

@@ -76,9 +76,13 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         let _ = coordinator_stops.await;
     });
     let sessions = async {
+        // The node of an app must know its format level before it opens a store.
         if let Some(level) = shared.format_level.get() {
             let _ = level.clone().wait_for(Option::is_some).await;
         }
+
+        // An assignment that is created before the layout would be taken for one of an earlier
+        // release.
         record_layout(&shared).await;
         // A node that is set to restore a backup takes no ranges until the cluster agrees.
         backups::until_decided(&shared.catalog).await;
@@ -337,6 +341,7 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
     if has_successor(shared).await {
         let _ = timeout(limit, emptied).await;
     } else {
+        // This ends the borrow of `moved_at`.
         drop(emptied);
     }
 

@@ -168,6 +168,8 @@ impl Shared {
             health_percent: metadata.health_percent,
             busy,
             open,
+            // Entity types can have separate stores. A range is near if at least half of its stores
+            // are near. This node is its primary only if it is the primary of most of them.
             near: self.ranges_where(Storage::is_near, |all| all.div_ceil(2)),
             ..Member::active(owner)
         };

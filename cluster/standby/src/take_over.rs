@@ -85,6 +85,9 @@ impl Replica {
     async fn open_with(&self, epoch: u64, options: StoreOptions) -> Result<Store, TakeOverError> {
         // The lock is held throughout, so that the follower cannot use the files in between.
         let mut state = self.state().await;
+
+        // The state remains `Writes` after its store has closed, and the position is then 0. A
+        // closed store can therefore be opened again in the same epoch.
         if let State::Writes { epoch: other, .. } = *state
             && other >= epoch
             && state.position() > 0
@@ -242,6 +245,9 @@ impl Replica {
         for (other, end) in greeted {
             let position = end.position;
             let mut was_opened_again = false;
+
+            // The replicas are sorted by their logs, the latest first. Once a log could not be
+            // fetched, an earlier one is of no use, because the takeover would still fail.
             while end >= ahead && LogEnd::of(&copy) < end {
                 let piece;
                 (copy, piece) = fetch_piece(copy, &other, epoch).await;

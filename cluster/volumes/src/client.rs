@@ -184,6 +184,8 @@ impl Shared {
         let served = tokio::select! {
             biased;
             served = sending => served,
+            // A paused or cut off node sends no error, so the call would wait for its whole
+            // timeout.
             refusal = self.until_replaced(node, volume, is_read, elected) => {
                 self.suspects.insert(node.to_owned());
                 Err(SendError::Refused(refusal))

@@ -550,6 +550,8 @@ impl Replica {
             Applied::Changed(changed) => changed,
             Applied::Known => return true,
             Applied::Gap => return false,
+            // The delta exceeds the limits. It is not reported as a gap, because the caller would
+            // then request the same delta again.
             Applied::Refused => {
                 self.refused += 1;
                 return true;
@@ -590,6 +592,7 @@ impl Replica {
             let deltas = self.mine.deltas(&self.me, self.told);
             self.told = self.mine.version();
             for node in self.reachable().cloned().collect::<Vec<_>>() {
+                // A lagging member lacks earlier changes, and requests its batches itself.
                 if !self.lagging.contains(&node) {
                     self.send_batch(&node, deltas.clone(), self.told);
                 }
@@ -605,6 +608,8 @@ impl Replica {
         }
 
         if self.sync_at.is_none_or(|at| now >= at) {
+            // A large response is sent only once per round. If it was lost, its request can now be
+            // answered again.
             self.answered.clear();
 
             // Jitter keeps the nodes from syncing at the same time.

@@ -45,6 +45,8 @@ pub(crate) async fn run(
     while let Some((me, metadata, members)) = members.look() {
         let (transmits, differs) = directory.with(|state| {
             let replica = &mut state.replica;
+
+            // This does nothing unless the node has rejoined under a new boot.
             replica.begin_boot(me);
             let alive = members.into_iter().filter(|member| !member.state.is_down());
             let alive = alive.map(|member| {
@@ -57,6 +59,9 @@ pub(crate) async fn run(
             let transmits = std::iter::from_fn(|| replica.poll_transmit()).collect::<Vec<_>>();
             (transmits, differs)
         });
+
+        // The results of lookups also depend on the state of the members, so cached results are now
+        // outdated.
         if differs {
             directory.touch();
         }

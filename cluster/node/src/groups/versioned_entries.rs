@@ -299,6 +299,8 @@ impl VersionedEntries {
             changed.push(key);
         }
         for (key, entry) in delta.set {
+            // The limit is the greatest one that can be configured, and not this node's own, so
+            // that nodes with different limits have the same view.
             if is_new(entry.sequence) && self.entries.len() < ENTRIES_CEILING {
                 changed.push(key.clone());
                 self.insert(key, entry);

@@ -424,6 +424,9 @@ impl NodeConfig {
                 self.policy = Some(Box::new(LeaseMajority::new(stable_after)));
             }
             let name = format!("partition/{}", self.cluster);
+
+            // The lease must outlast the decisions of the other sides, which may detect the
+            // partition later.
             let lease = SideLease::new(lease, name, stable_after * SIDE_LEASE_FACTOR);
             self.lease = Some(Arc::new(lease));
         }

@@ -263,8 +263,11 @@ impl Node {
 
         // The tasks hold weak references, so that dropping the node ends them.
         if inner.consensus.is_some() {
+            // This logs a warning if the program never starts the configured Raft store.
             task::spawn(consensus::hint(Arc::downgrade(&inner)));
         }
+
+        // This lets the messages of this node carry references to actors.
         groups::calls::add_site(&directory);
         let look = Membership(Arc::downgrade(&inner));
         task::spawn(groups::run(

@@ -26,6 +26,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         return;
     };
 
+    // The links have no access to the system, so listeners on their counters emit their events.
     if let Some(node) = node.upgrade() {
         let system = system.clone();
         let tell = move |what, count| {

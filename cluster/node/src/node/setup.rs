@@ -48,6 +48,9 @@ pub(super) fn of(node: &Inner) -> Vec<Setup> {
     setups.extend(others.filter(|other| !other.state.is_down()).map(|other| {
         let name = other.id.name.to_string();
         let record = &other.record;
+
+        // An open link has not seen a reloaded certificate, so the expiry that the member publishes
+        // takes precedence.
         let ends = super::secrets::renewed_until(&record.metadata)
             .or_else(|| node.credentials.as_ref()?.end_of_node(&name));
         let setup = Setup::new(keys::member::KIND, format!("member/{name}")).with_some(

@@ -180,6 +180,8 @@ impl SingletonElection {
                 self.machine.leave();
             }
 
+            // `look` advances the state machine. For an exclusive singleton, `with_right` holds its
+            // `Begin` back until the lease is granted.
             let command = self.look();
             let command = self.with_right(command);
             if let Some(SingletonCommand::Begin(_)) = command {
@@ -212,6 +214,8 @@ impl SingletonElection {
                 }
             };
             let news = async {
+                // A node that is not one of the two oldest candidates handles membership events in
+                // batches.
                 if rests_until.is_some() {
                     sleep_until(rests_until).await;
                 }

@@ -157,6 +157,9 @@ impl InboundLink<'_> {
                         None => self.handle(frame)?,
                         Some(memory) => decoding(memory.clone(), || self.handle(frame))?,
                     }
+
+                    // An endpoint that had to queue a message ends the batch, so that other tasks
+                    // can run.
                     let is_congested = &self.answering.is_congested;
                     if is_congested.load(Ordering::Relaxed) {
                         is_congested.store(false, Ordering::Relaxed);
@@ -209,6 +212,7 @@ impl InboundLink<'_> {
 
     fn handle(&mut self, frame: Frame<'_>) -> Result<(), LinkError> {
         match frame {
+            // `messages` has the channels on which a large message is still arriving in fragments.
             Frame::Tells { channel, .. }
             | Frame::Tell { channel, .. }
             | Frame::TellWith { channel, .. }
@@ -230,6 +234,7 @@ impl InboundLink<'_> {
                 context,
                 payload,
             } => {
+                // On shutdown, this count tells the dialer which of its asks were never read.
                 let read = &self.answering.pipe.tells_with_context;
                 read.fetch_add(1, Ordering::Relaxed);
                 self.deliver(channel, payload, Some(&context))
@@ -252,6 +257,7 @@ impl InboundLink<'_> {
                     open.close();
                     Ok(())
                 }
+                // The channel was refused, so it has no backlog to deliver first.
                 Some(None) => {
                     self.answering.send(&Frame::Closed { channel });
                     Ok(())

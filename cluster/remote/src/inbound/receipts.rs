@@ -57,6 +57,8 @@ impl Answering {
             Attempt::Fresh => {
                 let deliveries = self.deliveries.clone();
                 let sender = self.caller.name.clone();
+
+                // The closure runs later, when the handler has returned or the message is dropped.
                 return Some(Receipt::new(move |handled| {
                     let now = Instant::now();
                     let awaited = deliveries.locked().settle(now, &sender, id, handled);

@@ -468,6 +468,9 @@ impl Peer {
                 self.answered(number, Err(error), note);
             }
 
+            // The next two frames grant no credit. With the first, the acceptor announces that it
+            // reads frames that several channels share. With the second, it announces its shutdown,
+            // and how many `TellWith` frames it has read.
             Frame::Credit {
                 channel: SHARED_CHANNEL,
                 ..
@@ -501,6 +504,9 @@ impl Peer {
             } => {
                 self.counters.add(LinkCount::MessagesNacked, 1);
                 let (mut error, note) = RemoteAskError::from_nack(reason);
+
+                // `note_undecodable` logs the failure, and returns whether the receiver is an
+                // endpoint.
                 if reason == Nack::Undecodable && self.note_undecodable(channel) {
                     error = AskError::Incompatible;
                 }
@@ -521,12 +527,15 @@ impl Peer {
                 aftermath.settle();
             }
             Frame::OpenRefused { channel, reason } => {
+                // The channel is closed before its asks fail. Otherwise a caller could send another
+                // ask on it, and the receiver refuses a channel only once.
                 let nacked = self.close_refused(channel);
                 self.counters.add(LinkCount::MessagesNacked, nacked);
                 let note = RemoteAskError::NotOpened(reason);
                 self.fail_asks(AskError::Dead, Some(note), |ask| ask.channel == channel);
             }
 
+            // This is the reply to `echo`, which sends a monitor request with a reserved number.
             Frame::Down { number: ECHO, .. } => self.echoed.notify_waiters(),
             Frame::Down { number, exit } => {
                 let mut state = self.locked();

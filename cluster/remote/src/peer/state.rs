@@ -367,6 +367,8 @@ impl State {
             }
             None => self.queue.push_tell(number, payload),
             Some(context) => {
+                // A receiver that shuts down reports how many of these frames it has read. An ask
+                // with a later position was certainly not handled.
                 self.queue.tells_with_context += 1;
                 position = Some(self.queue.tells_with_context);
                 self.queue.push(&Frame::TellWith {
@@ -392,6 +394,8 @@ impl State {
                 is_of_application: channel.key.is_of_application(),
             };
             self.asks.insert(ask, in_flight);
+
+            // A reply is now outstanding, so the route starts to count the checks without one.
             self.silence.get_or_insert(0);
         }
     }

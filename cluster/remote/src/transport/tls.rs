@@ -201,6 +201,8 @@ fn connection(
         .ok_or(rustls::Error::NoCertificatesPresented)
         .map_err(io::Error::other)?;
     let identity = Identity::of_certificate(certificate).map_err(io::Error::other)?;
+
+    // The chain is stored so that this node can report when the peer's certificate expires.
     ends.note(&identity, chain);
 
     // Both ends derive this value, which ties the link's handshake to this TLS session.

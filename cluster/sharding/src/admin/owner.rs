@@ -123,6 +123,9 @@ pub(super) async fn execute(
             None => return Err(Failed::NotStarted("the range is moving".into())),
             Some(end_suspension) => {
                 let deleted = delete(shared, &**kind, range, &store, &key).await;
+
+                // If the suspension has ended early, the entity may have been active during the
+                // deletion.
                 let was_stopped = end_suspension.await;
                 let restarted = || Failure::msg("the entity has moved during its deletion");
                 deleted.and_then(|()| was_stopped.then_some(()).ok_or_else(restarted))

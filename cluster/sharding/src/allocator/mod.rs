@@ -116,6 +116,7 @@ impl Allocator {
         let mut free = Vec::new();
         let mut steps = HashMap::default();
         for (range, place) in table.places() {
+            // Rule 3 needs the previous owner after the assignment has stopped naming it.
             if let Some(previous) = place.from.first() {
                 self.previous.insert(range, previous.clone());
             }
@@ -142,6 +143,9 @@ impl Allocator {
 
             moving += 1;
             let mut step = self.step(now, range, place);
+
+            // If the move only waits for the previous owner, another node would wait just as long,
+            // and a redirection can reorder messages.
             if awaits_handoff(view, range, place) {
                 step.due = step.due.max(self.extended(now, &step));
             }
@@ -165,6 +169,8 @@ impl Allocator {
 
         // These ranges are unavailable, so the limit on planned moves does not apply to them.
         for (range, from, why) in free {
+            // If no node has the store, `give_lost` chooses one that refuses it. That node reports
+            // the loss, and an operator can accept it there.
             if let Some(next) = loads
                 .give(range, None)
                 .or_else(|| loads.give_lost(range, None))
@@ -175,6 +181,9 @@ impl Allocator {
 
         let since = self.moving_since.unwrap_or(now);
         let allowed = self.moves_allowed(view, now.saturating_sub(since));
+
+        // On a database, planned moves start in waves, so that their stores share statements. A
+        // slow move delays the next wave only for a limited time.
         let is_recent = |step: &Step| now < step.started + WAVE_MAX;
         let room = if self.has_waves && self.steps.values().any(is_recent) {
             0

@@ -159,6 +159,9 @@ impl State {
                 listed.is_some_and(|listed| Arc::ptr_eq(&listed, store))
             };
             let is_intact = local.is_current() && stores.iter().all(is_listed);
+
+            // The result refers to the time of this call, but may have to wait for a renewal. It is
+            // therefore awaited only after the writes have resumed.
             let has_session = has_session();
             drop(pauses);
             let is_intact = is_intact && has_session.await;

@@ -146,6 +146,8 @@ impl Catalog {
 
         match (wish, recorded) {
             (None, recorded) => Ok(recorded),
+            // This fails if the setting names another backup. Otherwise it returns the recorded
+            // backup, in the directory that this node's setting names.
             (Some(wish), Some(recorded)) => Ok(Some(wish.continuing(&recorded).await?)),
             (Some(wish), None) => Err(wish.refusal("has started without a backup").into()),
         }

@@ -185,6 +185,8 @@ impl Term<'_> {
             };
 
             self.roster.poll(self.shared).await;
+
+            // `detect_lost` returns `false` while the fate of a silent node is still unknown.
             let mut pause = if self.detect_lost(&table).await {
                 IDLE_INTERVAL
             } else {
@@ -197,8 +199,13 @@ impl Term<'_> {
             let now = self.since.elapsed();
             let mut changes = self.allocator.decide(now, &table, &view);
             changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
+
+            // On a database, a lost range goes to the new session of its previous owner, if there
+            // is one.
             self.return_to_owners(&table, &view, &mut changes);
 
+            // While a cluster on volumes starts, the changes are dropped. Otherwise the first node
+            // with a session would open all stores, only to hand most of them over.
             if self.is_premature(&table, &view, &changes) {
                 current = Some((table, revision));
                 pause = BUSY_INTERVAL;

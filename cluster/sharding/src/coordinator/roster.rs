@@ -67,6 +67,7 @@ impl Roster {
         let now = Instant::now();
         let mut deadlines = BTreeMap::new();
         for node in self.due(state, now) {
+            // No reply is expected from a node whose link has recently closed.
             let wait = if state.has_closed(&node) {
                 Duration::ZERO
             } else if was_silent.contains(&node.name) {
@@ -94,6 +95,9 @@ impl Roster {
             if let Some(member) = self.members.get_mut(name) {
                 // It keeps its ranges as long as its session lasts, and gets no new ones.
                 member.availability = Availability::Cordoned;
+
+                // An outdated report that it waits for a handoff would extend the deadline of the
+                // move.
                 member.awaited.clear();
             }
         }

@@ -90,6 +90,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         // Opening the store fences its previous owner, so all types in it must have stopped there.
         if let Some(stores) = &self.stores {
             if had_store {
+                // If the store is missing, this node then refuses it instead of creating an empty
+                // one.
                 stores.expect_store(range);
             }
             // The other types report what holds them up.
@@ -116,6 +118,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             // The last entity type to open the range starts its background work.
             stores.opened(range, Token(token));
         }
+
+        // The range is open here, which proves that all messages that this node has sent for it
+        // have arrived.
         self.queue(range).mark_flushed();
         self.holdings.locked().opened(range, token);
         self.changed();

@@ -66,6 +66,7 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
         let ingress = ingress.cloned();
         Ok(match (ingress, is_own) {
             (None, _) if segment != HANDOFF_SEGMENT => return Err(OpenRefusal::UnknownTarget),
+            // Without the flag, the sender is a plain reference to the message type.
             _ if version & INGRESS_FLAG == 0 => return Err(OpenRefusal::WrongType),
             (Some(ingress), true) => Entrance::new::<IngressMsg<K, M>, _>(ingress),
             (Some(ingress), false) => Entrance::new::<Foreign<IngressMsg<K, M>>, _>(ingress),
@@ -126,6 +127,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
                     match self.exposure.kind.shards().offer_at_once(envelope, context) {
                         Ok(()) => return Offered::Taken,
                         Err(NotTaken::NoRoom(envelope)) => {
+                            // The message is still taken and queued below. This result only makes
+                            // the reader of the link yield.
                             offered = Offered::Congested;
                             IngressMsg::envelope(envelope, seen)
                         }
@@ -247,6 +250,8 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
                 // because the next run of the sharding child waits for it.
                 let exposure = self.exposure.clone();
                 let handoff = async move {
+                    // The asker requests only the entity types that it runs, and then opens a store
+                    // that other types may share. Those types must close the range too.
                     let others = exposure.others.iter();
                     let others =
                         others.map(|other| other.hand_over_if_missing(range, token, &asker));
@@ -298,6 +303,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         let kind = &self.kind;
         let range = handoff.range;
         let token = handoff.token;
+
+        // A command is only a probe from `probe_released`, which expects its reply to be dropped.
         let Ok((mut envelope, _)) = handoff.envelope.into_envelope() else {
             return Offered::Taken;
         };
@@ -305,6 +312,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         // The sender has another key type. Such a message would block the range's queue.
         if Range::of(ShardId::of(&envelope.key)) != range {
             kind.counts.refused.fetch_add(1, Ordering::Relaxed);
+
+            // The message counts as arrived, so that the move does not wait for it.
             kind.skip_handed_over(range, token);
             return Offered::Taken;
         }

@@ -143,6 +143,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
         // Subscribe before reading the assignment, so that no change is missed.
         let mut news = self.news.subscribe();
+
+        // While the range moves, many more messages may be parked, because its handoff can depend
+        // on an ingress that does not wait.
         let is_moving = self.state.table().place(range).owner != self.state.session()
             || self.must_not_wait(range);
 

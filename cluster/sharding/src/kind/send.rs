@@ -167,6 +167,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             }
             drop(route);
 
+            // After a redirected move, this node's handoff request is queued behind the messages
+            // that the previous owner forwards to this ingress, so waiting would deadlock.
             if is_ingress && self.must_not_wait(range) {
                 return Ok(Forwarded::Early(envelope));
             }

@@ -179,6 +179,8 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                 }
             }
 
+            // If the session can be evicted, replies wait for proof that it was not. A renewal
+            // provides that proof for the handlers that start before `until`.
             if let Some(Renewed(expiry)) = &expiry
                 && let Some(until) = machine.confirmed_until()
                 && Some(until) > confirmed_before
@@ -186,6 +188,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                 expiry.confirm_until(unbroken_now + until - now);
             }
 
+            // A node stands aside, and does without a session, while it cannot use its storage.
             if *stands_aside.borrow() {
                 break;
             }

@@ -133,6 +133,8 @@ impl<'e> World<'e> {
     }
 
     fn handle(&mut self, event: Event) {
+        // `admit` drops the event of a node that has crashed, and schedules that of a paused node
+        // again.
         match event {
             // The periodic work of a node.
             Event::Session(to) => {

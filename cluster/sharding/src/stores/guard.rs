@@ -194,6 +194,8 @@ impl Stores {
         };
         catalog.exchange(&slot, timeout).await;
 
+        // If a previous owner had the store open, the range gets an entry even if the catalog has
+        // none, so that a missing store is refused.
         let is_expected = self.local(range).is_expected.load(Ordering::Relaxed);
         let prepare = |entry: Option<Entry>| match entry {
             None => is_expected.then(Entry::default),
@@ -326,6 +328,8 @@ impl Stores {
         slot: &Slot,
         earlier: Option<Refusal>,
     ) -> Option<()> {
+        // The entry is read first, because a store gets its token before the catalog does. In the
+        // other order, an intact store could appear outdated.
         let entry = catalog.read(slot).await.ok()?.entry;
         let found = self.find(catalog, slot.1).await.ok()?;
 

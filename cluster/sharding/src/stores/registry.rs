@@ -186,6 +186,8 @@ impl Catalog {
             // The order of the reads is the reverse of the order in which the keys are created.
             let has_run = assignment.read().await?.is_some();
             let stored = key.read().await?;
+
+            // The prefix records the format level of an app, and is written back unchanged.
             let (prefix, encoded) = stored
                 .as_ref()
                 .map(|entry| formats::split(&entry.value))

@@ -88,6 +88,7 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
                 rounds.finish(volume);
                 arrived.extend::<Vec<Write>>(again);
             }
+            // The batches of an overdue round continue, but then delay only their own volumes.
             () = &mut overdue, if rounds.is_running() => rounds.end(),
             write = writes.recv(), if !rounds.is_running() => match write {
                 Some(write) => arrived.push(write),

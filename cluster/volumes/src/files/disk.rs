@@ -469,6 +469,8 @@ impl Disk {
         };
 
         if suspect.own.as_deref() != Some(bytes) {
+            // A block beyond a truncation that is still to be replayed may hold newer bytes, which
+            // is not damage.
             if suspect.own.is_some() && !file.may_be_newer(block) {
                 report(&mut self.suspects, id, &file.name, block, &OUTVOTED);
             }

@@ -630,7 +630,8 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
 
         let replica = Replica(parts.clone());
         if replica.is_log_long().await {
-            // A few entries can hold many commands.
+            // The usual trigger of a snapshot counts entries, but a few entries can hold many
+            // commands.
             compaction.snapshot_early();
             parts.group.compact(&mut compaction, now).await;
         }

@@ -19,7 +19,8 @@ impl<R: AsyncRuntime> Replica<R> {
         let machine = &self.0.machine;
         machine.reached(index).await;
 
-        // Entries that have arrived together share an event of the journal.
+        // Entries that have arrived together share an event of the journal, which is deleted only
+        // when all of them are purged. The purge therefore extends to the end of the log.
         let last = raft
             .data_metrics()
             .borrow_watched()

@@ -184,6 +184,9 @@ impl Replayed {
                 }
 
                 self.checkpoint = Some(checkpoint);
+
+                // The caller has collected the checksums from the trailers. They can span several
+                // events, so the checkpoint starts at the first of them.
                 let parts = self.parts.take();
                 let (first_event, checksums) = parts.unwrap_or((event, FileChecksums::new()));
                 self.checkpoint_event = first_event;

@@ -232,6 +232,9 @@ fn interrupted_change_is_completed_before_the_next_replica_catches_up() {
         raft.add_learner(new, member, true).await.unwrap();
         wanted.remove(&old);
         let change = raft.change_membership(wanted.clone().into_keys(), false);
+
+        // One poll proposes the joint configuration. Dropping the future then interrupts the change
+        // before its second step.
         assert!(change.now_or_never().is_none());
         SimRuntime::sleep(Duration::from_secs(1)).await;
         let sets = || {
@@ -338,6 +341,8 @@ fn write_mixed_batch(batches_entries: bool, entries: u64) {
             number: 1,
             changes,
         };
+
+        // The second claim raises the epoch of "fenced" to 2, which fences its write below.
         for folder in ["fenced", "fenced", "invalid"] {
             let folder = folder.into();
             let floor = 0;
