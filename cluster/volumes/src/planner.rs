@@ -90,6 +90,8 @@ impl Planner {
                 }
                 // A new volume starts once all its nodes are present.
                 Some(known) if known.replicas.keys().all(|id| nodes.is_there(*id)) => {}
+                // The volume has no assignment, or it is new and one of its nodes is missing. In
+                // both cases it is planned from scratch, with a fresh group ID.
                 _ => {
                     let replicas = nodes.choose(self.replicas, &BTreeMap::new(), volume);
                     if replicas.len() == self.replicas {
@@ -153,6 +155,7 @@ impl Planner {
             return None;
         }
         // A change whose new replica was lost continues with another node.
+        // That change is already counted, so the limit does not apply to it.
         if !is_changing && *changes_left == 0 {
             return None;
         }
@@ -228,6 +231,8 @@ impl<'n> Nodes<'n> {
         let mut chosen = chosen.clone();
         while chosen.len() < count {
             let in_zone = |zone: &str| chosen.keys().filter(|id| self.zone(**id) == zone).count();
+            // Names are compared too, because a node with a new disk has a new ID, and must not get
+            // a second replica of the volume.
             let free = self.by_id.values().filter(|node| {
                 node.standing == Standing::Active
                     && !chosen.contains_key(&node.id)

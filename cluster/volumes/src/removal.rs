@@ -38,6 +38,8 @@ fn must_move(
     removal: &Removal,
 ) -> Result<bool, String> {
     let old = &removal.old;
+    // A node with a new disk keeps its name and gets a new ID. It stays as a candidate, and only
+    // the replica with its earlier ID must move.
     let staying = || {
         nodes
             .iter()

@@ -325,6 +325,8 @@ async fn follow(
                 failure = following => return adjusting.await.and(Err(Stopped::Failed(failure))),
             }
 
+            // From now on, this node replies to greetings, so the planner may assign replicas to
+            // it.
             local.is_current.store(true, Ordering::Release);
             *shared.failure.locked() = None;
         }
@@ -404,6 +406,8 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
     for (volume, group) in stored_replicas(local) {
         let known = table.get(&volume).map(|(known, _)| known);
         match table::fate(known, group, local.id) {
+            // `Kept` is a replica of another group that had this volume number. It is not opened,
+            // but its files stay.
             Fate::Used | Fate::Kept => {}
             Fate::Removed => removed.push((volume, group)),
             Fate::Unknown => {
@@ -716,6 +720,7 @@ pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
 fn receive(shared: Arc<Shared>, message: Message) {
     match message {
         Message::Greet { reply } => {
+            // A node that cannot take replicas yet drops the reply, so it is not a candidate.
             if let Some(greeting) = shared.greeting() {
                 reply.send(greeting);
             }

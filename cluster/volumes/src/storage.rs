@@ -581,6 +581,7 @@ impl Folder {
     ) -> Result<usize, StorageError> {
         let what = &format!("read {file}");
         let view = match &*self.files.locked() {
+            // This storage has not claimed the folder, so it has no views of the files.
             None => None,
             Some(files) => match files.get(file) {
                 Some(view) => Some(view.clone()),

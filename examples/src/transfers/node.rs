@@ -107,6 +107,7 @@ async fn serve(
                     slowest.clone(),
                     ends.clone(),
                 );
+                // The parent repeats this command to all nodes after it has restarted one.
                 customers.get_or_insert_with(|| tokio::spawn(serving));
             }
             "cut" => gate.cut(rest.parse()?),
@@ -121,6 +122,8 @@ async fn serve(
                 println!("degraded {}", usize::from(report.expected) - whole.count());
             }
             "owners" => {
+                // This node claims the ranges without an owner, so that `total` reads every
+                // account.
                 let ranges = sharding.report().ranges.into_iter();
                 let owners: Vec<_> = ranges
                     .map(|range| range.owner.unwrap_or(name.into()))
@@ -128,6 +131,8 @@ async fn serve(
                 println!("owners {}", owners.join(" "));
             }
             "report" => {
+                // The parent polls until all nodes are counted, so 0 makes it wait while ranges
+                // move.
                 let report = sharding.report();
                 let is_still = report.nodes.values().all(|node| node.arriving == 0);
                 println!("nodes {}", if is_still { report.nodes.len() } else { 0 });
@@ -142,6 +147,8 @@ async fn serve(
                 println!("stopped");
             }
             "total" => {
+                // The parent sends the same list of owners to all nodes, so each account is read
+                // once even if its range moves in the meantime.
                 let is_mine: Vec<_> = rest.split(' ').map(|owner| owner == name).collect();
                 let range = |account: &u64| {
                     usize::from(ShardId::of(&account.to_string()).get()) * is_mine.len() / SHARDS

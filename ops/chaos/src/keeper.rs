@@ -134,6 +134,7 @@ impl Shared {
         });
 
         match plan.start(felt) {
+            // This runs the first turn, and ends the fault if that was requested during its start.
             Ok(effect) => self.bring_back(id, effect, Instant::now()),
             Err(why) => {
                 let mut state = self.state.locked();
@@ -149,6 +150,7 @@ impl Shared {
             }
         }
 
+        // The expiry thread is started, or woken so that it considers the new deadline.
         self.watch();
         Ok(Begun { id, text })
     }

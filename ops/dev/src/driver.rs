@@ -26,8 +26,10 @@ pub(crate) async fn run(cluster: &LocalCluster) -> Result<(), DevError> {
     quit_on_signals(&events)?;
 
     let mut layout = Layout::open(&cluster.dir, cluster.port, cluster.storage.clone())?;
+    // The nodes of an earlier run may hold replicas, so they start too.
     let nodes = cluster.nodes.max(layout.earlier_nodes());
     layout.grow_to(nodes)?;
+    // This guard restores the mode of the terminal when the function returns.
     let _terminal = keys::listen(events.clone());
     let has_prompt = cluster.has_input && io::stdout().is_terminal();
 

@@ -99,6 +99,7 @@ impl Process {
             probe.abort();
             // A wrapper script may have left its children behind.
             own.signal(Signal::KILL);
+            // The system may now reuse the ID of the group, so it must get no further signal.
             *own.0.locked() = None;
             for output in outputs {
                 let _ = timeout(OUTPUT_TIMEOUT, output).await;

@@ -312,6 +312,7 @@ impl Operate {
             tracing::warn!("{problem}");
         }
 
+        // This report omits blocked protections, which never make a node unready.
         let report = self.ready_by_itself();
         reading.ready = report.is_ready();
         let problems = report.why.into_iter().filter_map(|why| why.problem);
@@ -328,6 +329,7 @@ impl Operate {
         reading.events_forgotten = events.forgotten();
         drop(events);
 
+        // This also records an event for each protection that has started or stopped blocking.
         shared.note_guards(&reading.protections);
         shared.history.locked().add(Point::of(&reading));
         reading

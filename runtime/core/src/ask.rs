@@ -325,6 +325,8 @@ where
         } else {
             self.more.get_or_insert_default().make_context()
         };
+        // Without a context, the header holds two addresses that the reply will write to, so that
+        // the target can prefetch them.
         let header = match context {
             None => MessageHeader::hint([answer.at(), cx.waker().data()]),
             context => MessageHeader::context(context),

@@ -106,6 +106,8 @@ impl<A: Actor> Observed<A> {
         let path = self.path.as_deref();
         let context = cx.message();
         let parent = context.and_then(MessageContext::trace_parent);
+        // Without a trace parent, the span has no kind, because a consumer or server span would
+        // start a new trace.
         let kind = parent
             .and(context)
             .and_then(|context| match context.sender() {

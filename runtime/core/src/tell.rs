@@ -268,9 +268,12 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                     return Poll::Ready(Err(self.cell.tell_error(rejected)));
                 }
                 // No capacity can become free before this handler ends.
+                // `waits_on` reports this wait to the deadlock detector, and returns `true` only if
+                // the detector has refused it.
                 Poll::Pending if self.is_to_myself() || deadlock::waits_on(self.cell, &key) => {
                     return Poll::Ready(match self.cell.queue.cancel_wait(&key) {
                         Some(envelope) => Err(TellError::Full(envelope.message)),
+                        // The message was queued in the meantime.
                         None => Ok(()),
                     });
                 }

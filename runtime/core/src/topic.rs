@@ -157,6 +157,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
         let telling = waiting
             .iter()
             .map(|subscriber| (subscriber, subscriber.recipient.tell(message.clone())));
+        // `Need::All` waits for every tell even after a failure, so both results are complete.
         let (Ok(gathered) | Err(TooFew { gathered, .. })) =
             collect(Need::All, Gathered::default(), telling.collect()).await;
         published.delivered += gathered.answers.len();

@@ -53,6 +53,8 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
             }
         }
 
+        // `Hold` suspends the balancing while disks are faulty or recovering. A failed transfer
+        // needs no sleep, because the balancer returns its volume again only after the delay.
         match due.filter(|_| disks != Verdict::Hold) {
             None => sleep(POLL).await,
             Some((volume, to)) => {

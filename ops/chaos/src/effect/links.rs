@@ -110,6 +110,7 @@ mod gated {
                 _ => format!("member/{member}"),
             };
 
+            // The closure runs only when the fault starts. Dropping its `Held` ends the fault.
             Ok(Plan::new(path, format!("{text} {whom}"), move |felt| {
                 let fault = links.next();
                 let wishes = addrs.iter().flat_map(|addr| {
@@ -123,6 +124,7 @@ mod gated {
                 links.0.wanted.locked().extend(wishes);
                 links.apply(&addrs);
 
+                // The impairment itself counts as the effect, whether or not any traffic follows.
                 felt.note();
                 Ok(Box::new(Held {
                     links,

@@ -212,6 +212,7 @@ pub(super) fn plan(
     let text = format!("{verb} {}", in_words(&paths));
 
     let shared = shared.clone();
+    // The closure runs only when the fault starts. Dropping its `AtMessages` ends the fault.
     Ok(Plan::new(
         common_path(children, &paths),
         text,

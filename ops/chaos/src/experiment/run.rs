@@ -205,6 +205,7 @@ impl<'e> Run<'e> {
                 }
                 if here.iter().all(|active| *active == 0.0) {
                     let mut history = History::default();
+                    // The result is discarded, so that earlier events do not count for this run.
                     history.update(looked.events);
                     histories.push(history);
                     break;
@@ -252,6 +253,7 @@ impl<'e> Run<'e> {
 
     /// Polls all nodes once, and executes the resulting commands.
     fn look(&mut self, tell: &mut dyn FnMut(&str)) {
+        // A poll with the ID of the run also renews its faults, which would otherwise expire.
         let run = (self.machine.phase == Phase::During).then_some(&*self.id);
         let nodes = &self.experiment.nodes;
 

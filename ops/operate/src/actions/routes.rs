@@ -143,6 +143,8 @@ async fn act(
         Err(error) => return answer(refusal(error.status(), error.body_text())),
     };
 
+    // An action may be slow. During this request, the connection does not time out, and is evicted
+    // last.
     let _open = connection.hold();
     // An authenticated name takes precedence over the one that the request claims.
     let order = ActionOrder::by(authenticated_name.unwrap_or(by)).value(value);

@@ -113,6 +113,8 @@ impl Client {
         let response = match json {
             None => agent.run(request.body(()).map_err(io::Error::other)?),
             Some(json) => {
+                // The server requires `Treewarden-Action`, which a cross-origin page cannot send
+                // without a CORS preflight.
                 let request = request
                     .method("POST")
                     .header(header::CONTENT_TYPE, "application/json")

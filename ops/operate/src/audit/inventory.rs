@@ -193,6 +193,7 @@ impl Inventory {
                     fixed,
                     looks_up: setup.is(keys::node::LOOKS_UP),
                 });
+                // The rules expect this node to be the first member.
                 self.members.insert(0, Member::of(setup));
             }
             keys::member::KIND => self.members.push(Member::of(setup)),

@@ -97,6 +97,7 @@ where
         let arrived = arrived.and_then(|parent| parent.to_str().ok());
         let arrived = arrived.and_then(|parent| parent.parse::<TraceContext>().ok());
         let arrived = arrived.map(TraceContext::to_shared);
+        // `own` is the `traceparent` that the `Traces` layer assigns to the new span.
         let (span, own) = announced(|| span(&request, id, arrived.as_deref()));
 
         let mut context = MessageContext::new().with_request_id(id);

@@ -135,6 +135,8 @@ impl Activity {
                 self.header_since.get_or_insert(now);
             }
             Event::Received => {}
+            // In HTTP/2, a small write might be just the reply to a ping. It does not reset the
+            // idle time, so that a client cannot keep its connection open with pings.
             Event::Sent(..=CONTROL_BYTES_MAX) if self.is_http_1 != Some(true) => {
                 self.header_since = None;
                 self.blocked_since = None;
@@ -170,8 +172,12 @@ impl Activity {
                 }
             }
 
+            // The new protocol counts as a request that never ends, so the connection is never
+            // idle.
             Event::Upgraded => self.requests += 1,
             Event::Streaming(true) => self.event_streams += 1,
+            // In HTTP/1, an event stream is the last response, so it counts until the connection
+            // closes.
             Event::Streaming(false) => {
                 self.event_streams -= usize::from(self.is_http_1 == Some(false))
             }

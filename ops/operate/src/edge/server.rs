@@ -201,6 +201,7 @@ fn serve_on<'a>(
     routes: Router,
 ) -> BoxFuture<'a, Result<(), Failure>> {
     Box::pin(async move {
+        // An earlier incarnation may have made the node unready when it stopped.
         edge.presence.is_back();
         let _abort = AbortOnDrop(edge);
         if let Some(address) = edge.address() {
@@ -220,6 +221,8 @@ fn serve_on<'a>(
         // These two futures never complete, so only the server ends the `select!`.
         let leaving = async {
             cx.cancelled().await;
+            // The program's `on_leave` callbacks are on the original edge, and not on the copy that
+            // this incarnation uses.
             whole.tell_of_leaving();
             edge.leave().await;
             std::future::pending::<Infallible>().await

@@ -132,12 +132,16 @@ impl Operate {
         };
         let mut listeners = vec![(Connections::new(probes, None), self.probes())];
         if let (Some(page), Some(setup)) = (page, listen.setup()) {
+            // The setup of the dashboard is reported only for as long as its port exists.
             let port = Arc::downgrade(&page);
             let setups = move || port.upgrade().map(|_| vec![setup.clone()]);
             self.system().setups().add(setups);
             let router = self.page(listen.hosts, access, token);
             listeners.push((Connections::new(page, acceptor), router));
         }
+
+        // This task runs the health checks periodically, so that the age of a problem does not
+        // depend on requests.
         task::spawn_on(runtime.get().handle(), self.clone().time_problems());
         let thread = thread::Builder::new().name("operate".into());
         thread.spawn(move || runtime.get().block_on(run(listeners, stopped)))?;

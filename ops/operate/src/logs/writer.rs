@@ -122,6 +122,7 @@ impl Shared {
                     self.queued_bytes.fetch_sub(line.len(), Ordering::Relaxed);
                     reported_drops = self.tell_dropped(to, service, reported_drops);
                 }
+                // `expire` ends the level changes that are due, and returns when the next one is.
                 Ok(Order::Look) | Err(RecvTimeoutError::Timeout) => {
                     next_expiry = expire(Instant::now())
                 }

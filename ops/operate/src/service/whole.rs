@@ -77,6 +77,8 @@ impl Whole {
             let name = &node.name;
             let has_ranges = node.ranges > 0;
             let reply = replies.as_ref().map(|replies| replies.get(name));
+            // `is_missed` is set if the node may have work that this view lacks. A member that only
+            // votes, or that was replaced, has no ranges and therefore no work.
             let (why, is_missed) = match (reply, &*node.state) {
                 (Ok(Some(PeerReply::Report(json))), _) => match serde_json::from_str(json) {
                     Ok(report) => {

@@ -174,6 +174,7 @@ where
             }
             (None, None) => return,
         };
+        // The code that is creating this span can use it as the trace parent of its asks.
         announce(|| context.to_shared());
 
         // Every span of a trace gets a context for its children to inherit. Its data is recorded

@@ -78,6 +78,7 @@ impl Finding {
 impl Diagnosis {
     /// Derives the diagnosis at `now`. `events` must be all retained events, ordered by number.
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
+        // The health problems that block readiness are added first, and the other ones last.
         let mut findings = health_problems(ready, true, now);
         let mut others = trouble::findings(events, reading, now);
 

@@ -121,6 +121,7 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
             settle(core, AskError::CrashedWhileHandling);
             return Poll::Ready(ended);
         }
+        // A probe makes the pending asks of this poll register with the deadlock detector.
         core.take_orders(order::PROBE);
         scope::begin_probe();
     }
@@ -137,6 +138,8 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
     };
     let ended = end(code, ended);
     if scope::is_unsettled() {
+        // A handler that the watchdog has cancelled or abandoned makes the code return normally,
+        // but its dropped replies count as a crash.
         let error = if scope::is_interrupted() {
             AskError::CrashedWhileHandling
         } else {

@@ -71,6 +71,8 @@ where
         if let Some(context) = &this.serving.inherited {
             scope::inherit(context);
         }
+        // Both branches only poll. The separate function lets the compiler inline the handler into
+        // the unwatched run loop.
         let polled = if W::IS_WATCHED {
             poll_apart(this.handler, cx)
         } else {
@@ -89,6 +91,7 @@ where
 
         // Only the handler's result shows whether a dropped reply was forgotten or lost in a crash.
         match &polled {
+            // Waiting senders get the free capacity now, because the handler may take a while.
             Poll::Pending => this.serving.consumer.publish(),
             Poll::Ready(result) if scope::is_unsettled() => {
                 scope::settle_unanswered(match result {

@@ -61,6 +61,8 @@ pub(super) async fn handle<A: Actor, W: Watch>(
         match fate {
             Fate::Handled => return actor.handle(message, cx).await,
             Fate::Dropped => drop(message),
+            // Dropping the message would fail its ask at once. While the injector keeps it, the
+            // asker waits as it does for a message that is really lost.
             Fate::Lost => {
                 if let Some(injector) = injector {
                     injector.keep(&cx.path(), Box::new(message));

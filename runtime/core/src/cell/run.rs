@@ -68,6 +68,8 @@ where
                         continue;
                     }
                     Some(Order::Retire) => break 'lives,
+                    // The run loop rests. `next_order` has registered the waker for the next
+                    // request.
                     None => break 'serving,
                 }
             }
@@ -76,6 +78,8 @@ where
             let life = match incarnation(&mut serving, actor, starter, has_rested).await {
                 Outcome::Ended(life) => life,
                 Outcome::Rests => break 'serving,
+                // The watchdog has given the address to another run loop, so this one must not end
+                // it.
                 Outcome::GivenUp => {
                     *phase = Phase::Over;
                     serving.watch.returned();
@@ -89,6 +93,7 @@ where
                 // The tasks were cancelled with the incarnation, and end at their next await.
                 Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
             }
+            // An address without an observer has only one incarnation.
             if !cell.core.report_at_rest(life) {
                 break 'lives;
             }
@@ -200,6 +205,7 @@ where
             Ended::Returned(Err(Interrupted::GivenUp)) => return given_up(cell, kept),
             Ended::Killed => {
                 // The watchdog must not wait for the killed handler.
+                // `recover` fails if the watchdog has abandoned this run loop in the meantime.
                 return if serving.recover() {
                     exited(instance.cx, kept, ExitReason::Killed)
                 } else {

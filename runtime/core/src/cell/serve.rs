@@ -161,6 +161,7 @@ fn take_next<A: Actor, W: Watch>(
         ..
     } = serving;
     let looked = consumer.look(|envelope| {
+        // Only an ask without a context has a hint, which holds addresses to prefetch.
         let is_question = envelope.header.is_hint();
         if !envelope.header.is_empty() && !is_question {
             admit(cell, cx, inherited, &mut envelope.header)?;

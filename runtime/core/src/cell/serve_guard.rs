@@ -117,6 +117,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
                 suspect: None,
             });
         }
+        // A requested start will never happen, so the observer must not keep waiting for it.
         if cell.core.orders() & order::START != 0 {
             cell.core.report(Life::StartFailed {
                 incarnation: incarnation + 1,

@@ -90,6 +90,8 @@ where
             }
         });
         let spawned = thread::start(&self.path(), wait);
+        // `take` fails if the blocked poll has ended in the meantime. Dropping `send` then ends the
+        // new thread.
         if spawned.is_err() || !take() {
             return false;
         }

@@ -39,6 +39,7 @@ pub(super) fn cycles(waits: &[Wait]) -> Vec<Vec<usize>> {
             match path.positions.get(&target) {
                 Some(&position) => {
                     cycles.push(from_youngest(path.waits[position..].to_vec()));
+                    // This ends the search along the whole path, so no actor is in two cycles.
                     done.extend(path.positions.keys());
                 }
                 None => path.enter(target),

@@ -199,6 +199,8 @@ impl DeadlockDetector {
             let is_stuck = match watched.seen {
                 Some((before, since)) if before.front == view.front => {
                     watched.seen = Some((view, since));
+                    // Each sender that was already waiting at the last check is woken once. Its
+                    // poll reports which actor is waiting.
                     if watched.asked < Some(before.last) {
                         line.wake(watched.asked, before.last);
                         watched.asked = Some(before.last);
@@ -278,6 +280,9 @@ impl DeadlockDetector {
                 tell_of_cycle(&cycle.paths);
                 now
             });
+
+            // Only the refused sender is woken. Its poll finds the refusal in `waits_on`, and
+            // withdraws its message.
             let (target, ticket) = cycle.refused;
             seen[&target].line.wake(ticket.checked_sub(1), ticket);
         }

@@ -165,6 +165,8 @@ impl<T> Locked<T> {
                 (decided, _) => decided.unwrap_or(OnFull::Refuse),
             };
 
+            // After `Full`, the sender may join the wait list. `DropOldest` also ends that way if
+            // senders are waiting, because a new message must not overtake them.
             return match decision {
                 OnFull::DropOldest if state.waiters.is_empty() => {
                     let displaced = self.displace(&mut state, Tag::Plain, message.weight_bytes);
@@ -219,6 +221,7 @@ impl<T> Locked<T> {
         if displaced.is_empty() {
             return Ok(Pushed::Queued);
         }
+        // The mark gives each dead letter the policy's reason, instead of `DroppedOldest`.
         for value in &mut displaced {
             self.mark_discarded(value);
         }

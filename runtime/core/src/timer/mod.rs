@@ -306,6 +306,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
                     *owed += 1;
                     Next::WaitUntil(due + *period)
                 }
+                // The function is taken out so that it runs unlocked. `Self::make` puts it back.
                 (_, false) => make.take().map_or(Next::End, Next::Make),
             },
             Plan::Idle { after, make } => match cell.core.idle_since() {
@@ -319,6 +320,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
                 handled,
                 message,
             } => match cell.core.idle_since() {
+                // The actor has received a message in time, so the timeout no longer applies.
                 _ if cell.core.handled() != *handled => Next::End,
                 Some(since) if now >= since + *after => {
                     message.take().map_or(Next::End, Next::Deliver)
@@ -413,6 +415,7 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
 
         // A timer belongs to the incarnation that set it.
         if cell.core.incarnation() != self.incarnation {
+            // The binding keeps the resource until the lock is released.
             let _belonging = self.end(&mut state);
             return drop(state);
         }

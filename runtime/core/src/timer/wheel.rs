@@ -149,6 +149,7 @@ async fn turn(mut turned: Turned) {
             if state.queue.is_empty() {
                 state.is_turned = false;
                 drop(state);
+                // This disarms the guard, whose drop would discard timers that are set from now on.
                 turned.0 = None;
                 return;
             }

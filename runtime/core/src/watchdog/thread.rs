@@ -194,6 +194,7 @@ impl Watchdog {
         };
 
         match self.act(tracked, &address, view, blocks, &overrun) {
+            // The address reported this overrun when it was given up, so it is only logged.
             Some((_, Measure::GivenUp)) => {
                 log(
                     &address,
@@ -205,6 +206,7 @@ impl Watchdog {
                 let overrun = overrun(whereabouts, measure);
                 log(&address, &overrun);
                 address.report(overrun);
+                // A cancellation takes effect only at the next poll of the handler.
                 if measure == Measure::Cancelled {
                     address.wake();
                 }
@@ -246,6 +248,8 @@ impl Watchdog {
             // A blocked thread cannot be cancelled. It can only be reported or abandoned.
             (OnOverrun::Cancel, true, Some(_)) => None,
             (OnOverrun::Cancel, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
+            // `give_up` fails at the limit of hung threads, or if no thread can be started. Each
+            // check tries it again, but the failure is reported only once.
             (OnOverrun::GiveUp, true, told) => {
                 if self.give_up(&tracked.entry, address, view, overrun) {
                     Some((OverrunLocation::Blocking, Measure::GivenUp))

@@ -181,11 +181,15 @@ impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
         }
         HAS_IMPORTED.set(true);
 
+        // The reply uses the encoding of its message. The constant check keeps the compiler from
+        // generating MessagePack code for the replies of a postcard message.
         let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_vec;
         if const { named::is_possible::<D::Error>() } && named::is_in_use() {
             encode = named::to_vec;
         }
 
+        // The closure runs when the actor replies, possibly on another thread. References in the
+        // reply must then be encoded for the node that received the request.
         let site = Site::current();
         Ok(Reply::from_fn(move |answer: Result<T, AskError>| {
             let _site = site.enter();
@@ -194,6 +198,7 @@ impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
                 Err(error) => source(Err(error)),
                 Ok(Err(error)) => {
                     log_lost_answer("encode", type_name::<T>(), &error);
+                    // `source` can read this flag to distinguish the error from a dropped reply.
                     IS_UNENCODABLE.set(true);
                     source(Err(AskError::NoReply));
                     IS_UNENCODABLE.set(false);

@@ -134,6 +134,8 @@ impl Entities for Accounts {
             .wait()
             .is_err()
         {
+            // The event may have been committed. Dropping `awake` makes the next attempt open the
+            // store again, and read its true sequence number.
             self.counts.unanswered += u64::from(!is_stale);
             return;
         }

@@ -166,6 +166,7 @@ impl OtlpBuilder {
             exporter: resolved,
             last_error: last_error.clone(),
         };
+        // The client replaces the placeholder URL with the configured one in each request.
         let exporter = SpanExporter::builder()
             .with_http()
             .with_http_client(client)

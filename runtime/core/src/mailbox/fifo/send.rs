@@ -129,6 +129,9 @@ impl<T> Fifo<T> {
     pub(in crate::mailbox) fn join_wait(&self, value: T, waker: &Waker) -> Result<Joined, T> {
         let wakes = {
             let mut line = lock(&self.line);
+            // The flag is set before the capacity is read again, and the consumer publishes
+            // capacity before it reads the flag. At least one side therefore sees the other's
+            // write.
             self.tail.fetch_or(WAITERS, SeqCst);
             dekker();
             // A new sender must not overtake senders that are already waiting.
@@ -255,6 +258,7 @@ impl<T> Fifo<T> {
             }
 
             let mut count = wanted.min(SLOTS - first);
+            // A `Reserved` message, such as that of a timer, has a slot beyond the capacity.
             if !matches!(entry, Entry::Reserved) {
                 let limit = self.published.load(SeqCst) + self.capacity;
                 // With a stale tail, this difference may be negative or too large, but the swap
@@ -276,6 +280,8 @@ impl<T> Fifo<T> {
                 self.first_block()
             };
 
+            // The sender that clears PARKED must wake the consumer. `Reserved::new` reads that from
+            // the old tail.
             let moved = (tail & !(NOBLOCK | PARKED)) + ONE * count as u64;
             if let Err(now) = self
                 .tail
