@@ -34,6 +34,9 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
         .iter()
         .map(|field| field.unraw().to_string())
         .collect();
+
+    // The empty last part ends each prefix with the separator, so the prefix for `a` does not match
+    // the keys of `ab`.
     let prefixes = (1..fields.len()).map(|count| {
         let fields = &fields[..count];
         let types = &types[..count];

@@ -193,6 +193,8 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
     let krate = facade(arguments.krate.as_ref());
     let actor = quote!(#krate::persistence::actor);
     let result = quote!(::core::result::Result);
+
+    // The name or the version is missing only after `read` has reported an error.
     let name = arguments.name.as_ref().map(LitStr::value);
     let name = name.unwrap_or_default();
     let current = arguments.version.unwrap_or(u32::MAX);
@@ -211,6 +213,9 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
         }
         _ => quote!((#name, #current)),
     };
+
+    // A version that is listed with this type itself needs no conversion. It is decoded like the
+    // current version.
     let is_self = |ty: &Type| matches!(ty, Type::Path(it) if it.path.is_ident("Self") || it.path.is_ident(&item.ident));
     let converted = arguments.from.iter().filter(|other| !is_self(&other.ty));
     let converted_versions = converted.clone().map(|other| other.version);

@@ -179,6 +179,9 @@ where
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
+
+        // `asked` identifies the target at the first poll, and is 0 afterwards. The current entity
+        // is 0 outside the handler of an entity, where no wait can be part of a cycle.
         let asked = std::mem::take(&mut this.guest);
         if asked != 0 {
             match cycle::current_entity() {
@@ -190,6 +193,9 @@ where
         let polled = match &mut this.route {
             Route::Direct(ask, entities, hash) => {
                 let polled = Pin::new(ask).poll(cx);
+
+                // The first poll sends the request. If the shard has left in the meantime, this
+                // keeps the caller's next message from overtaking the request.
                 if asked != 0 {
                     entities.check_straggler(*hash);
                 }
@@ -203,6 +209,9 @@ where
         } else if this.wait.is_some() && this.gives_up(cx) {
             return Poll::Ready(Err(AskError::Timeout));
         }
+
+        // Another node may own the entity by now. A reply therefore counts only if this node's
+        // session is still valid, and may have to wait for a renewal that confirms this.
         match polled {
             Poll::Ready(Ok(reply)) if this.guard.must_wait() => this.hold_back(reply, cx),
             polled => polled.map(|reply| this.guard.release(reply)),

@@ -161,6 +161,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let options = Arc::new(options);
 
+        // This runs at each start of an entity's actor. The factory is called at once, but its
+        // future is polled only after the store has passed the check of the key type.
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
             let journal = match journal_name(&kind, &key.text()) {
                 Ok(journal) => journal,

@@ -252,6 +252,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
                     (Err(failure), None) => return Box::pin(self.fail_light(failure, cx)).await,
                 }
             }
+            // A reminder has its own limit on attempts, so its failure does not count toward the
+            // actor's restart limit.
             Err(reason) if ticket.is_some() => (reason, Cause::Reminder),
             Err(reason) => (reason, Cause::Handler),
         };
@@ -289,6 +291,9 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             tracing::debug!(%path, %reason, "passivating an entity after a storage error");
             return cx.stop();
         }
+
+        // Without a limit, a crash only passivates the entity, so that bad messages cannot make it
+        // unavailable to other senders.
         if !self.recipe.driver().limits_crashes() && address.is_none() {
             restarter::log_failure(&path, &reason, Recovery::Restart);
             return cx.stop();

@@ -182,6 +182,9 @@ impl<M: Send + 'static> Running<M> {
         let actor = &self.actor;
         let travelling = mem::take(&mut cx.travelling);
         let can_move = cx.entities.inner.remote.is_some();
+
+        // An actor that has stopped itself is dormant. This restarts it, and must be called after
+        // the message is in the mailbox.
         let queued = || self.restarter.message_queued();
 
         // The host reads the memory use when this returns.
@@ -217,6 +220,8 @@ impl<M: Send + 'static> Running<M> {
                         cx.stop();
                         Ok(())
                     }
+                    // The host must get the original error to recognize the outage, which does not
+                    // count toward the entity's failure limit.
                     Phase::Over(reason) if is_outage(&reason) => Err(failure_of(reason)),
                     Phase::Over(reason) => Err(Failure::permanent(format!(
                         "the actor is not restarted any more: {reason}"

@@ -82,6 +82,8 @@ impl Activity {
         travelling: Travelling,
         queued: impl FnOnce(),
     ) -> Result<(), TellError<M>> {
+        // The actor gets a copy of the context with a new receipt. That receipt owns the original
+        // context, and reports the outcome to it.
         let context = travelling.get().map(MessageContext::once_more);
         let ticket = Ticket::of(travelling.get());
         let (on_settled, settled) = oneshot::channel::<()>();

@@ -107,6 +107,9 @@ impl Entity {
                 let cfgs = selected(attributes, &["cfg"]);
                 let ty = &field.owned;
                 let expression = &default.expression;
+
+                // The default of a borrowed argument may have the borrowed type, such as a string
+                // literal for `&str`, but the field owns its value.
                 let expression = if default.is_explicit && field.borrowed.is_some() {
                     quote!(::core::convert::From::from(#expression))
                 } else {
@@ -145,6 +148,9 @@ impl Entity {
         let at = entity.span();
         let this = this(at);
         let event = local("event", at);
+
+        // Without an event type, the entity stores its whole state, so each event is the next
+        // state.
         let (model, event_type, apply) = match &self.arguments.event {
             Some(ty) => {
                 let apply = quote_spanned!(ty.span()=> <#entity>::apply(#this, #event));
@@ -159,6 +165,9 @@ impl Entity {
             self.arguments.event.is_none().then(
                 || quote!(fn apply_owned(&mut #this, #event: Self::Event) { *#this = #event; }),
             );
+
+        // The three references let method resolution choose the form: JSON if the state implements
+        // `Serialize`, otherwise its `Debug` text, otherwise none.
         let state_as_text = self.arguments.event.is_some().then(|| {
             quote! {
                 fn state_as_text(&#this) -> ::core::option::Option<::std::string::String> {
@@ -185,6 +194,10 @@ impl Entity {
                 .parameters
                 .iter()
                 .any(|parameter| parameter.field.is_none());
+
+            // A cluster may run a repeatable handler again after a node is lost. An async handler
+            // may have effects in other systems, so it must opt in. A `&self` method can still
+            // store events through its context, which is the only parameter without a field.
             let value = if command.is_async && self.arguments.repeatable.is_none() {
                 quote!(No)
             } else if command.is_mutating || has_context {

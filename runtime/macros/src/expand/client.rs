@@ -225,6 +225,9 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     let attributes = method.attributes(&["cfg", "deprecated"]);
     let doc = method.doc(&names.actor);
     let reply = Ident::new("reply", Span::mixed_site());
+
+    // Without arguments, the reply is the variant's only field, so the variant's constructor
+    // already is the function that `ask` needs.
     let question = if method.fields().next().is_some() {
         let made = made(method, names, Some(&reply));
         quote!(move |#reply| #made)

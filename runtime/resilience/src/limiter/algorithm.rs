@@ -141,6 +141,8 @@ impl Algorithm {
                     return before;
                 }
 
+                // The baseline is the latency without queueing. To measure it, `measuring` saves
+                // the limit in `limit_before` and lowers it to `lowest`.
                 let due = baseline.measured_at.is_none_or(|measured_at| {
                     now.saturating_duration_since(measured_at) >= baseline_every
                 });

@@ -213,6 +213,8 @@ impl Limiter {
             return;
         }
 
+        // A baseline measurement is abandoned if no call completes for too long. This response
+        // restarts that timeout.
         learning.unanswered_since = None;
         let sample = &mut learning.sample;
         sample.completed += 1;

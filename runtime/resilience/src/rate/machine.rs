@@ -226,6 +226,8 @@ impl Rate {
             return Err(Limited::TooHeavy { weight, burst });
         }
 
+        // The word uses a virtual time, which runs at the speed of the pace. `own_length` converts
+        // a real duration to that time, and `length` converts it back.
         let now_ns = self.ns(now);
         let wait_max_ns = self.pace().own_length(saturating_ns(wait_max));
         // The builder limits this to a million hours, which is a fifth of `u64::MAX` nanoseconds.

@@ -165,6 +165,9 @@ impl WaitQueue {
             if is_asked {
                 timer.at_ns = due_ns;
             }
+
+            // No turn behind a waiter that is not due can be due. Such a caller keeps its timer,
+            // which may be too late, until `early` returns it.
             if is_asked || !is_due {
                 break;
             }

@@ -199,6 +199,9 @@ impl Operation {
             if budget.withdraw(now).is_err() {
                 return Decision::GiveUp(GiveUp::BudgetExhausted);
             }
+
+            // `next_attempt` spends the token. If the retry is never made, dropping `Paid` returns
+            // the token to the budget.
             self.paid = Some(Paid {
                 budget: Some(budget.clone()),
                 at: now,

@@ -80,6 +80,8 @@ impl<A: Actor> Actor for Faulty<A> {
         }
         if faults.is_lost {
             record(Fault::Lost);
+
+            // Keeping the message also keeps its reply open, so an ask waits for its deadline.
             self.plan.keep_lost(message);
             return Ok(());
         }

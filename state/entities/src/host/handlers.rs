@@ -152,6 +152,8 @@ pub(crate) fn run<E: Entity>(
                 DoneTask::Repaired
             }
             Task::End(reason) => {
+                // The error in `Failed` is a value of the user. With a path, the guard catches a
+                // panic of its destructor if this future is dropped during the hook.
                 let mut ending = Ending {
                     path: matches!(reason, EndReason::Failed(_)).then(|| cx.path()),
                     reason: None,

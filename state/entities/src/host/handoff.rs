@@ -107,6 +107,9 @@ where
             }
 
             self.lifecycle.end(resident, token, EndReason::Moved);
+
+            // Recorded failures would keep the entry in the table, and so delay the close until the
+            // deadline.
             self.lifecycle.forget_failures(resident);
         }
 

@@ -326,6 +326,8 @@ where
             return self.end(resident, token, reason);
         }
 
+        // The state may be unusable, for example because its store was reopened. The message is not
+        // taken, so it activates the entity again after this stop.
         if (next.is_some() || resident.has_queue())
             && let Stage::Idle(entity) = &mut resident.stage
             && entity.needs_reactivation()
@@ -365,6 +367,8 @@ where
             guard,
         } = envelope;
         if let Some(session) = &self.session {
+            // The caller's guard checks this session again before it releases the reply, because
+            // another node may own the shard by then.
             guard.bind(session, travelling.get());
         }
 
@@ -542,6 +546,9 @@ where
             }
             DoneTask::Started(Ok(())) => {
                 self.note_started(resident);
+
+                // `step` then discards one message. Otherwise that message would activate the
+                // entity again and again.
                 if requests.as_ref().is_some_and(|requests| requests.stops) {
                     resident.extra().stopped_at_start = true;
                 }

@@ -280,6 +280,8 @@ where
             Control::Close(shard, deadline, reply) => self.close(shard, deadline, reply, cx),
             Control::CutOff(shard) => self.cut_off(shard),
 
+            // The messages that were queued before this mark have been forwarded to their shards'
+            // new owners, so senders can bypass the mailbox without overtaking them.
             Control::Mark(hash, mark, reply) => {
                 let shared_host = self.lifecycle.entities().inner.shared_host(hash);
                 shared_host.stragglers.pass(mark);
@@ -441,6 +443,9 @@ where
         metrics
             .waiting
             .set(self.lifecycle.handlers.waiting() as u64);
+
+        // `leaving` counts the entities that are still stopping, which the limit on active entities
+        // ignores.
         if handler.work == Work::Ending {
             self.lifecycle.leaving = self.lifecycle.leaving.saturating_sub(1);
         }
@@ -466,6 +471,7 @@ where
             self.lifecycle.serve(resident, token, None);
         }
 
+        // Recorded failures would keep the entry in the table, and so the shard open.
         if is_closing && !resident.has_queue() {
             self.lifecycle.forget_failures(resident);
         }

@@ -41,6 +41,8 @@ where
                 .push(Deferred::SetTimer(hash, HeldKey::new(key.clone()), new));
         }
 
+        // `unstash` covers the earlier stash, and the `own` messages that this handler had stashed
+        // before that call.
         let replayed = requests.unstash.map_or(0, |own| extra.stash.len() + own);
         for (message, travelling) in requests.stashed {
             extra.stash.push_back(Envelope {

@@ -158,6 +158,8 @@ impl KeyCheck {
         let mut unreachable = 0_u64;
         let mut samples = Vec::new();
         let mut count = |text: &str| {
+            // A name with another `/` may belong to a nested entity type, such as `shop/carts`
+            // under `shop`, so it is no evidence.
             if !text.contains('/') {
                 if key_of::<K>(text).is_some() {
                     reachable += 1;

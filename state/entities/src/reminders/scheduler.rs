@@ -164,6 +164,7 @@ where
 
     /// Commits, dispatches the due reminders, and sets the timer for the next step.
     async fn advance(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        // A compaction adds events, which would accumulate in memory while the disk is full.
         if !self.is_disk_full {
             self.machine.compact();
         }
@@ -184,6 +185,9 @@ where
         while let Some(envelope) = self.next_delivery(now) {
             // A rejected message drops its receipt, which reports the failure.
             let sent = self.entities.shards().deliver_accepted(envelope).await;
+
+            // The shard is not open here. A withdrawn delivery is retried later, and does not count
+            // as a failed attempt.
             if let Err(Undelivered::NotHere(envelope)) = sent {
                 envelope.withdraw();
             }

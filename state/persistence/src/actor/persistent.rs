@@ -186,6 +186,8 @@ impl<A: EventSourced> Persistent<A> {
             appending.queued().await;
         }
 
+        // `push` returns a future only if none is serving the queue yet. That future waits for each
+        // write and then runs its effects, normally in the background.
         match held.push(Held::new(appending, effects)) {
             // This write will probably fail, and the reads behind it would fail with it.
             Some(release) if was_full => release.await,
@@ -228,6 +230,9 @@ impl<A: EventSourced> Persistent<A> {
         let mut ends = SmallVec::<[_; 2]>::with_capacity(events.len());
         for event in events {
             let format = event.format();
+
+            // The decoded event is applied later, so the state equals the one that a recovery
+            // produces.
             if A::APPLIES_DECODED {
                 *event = event.encode_and_decode(&mut payloads)?;
             } else {
@@ -248,6 +253,7 @@ impl<A: EventSourced> Persistent<A> {
         let expected = Expected::At(self.last);
         transaction = match encoded.last() {
             None => transaction,
+            // Each event is a whole state, so only the last one is stored.
             Some(&state) if self.options.is_whole => {
                 transaction.put(&self.journal, expected, state)
             }

@@ -283,6 +283,9 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
     let (last, deleted) = {
         let index = live.index();
         let number = index.find(&journal.name);
+
+        // `has_erased` only means that the log's format allows deletions. Numbers are not reused,
+        // so a number below `next_number` shows that the store has had this journal.
         if index.has_erased() && number != restored && restored < Some(index.next_number) {
             // The store has deleted it since the backup.
             return Ok(());

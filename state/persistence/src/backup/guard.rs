@@ -45,6 +45,8 @@ pub(super) fn check_continues(
     // A later segment shows where the store has continued. Without one, the store must still have
     // the backup's last segment, and must not end before the backup does.
     match (store.iter().find(|next| next.segment > last.segment), end) {
+        // A healthy store can replace the backup's last frames after a power cut: one that was
+        // copied before its sync, and the one before it, which the next open writes again.
         (Some(next), _) if frames_from(backup, next.position)? > REPLACEABLE_FRAMES => {
             lost(format!(
                 "{} continues at position {}, but the backup reaches {position}",

@@ -232,6 +232,7 @@ impl<'a> Conversion<'a> {
         }
         self.catch_up().await?;
 
+        // The log's writer needs this lock to commit, so the log does not grow from here on.
         let _paused = store.inner.queue.committing.lock().await;
         // Each switch would make a running backup start again with a new cut.
         if shared.is_pinned() {
@@ -251,6 +252,9 @@ impl<'a> Conversion<'a> {
             backend: self.backend,
             kind: StorageErrorKind::Failed,
         };
+
+        // The commits that are queued behind the lock must fail, or they would be written to the
+        // log after the switch.
         store.stop_writing();
         // The marker is the switch: until it exists, only the log counts.
         let commit = Commit {
@@ -473,6 +477,8 @@ impl Translated {
         };
 
         match entry.kind {
+            // A journal without rows would look damaged, so an entry that has no data gets a
+            // `Reached` row.
             Kind::Events if entry.count == 0 => new.mark(number, EntryKind::Reached, 0),
             Kind::Events => new.add(shared, (number, EntryKind::Event, sequence), records)?,
             Kind::State => new.add(shared, (number, EntryKind::State, sequence), records)?,

@@ -149,6 +149,9 @@ impl Existing {
 
             // Read the log after the journals, so that it covers every event that they have.
             self.appended.read(shared, start..end).await?;
+
+            // The events that were appended since the reader began are cut off, because the reader
+            // gets them later from the log.
             rest.retain_mut(|journal| self.appended.cut(journal) > 0);
             rest.reverse();
             self.unlisted.start = next.unwrap_or(end);
@@ -223,6 +226,9 @@ impl Existing {
         let mut seen = 0;
         while seen < BATCH_EVENTS && batch.size() < BATCH_BYTES {
             self.list(shared, filter, 0).await?;
+
+            // `uncovered` counts the listed journals after the prefetched ones, so this is true
+            // when no prefetched journal is left.
             if self.rest.len() == self.uncovered {
                 let upcoming: Vec<_> = self.rest.iter().rev().map(Rest::upcoming).collect();
                 let prefetch = Prefetch::new(shared, &upcoming, BATCH_BYTES).await?;
@@ -239,6 +245,8 @@ impl Existing {
                     self.skip_deleted(filter);
                     continue;
                 };
+
+                // A state that has been replaced is skipped, because the log has its successor.
                 if let Some((kind, version, payload)) =
                     read_state(shared, &self.prefetched, rest, located).await?
                 {

@@ -206,6 +206,8 @@ fn add_frame(
     batch: &mut Batch,
 ) -> Result<(), Problem> {
     let new = || frame.entries().filter(|(position, _)| *position >= next);
+
+    // A copy is old data that compaction has moved, so it is not a change.
     let is_change =
         |entry: &Entry<'_>| matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;
 
@@ -246,6 +248,8 @@ fn add_frame(
         if !is_change(entry) {
             continue;
         }
+
+        // The first pass has added one element for each change, with `None` if it is not followed.
         let Some(journal) = journals.next().flatten() else {
             continue;
         };

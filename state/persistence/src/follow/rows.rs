@@ -200,6 +200,10 @@ impl ExistingRows {
                 if row.is_erased_before(self.begun) || !filter.follow.has_journal(&row.name) {
                     continue;
                 }
+
+                // A journal that was created before the reader began must have an entry by then.
+                // Either a sweep has deleted it, which `retained` reports, or rows are lost. A
+                // converted journal has `created == 0`, so its age is unknown.
                 if !head.has_entries && (1..self.begun).contains(&row.created) {
                     retained(shared, self.begun)?;
                     return Err(missing(&row.name, 1).into());

@@ -127,6 +127,7 @@ impl Log {
         match self.write_frame((self.now_ms)()).await {
             Ok(()) => self.publish(&marks, kept).await,
             Err(error) => {
+                // `compose` has already changed the index, for example the tails of the journals.
                 self.revert(&marks);
                 self.fail_accepted(transactions, &mut outcomes, error);
             }

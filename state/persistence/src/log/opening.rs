@@ -130,6 +130,8 @@ impl Log {
         let (segments, mut indexer) = match opening.index_cache {
             None => (survey.run(&files).await?, None),
             Some(cache) => {
+                // Resuming from a checkpoint skips the segments that it covers, so it could not
+                // find damage in them.
                 let may_resume = opening.on_damage == OnDamage::Refuse
                     && !opening.reads_all
                     && standby.is_none();
@@ -204,12 +206,18 @@ impl Log {
             indexer.sweep_or_warn(&mut *storage).await;
         }
         let segment = segment::begin(&mut *storage, &header).await;
+
+        // This open still fails. Removing the files of an unfinished index rebuild frees space for
+        // the next one.
         if let (Err(error), Some(indexer)) = (&segment, &mut indexer)
             && error.kind == StorageErrorKind::Full
         {
             indexer.remove_all(&mut *storage).await?;
         }
         let segment = segment?;
+
+        // The header must be durable before any frame. An unreadable header that is followed by
+        // data counts as damage.
         storage.io().barrier().await?;
 
         let Survey {
@@ -265,6 +273,9 @@ impl Log {
         }
         log.tidy_up(untabled, remove).await?;
         Box::pin(log.open_index(&files)).await?;
+
+        // The marker is removed only after the new history is written. If the process crashes
+        // earlier, the next open still starts a new history.
         if let Some(marker) = standby {
             log.remove_file(&marker.name).await?;
         }

@@ -254,6 +254,8 @@ pub(super) async fn read_piece(
 
     for want in wants {
         let copied = match copy(contents, want, &mut spent).await {
+            // An app computes such a journal again if it is empty, so its damage need not fail the
+            // backup.
             Err(error) if error.is_damage() && is_derived(&want.journal) => {
                 tracing::warn!(journal = want.journal, %error, "a backup omits unreadable derived data");
                 Ok((emptied(want), Body::default(), true))
@@ -358,6 +360,8 @@ async fn copy(
         Some(kept) => Summary {
             deleted,
             is_state,
+            // The checksum covers the events after `deleted`, so it is unknown once more events
+            // have been deleted.
             checksum: kept.checksum.filter(|_| kept.deleted == deleted),
             ..kept
         },
@@ -375,6 +379,7 @@ async fn copy(
         ..Body::default()
     };
 
+    // At least one event is copied even if the budget is spent, so each request makes progress.
     while summary.last < last && (body.events.is_empty() || *spent < BLOCK_BYTES) {
         let events = events(
             contents,

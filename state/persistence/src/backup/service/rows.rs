@@ -115,6 +115,8 @@ impl FrozenRows {
                 .starts
                 .insert(offset + PAGE, PageStart { first, weight });
         }
+
+        // `read` serves only the journals of the page that was listed last, from these heads.
         listing.page = Arc::new(
             page.iter()
                 .map(|(row, head)| (row.name.clone(), *head))

@@ -223,6 +223,9 @@ impl Taking<'_> {
         let (_, draft) = backup.links.last_mut().expect("the draft is the last link");
         draft.packs = packer.written;
         draft.level = level;
+
+        // The finished parts are recorded even if another part has failed, because the attempt with
+        // the next cut continues from them.
         let mut outcome = Ok(());
         for result in results {
             match result {
@@ -299,7 +302,9 @@ impl Copying<'_> {
     /// Brings one part up to `mark`: it copies the changed journals, and records the deleted ones.
     async fn update(&self, index: usize, part: &mut Part, mark: Mark) -> Result<()> {
         let before = std::mem::replace(&mut part.mark, mark);
-        // Otherwise all journals are compared by their content. A later cut can follow a failover.
+        // Segment numbers show that a journal is unchanged only if the store continues the same
+        // log. Otherwise all journals are compared by their content. `take` has checked only the
+        // first cut, and a later cut can follow a failover.
         let is_same_log = before.store == mark.store
             && history::is_same(before.history, mark.history)
             && doubt(self.cut, &part.id, before).await?.is_none();
@@ -315,6 +320,8 @@ impl Copying<'_> {
             let is_last = page.len() < PAGE;
             let mut wants = VecDeque::new();
             for listed in page {
+                // The level is the format version that a release must support to restore this
+                // backup.
                 self.level
                     .fetch_max(level_of_journal(&listed.journal), Relaxed);
                 part.journals += 1;

@@ -142,6 +142,8 @@ impl Runner {
             let outcome = match interruption {
                 Interruption::Stopped => return,
                 Interruption::Command(command) => self.execute(command, &mut factory).await,
+                // Another process has moved the saved cursor. That is not reported as a failure,
+                // and a new instance resumes from that cursor.
                 Interruption::Failed(error)
                     if matches!(error.downcast_ref(), Some(FollowError::CursorChanged)) =>
                 {
@@ -214,6 +216,8 @@ impl Runner {
             };
             has_read = true;
 
+            // A milestone is a batch that reaches another log file. Its cursor must be saved even
+            // without events, because the store does not retain the earlier files.
             let is_idle = batch.is_empty() && !batch.is_milestone && !projection.needs_batch();
             if !is_idle {
                 self.deliver(&mut projection, Arc::new(batch)).await?;
@@ -227,6 +231,8 @@ impl Runner {
             }
 
             self.record_progress();
+
+            // This marks the batch as processed, for the lag that the projection reports.
             follower.is_done();
             self.status.reached.send_replace(follower.reached());
 
@@ -241,6 +247,8 @@ impl Runner {
                 }
                 next_wake = Instant::now() + self.interval;
             } else if !self.interval.is_zero() && follower.reached() >= Some(end) {
+                // The interval applies only at the end of the log, so a backlog is read without
+                // pauses.
                 self.unless_hurried(sleep(self.interval)).await?;
             }
         }

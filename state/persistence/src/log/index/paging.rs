@@ -278,6 +278,9 @@ impl Index {
             changes.add(&journal_key(number), |into| {
                 put_journal(into, journal, filed, &runs)
             });
+
+            // The entry of a name records whether its journal is empty, so it is written again only
+            // when that changes. During a rebuild, the name may not be known yet.
             if filed > Filed::Unnamed && filed != journal.filed {
                 changes.add(&name_key(&journal.name), |into| {
                     put_name(into, number, filed)

@@ -123,6 +123,9 @@ impl Survey {
             .segments
             .last()
             .map_or(0, |covered| covered.segment.into());
+
+        // The last covered segment is included. If no segment follows it, its table must show that
+        // the log ends at the checkpoint.
         let mut later = files.to_vec();
         later.retain(|file| segment_of(&file.name) >= Some(last));
         let mut members = self.members(&later).await?;
@@ -136,6 +139,7 @@ impl Survey {
         require(is_same_log, "it belongs to another log")?;
 
         let (end, is_continued) = match headers.iter().find(|header| header.segment > last) {
+            // The segment that followed the checkpoint has been retired.
             Some(next) if next.previous > last => return Err(Unusable::Outdated),
             Some(next) => (None, (next.previous, next.position) == (last, position)),
             None => {
