@@ -246,6 +246,8 @@ impl<M: Send + 'static> Partitions<M> {
             match found.and_then(|found| found.map_err(|_| AdminError::NotFound)) {
                 Ok(partition) => self.write().push(partition),
                 Err(error) => {
+                    // Roll back to the partitions that receive keys. The caller gets the original
+                    // error, so errors of the rollback are ignored.
                     for number in (self.count()..after).rev() {
                         let _ = tree.remove_child(&number.to_string()).await;
                     }

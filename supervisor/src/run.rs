@@ -162,6 +162,8 @@ async fn until_the_end<T>(
 where
     T: Into<Option<Tree>>,
 {
+    // While `start` runs, `begun` collects the trees that it starts, and `nodes` holds the roots
+    // that it attaches to a system. `stop` shuts both down.
     let begun = Arc::default();
     let nodes = HeldRoots::default();
     let start = nodes.during(start);

@@ -83,6 +83,8 @@ impl Address {
         let mut kind = ConnectErrorKind::Other;
         let mut causes = Vec::new();
         for (index, server) in servers {
+            // Dropping `turn` makes later connections start with `next`. That also happens if the
+            // caller cancels this future, so a silent server does not stay first.
             let mut turn = Turn {
                 first: &self.first_server,
                 index,
@@ -98,6 +100,7 @@ impl Address {
                 return Ok(client);
             }
             for failure in failures {
+                // The least permanent kind wins, so the error is transient if any failure is.
                 kind = kind.min(failure.kind);
                 let cause = match self.servers.len() {
                     1 => failure.text,
@@ -293,6 +296,8 @@ async fn open(
     listener: Option<Listener>,
 ) -> Result<(Client, Socket), Error> {
     let (client, mut connection) = config.connect(tls.clone()).await?;
+    // The connection is polled whenever bytes move. The pool's watchdog uses the number of polls to
+    // distinguish a slow transfer from a silent connection.
     let activity = Arc::<AtomicU64>::default();
     let polls = activity.clone();
     let mut poll = move |cx: &mut Context<'_>| {
@@ -309,6 +314,7 @@ async fn open(
                 Ok(AsyncMessage::Notice(notice))
                     if notice.routine() == Some("SyncRepWaitForLSN") =>
                 {
+                    // Returning closes the connection, so the caller gets an error for the commit.
                     return tracing::warn!(
                         "PostgreSQL has stopped waiting for synchronous replication; the commit \
                          is not confirmed until a retry has been replicated"

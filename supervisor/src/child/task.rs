@@ -341,6 +341,7 @@ async fn run(
             biased;
             _ = orders.wait_for(|order| *order >= dropped_at) => break None,
             result = poll_caught(&mut future) => break Some(result),
+            // A task that has dropped all its contexts cannot call `ready`, so it counts as ready.
             // This branch runs only after a poll that left the future pending, so a future that
             // drops its context by failing is not reported as ready.
             () = readiness.contexts_gone.notified(), if contexts_live => {

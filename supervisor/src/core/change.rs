@@ -40,6 +40,8 @@ impl Core {
 
         // Build all new children before changing anything, because building can fail.
         let mut made = HashMap::new();
+        // Dynamic children cannot be matched by ID, so their new list applies only when the
+        // supervisor restarts.
         if self.machine.flags().strategy != Strategy::Dynamic {
             for child in &children {
                 if self.machine.child_by_id(&child.spec.id).is_none() {
@@ -72,6 +74,8 @@ impl Core {
         self.initial = children.into_iter().map(keyed).collect();
         let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
         self.machine.reorder(&order);
+
+        // The new settings may have raised `children_max`, so servers check for a free slot again.
         self.announce_vacancy();
         Ok(changed)
     }

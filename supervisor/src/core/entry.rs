@@ -267,6 +267,7 @@ impl Core {
         };
 
         let observer = Arc::new(ChildObserver {
+            // The child has no key until the machine admits it. `assign_key` sets the key then.
             child: AtomicU64::new(NO_CHILD),
             cell: cell.myself.clone(),
             path: Arc::clone(&path),

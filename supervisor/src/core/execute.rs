@@ -66,6 +66,7 @@ impl Core {
                     self.timers.remove(&(timer.at, timer.sequence));
                 }
                 Command::Reply { call, mut result } => {
+                    // One-shot futures bypass the machine, so its counts omit them.
                     if let Ok(Answer::Counts(counts)) = &mut result {
                         counts.active += self.one_shots.len();
                         counts.workers += self.one_shots.len();

@@ -18,6 +18,8 @@ impl Core {
         };
 
         if let Some(control) = child.handle().kind.spawned() {
+            // Only a future without a token uses this, once the stop below reaches it. After a
+            // failure, nothing has asked such a future to return, so it is not awaited.
             let wait = if control.requests.locked().is_aborted {
                 Wait::No
             } else if self.stops_for_failure(cell) {
@@ -33,10 +35,12 @@ impl Core {
         } else if child.spec().role == ChildRole::Supervisor
             && let Some(subtree) = child.handle().supervisor()
         {
+            // The subtree sees an ordinary shutdown, and needs the cause to stop its own futures.
             let is_failure = self.stops_for_failure(cell);
             subtree
                 .parent_has_failure
                 .store(is_failure, Ordering::SeqCst);
+            // If the subtree never starts again, its children's values can be dropped as they stop.
             if self.is_last_stop(cell, key) {
                 subtree.is_last.store(true, Ordering::SeqCst);
                 self.release_specification(cell, key);

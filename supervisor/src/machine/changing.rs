@@ -74,6 +74,7 @@ impl<H, R: Reason> Machine<H, R> {
             .iter_in_start_order()
             .map(|(key, _)| key)
             .collect();
+        // An unlisted child stays, but the supervisor's next incarnation does not start it.
         for key in all {
             self.children.set_specified(key, false);
         }
@@ -84,6 +85,8 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(key) => {
                     self.children.set_spec(key, spec.clone());
                     self.children.set_specified(key, true);
+                    // A child supervisor must know the restart type for its next exit. If it is
+                    // stopping, it has already received the type that applies to this stop.
                     if self
                         .children
                         .get(key)

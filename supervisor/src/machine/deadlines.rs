@@ -66,6 +66,7 @@ impl<H, R: Reason> Machine<H, R> {
                 );
             }
             DeadlinePurpose::Start => {
+                // `handle_started` then ignores a late `Started`, so the exit is a failed start.
                 child.is_start_overdue = true;
                 true
             }

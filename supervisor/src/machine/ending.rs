@@ -14,6 +14,8 @@ impl<H, R: Reason> Machine<H, R> {
     /// Starts a graceful shutdown and abandons the current activity. A child that is currently
     /// starting or stopping is stopped first.
     pub(super) fn begin_shutdown(&mut self, cause: ExitCause<R>, now: Duration) {
+        // `cancel_restarts` below only records the pending restarts for the shutdown report. `stop`
+        // cancels their backoffs.
         let busy_with = match self.activity {
             Activity::Drain { .. }
             | Activity::StopAll { .. }
@@ -76,6 +78,8 @@ impl<H, R: Reason> Machine<H, R> {
         cause: ExitCause<R>,
         now: Duration,
     ) {
+        // The drain is polled again after each awaited child, which may have left new work behind.
+        // A later event resumes the shutdown at `next`.
         if !self.poll_drain() {
             self.clear_deadline();
             self.activity = Activity::Drain { cause, next };
@@ -121,6 +125,8 @@ impl<H, R: Reason> Machine<H, R> {
             let own_timeout = child.spec.timeout_together(Duration::MAX);
             let restart_after = self.restart_after_end(key, &cause);
             if !status.is_live() {
+                // For a child that is not live, `stop` only reports an unhandled exit or cancels a
+                // backoff.
                 self.stop(key, restart_after, now);
                 self.children.set_status(key, Status::Stopped);
                 continue;

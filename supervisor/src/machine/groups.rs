@@ -70,6 +70,8 @@ impl<H, R: Reason> Machine<H, R> {
                     };
                     return;
                 }
+                // The child's unhandled exit counts as this stop. Its address and its queue are
+                // therefore treated like those of a sibling that was stopped.
                 Stopping::Done if had_just_ended => self.leave_in_group(key),
                 // The child was not running, but the group restart starts it anyway, as in OTP.
                 Stopping::Done => self.await_group(key),

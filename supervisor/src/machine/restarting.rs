@@ -82,6 +82,8 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Counts a restart, and then restarts the child immediately or after its backoff, or gives up.
     pub(super) fn restart_or_give_up(&mut self, key: ChildKey, now: Duration) {
+        // `admits` also counts this restart. A child that stands alone skips the call, so it does
+        // not use up the intensity of its siblings.
         let within_intensity = self.stands_alone(key) || self.restart_log.admits(now);
         let random = self.random.next_u64();
         let Some(child) = self.visit(key) else { return };

@@ -115,6 +115,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         let id = child.spec.id.clone();
         let restart = child.spec.restart;
+        // The successor is read now, because the child may be removed below.
         let later = self.children.later(key);
         self.children.set_status(key, Status::Stopped);
         self.clear_deadline();

@@ -177,6 +177,7 @@ impl<H, R: Reason> Machine<H, R> {
                 stopping,
             } if stopping == key => {
                 self.clear_deadline();
+                // This is read first, because `leave_in_group` removes a temporary child.
                 let next = self.children.earlier(key);
                 self.leave_in_group(key);
                 self.stop_group_from(next, origin, then, now);

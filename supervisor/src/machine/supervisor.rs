@@ -389,6 +389,8 @@ impl<H, R: Reason> Machine<H, R> {
             } => {
                 self.handle_ended(child, generation, reason, now);
             }
+            // The inbox is handled only while the supervisor is idle. A deadline must interrupt an
+            // activity, so it bypasses the inbox.
             Event::TimerFired { timer } => match timer.subject {
                 TimerSubject::Activity => self.handle_deadline(timer, now),
                 TimerSubject::Intake(child) => self.handle_intake_deadline(child),

@@ -66,6 +66,8 @@ pub(super) async fn run(
     control: Arc<Control>,
     supervisor: Weak<SupervisorCell>,
 ) -> Option<Result<(), Failure>> {
+    // The future gets a separate waker, which records the time of its latest wakeup. The stop wakes
+    // only the task, so it does not make an idle future appear busy.
     let wakeups = Arc::<Wakeups>::default();
     let waker = Waker::from(wakeups.clone());
     let mut watched = pin!(poll_fn(|task| {
@@ -77,6 +79,8 @@ pub(super) async fn run(
         () = cx.cancelled() => {}
         result = &mut watched => return Some(result),
     }
+
+    // The supervisor has set this value just before it sent the stop.
     match control.wait() {
         Wait::No => return None,
         Wait::Interrupted { had_time } => {
@@ -88,6 +92,9 @@ pub(super) async fn run(
         Wait::UntilKilled => return Some(watched.await),
         Wait::IfRecentlyWoken => {}
     }
+
+    // There is no grace period if, for example, only this child is stopped. The future is then
+    // dropped without a warning.
     let period = supervisor.upgrade()?.grace_period()?;
     let woken = *wakeups.latest.locked();
     if let Some(deadline) = period.deadline(woken)

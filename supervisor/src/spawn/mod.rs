@@ -273,6 +273,9 @@ impl Tree {
             Ok(kind)
         });
         let mut child = child.supervised_as_spawned(stops);
+
+        // A permanent exit removes the child, which frees its name. Its failures restart no
+        // sibling, and do not count toward the supervisor's intensity.
         let extras = child.spec.extras_mut();
         extras.leaves = true;
         extras.stands_alone = true;

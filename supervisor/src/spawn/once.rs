@@ -317,6 +317,8 @@ impl Task {
         if !matches!(end, End::Exited(_)) {
             self.cell.log.note_dropped(&path());
         }
+        // The shutdown report also lists a future that was denied its shutdown time. With
+        // `BrutalKill`, a future has no such time.
         if matches!(end, End::Cut(ExitReason::Killed))
             && self.shared.state.locked().setting.get() != Shutdown::BrutalKill
         {

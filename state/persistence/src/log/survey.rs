@@ -371,11 +371,13 @@ impl Survey {
     ) -> Result<(Option<End>, usize), OpenError> {
         let (covered, mut end) = covered.unwrap_or_default();
         for (at, header) in headers.iter().enumerate() {
+            // When the index has a checkpoint, `headers` omits the segments before `covered`.
             if header.segment == covered {
                 continue;
             }
 
             self.cancellation.check()?;
+            // `spill` moves the journals to an index file only if they need too much memory.
             if let Some(spill) = &mut spill {
                 Box::pin(self.spill(spill, headers.len() - at)).await?;
             }

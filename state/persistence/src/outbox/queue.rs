@@ -167,7 +167,8 @@ impl Queue {
         self.letters.insert(id, waiting);
         self.on_disk += 1;
         if self.on_disk == 1 {
-            // Otherwise the memory is left for older letters.
+            // The events of all other letters are in memory. If some were not, the memory would be
+            // left for those older letters.
             self.remember(place, bytes);
         }
 

@@ -296,6 +296,8 @@ where
 
     /// Deletes old events, and carries forward the letters that prevent their deletion.
     async fn tidy(&mut self) -> Result<(), Failure> {
+        // A copy that is still being written has not moved its letter yet, so that letter would be
+        // carried again.
         if self.unwritten.is_writing() {
             return Ok(());
         }

@@ -48,6 +48,8 @@ impl Postgres {
     fn script(schema: &str, role: Option<&str>, tables: &[&str]) -> Result<String, StorageError> {
         let invalid = |text| Failure::Refused(text).into_storage("write the schema's SQL".into());
         let schema = Schema::new(schema).map_err(invalid)?;
+        // A schema heads the search path of a role with the same name. The script refuses to create
+        // such a schema if it could hide that role's tables.
         let create = schema.script(role == Some(schema.name()));
 
         let grants = match role {

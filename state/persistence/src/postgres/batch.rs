@@ -213,6 +213,7 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
             }
             batch.push(next);
         }
+        // `send` combines only adjacent calls of a schema into one function call.
         batch.sort_by(|a, b| a.call.schema.cmp(&b.call.schema));
 
         if connection.is_some() {
@@ -226,6 +227,7 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
             execute(&pool, None, batch).await;
             drop(slot);
         }));
+        // The timeout does not cancel the batch. It only lets the next batch overlap a slow one.
         let _ = timeout(OVERLAP, running).await;
     }
 }

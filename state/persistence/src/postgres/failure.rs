@@ -153,6 +153,7 @@ impl Failure {
 
     /// Converts the failure to a storage error for the operation `attempt`.
     pub(super) fn into_storage(self, attempt: String) -> StorageError {
+        // `StorageError::is_outage` recognizes an outage by the cause `NotConnected`.
         let mut cause = match &self {
             Self::Connect(error) if error.kind() != ConnectErrorKind::Transient => {
                 io::ErrorKind::Other

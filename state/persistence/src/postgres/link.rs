@@ -157,6 +157,8 @@ impl Link {
                 Err(failure) => failure,
             };
 
+            // This guard lasts through the next attempt. While it exists, the success of another
+            // statement does not end the outage, because large statements may still be lost.
             _unanswered = failure
                 .is_unanswered()
                 .then(|| pool.path.count_unanswered());
@@ -178,6 +180,8 @@ impl Link {
             // The failure may pass, so the request is repeated until its time is up.
             let waited = failing_since.get_or_insert_with(Instant::now).elapsed();
             let mut timeout = self.retry_timeout;
+            // An attempt that was sent and met an outage may have been executed. After a lock or a
+            // conflict, it has had no effect.
             is_again |= failure.is_outage() && !failure.is_unconnected();
             // The statements of a verification succeed, and each would log the end of an outage.
             let is_verifying = matches!(failure, Failure::Unverified(_)) || failure.is_of_guard();

@@ -116,6 +116,8 @@ impl Link {
             Change::Create(_) | Change::Truncate { .. } | Change::Remove { .. } => new_stamp()?,
             _ => right.stamp,
         };
+        // The server can have the new stamp before the change is acknowledged. A verification that
+        // finds this stamp must not count it as a loss.
         if let Some(member) = self.member.as_ref().filter(|_| next != right.stamp) {
             member.changing(next);
         }

@@ -233,6 +233,9 @@ impl RowWriter {
             joined,
             ..
         } = draft;
+
+        // `describe` writes the new totals into the header. Each accepted write advances the
+        // position, so an unchanged header means that there is nothing to commit.
         self.table.integrity.describe(&mut header, &changes);
         if header == self.header {
             return outcomes;
@@ -240,6 +243,7 @@ impl RowWriter {
         let ends_segment = self.extend_segment(&mut header, &new.entries, is_requested);
         header.swept = self.table.swept.load(Relaxed);
         let segment_bytes = self.table.backend.options().segment_bytes;
+        // These entries are kept in memory for subscribers once the commit has succeeded.
         let latest = Latest::select(&new.entries, segment_bytes);
         let commit = Commit {
             journals: journals.into_values().collect(),
@@ -250,6 +254,9 @@ impl RowWriter {
         if let Err(error) = self.table.backend.write(commit).await {
             // Handles have seen the numbers of the new journals.
             self.header.next_journal = header.next_journal;
+
+            // Only a full disk leaves the writer usable. Transactions without writes then still
+            // succeed.
             let error = self.fail(error);
             for (outcome, transaction) in outcomes.iter_mut().zip(all) {
                 if outcome.is_ok() && (self.ended.is_some() || !transaction.writes().is_empty()) {
@@ -374,6 +381,8 @@ impl<'t> Draft<'_, 't> {
         transaction.check()?;
         match transaction.writes() {
             [] => return Ok(Committed::NOTHING),
+            // Retiring segments deletes no rows. It raises the floor, below which a later sweep
+            // deletes the garbage.
             [
                 Write {
                     kind: Kind::Retired,

@@ -170,6 +170,8 @@ impl Integrity {
         mut purpose: Purpose<'_>,
         visit: &(dyn Fn(&str) + Sync),
     ) -> Result<u64, StorageError> {
+        // Only one pass runs at a time. A running scrub ignores its rate limit while `waiting`
+        // counts another pass.
         self.waiting.send_modify(|count| *count += 1);
         let waiting = Waiting(&self.waiting);
         let _running = self.running.lock().await;

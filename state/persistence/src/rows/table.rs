@@ -261,6 +261,8 @@ impl Table {
         shared: &dyn StoreState,
         binding: &Binding,
     ) -> Result<Option<Fetched>, StorageError> {
+        // `hold` returns whether the journal is loaded already. `verify_absence` is a check that
+        // runs only in simulations.
         if self.hold(binding) {
             self.verify_absence(shared, &binding.name);
             return Ok(None);
@@ -281,6 +283,7 @@ impl Table {
         self.set_loaded(&[binding], found);
         self.verify_absence(shared, &binding.name);
 
+        // The recovery reads these entries from memory, until the caller drops `Fetched`.
         let journal = entries.first().map(|entry| entry.journal);
         Ok(journal.map(|journal| {
             self.heads.locked().fetched.insert(journal, entries);

@@ -119,6 +119,7 @@ impl StoreReplica {
         let marker = marker();
         if !files.iter().any(|file| file.name == marker) {
             storage.create(&marker)?;
+            // `create` may have preallocated space, which the marker does not need.
             storage.truncate(&marker, 0)?;
         }
         // A replica does not update them, so they would keep the names of purged journals.

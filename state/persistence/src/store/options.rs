@@ -386,6 +386,8 @@ impl StoreOptions {
             inner: Arc::new(inner),
         };
 
+        // The bookmarks retain log files for followers, so they must be loaded before the budget
+        // can start a compaction.
         store.load_bookmarks().await;
         if let Some(budget) = budget {
             budget.join(&store.inner.shared, &store.inner.queue);

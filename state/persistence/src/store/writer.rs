@@ -139,6 +139,7 @@ impl Writer {
 
             match taken.await {
                 Taken::Requests => {
+                    // A backup or a conversion holds this lock to pause the writer between commits.
                     let committing = queue.committing.lock().await;
                     let begun = env::now();
                     let expected = self.write(&mut requests, queue).await;

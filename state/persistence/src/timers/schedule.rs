@@ -75,6 +75,8 @@ impl Schedule {
             // A wall clock that is behind must not extend the wait beyond the original delay.
             let left_ms = due_ms.saturating_sub(now.wall_ms).min(delay_ms);
             let at = later(now.at, Duration::from_millis(left_ms));
+            // Without this delay, a timer whose handler always fails would exhaust the supervisor's
+            // restart intensity.
             let offer_at = if is_after_crash {
                 at.max(now.at + AFTER_A_CRASH)
             } else {

@@ -103,6 +103,8 @@ impl Connector {
 
     async fn open_once(&self) -> Result<Pooled, PoolError> {
         let address = self.watchdog.address();
+        // This is read first, so that the connection is obsolete if the pool replaces all
+        // connections while it is being opened.
         let generation = self.watchdog.generation.load(Relaxed);
         let listener = match &self.purpose {
             Purpose::Notifications(listener) => Some(listener.clone()),

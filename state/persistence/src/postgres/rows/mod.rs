@@ -135,6 +135,8 @@ impl RowBackend for PostgresRows {
 
             // The read fails if the store has another epoch, or fewer than `known` commits.
             let (right, known) = self.member().acknowledged();
+            // `SearchRows` calls the same SQL function as `ReadRows`. It gives long reads a
+            // separate queue, so that activations do not wait for them.
             let function = match query.0 {
                 Request::Changes { .. }
                 | Request::Heads(

@@ -179,7 +179,8 @@ fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
         Array::Numbers((1..).take(drafts().len()).collect()),
         Array::Texts(drafts().map(|draft| &*draft.store).collect()),
         of_drafts(|draft| draft.right.epoch),
-        // A running log changes the stamp.
+        // A conversion commits beside a running log, which changes the stamp. With -1, `rows_write`
+        // accepts any stamp that is not revoked.
         of_drafts(|draft| {
             if draft.commit.is_beside_log {
                 -1

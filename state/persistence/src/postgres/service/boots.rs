@@ -34,6 +34,7 @@ impl PostgresService {
 }
 
 async fn register(link: &Link, boots: &[(String, u64)]) -> Result<Vec<(String, u64)>, Failure> {
+    // Only format 2 has the column `log`, which separates the boots from the files of stores.
     if link.layout.current(link).await? != Some(Format::Two) {
         return Ok(Vec::new());
     }

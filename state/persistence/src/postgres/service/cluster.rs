@@ -93,6 +93,8 @@ impl Service {
         let calling = async {
             let schema = &self.link.schema;
             let alone = || call(&client, schema, &guard, requests, highest);
+            // A statement alone has the server's default isolation level. After a serialization
+            // failure, this batch and all later ones run in a `READ COMMITTED` transaction.
             if !self.needs_isolation.load(Relaxed) {
                 match alone().await {
                     Err(failure) if failure.is(&SqlState::T_R_SERIALIZATION_FAILURE) => {}
@@ -117,6 +119,8 @@ impl Service {
             .await
             .map_err(silent)?;
 
+        // The doubt makes the next request verify the database. It does not apply to a guard that
+        // has replaced this one in the meantime.
         if let Err(Failure::Unverified(_)) = result {
             let mut state = self.state.locked();
             state.is_doubted |= state

@@ -81,6 +81,8 @@ impl Service {
             return Err(Failure::found(Failed, text));
         };
 
+        // Callers that wait for the lock share the result of the verification that is running, even
+        // if it fails.
         let arrived = Instant::now();
         let mut verifier = self.verifier.lock().await;
         if let Some(guard) = self.state.locked().trusted_guard() {
@@ -238,6 +240,9 @@ impl Service {
         if (owner, &place) != (&record.owner, &record.place) {
             tables.write_record(owner, &place).await?;
         }
+
+        // A sharding accepts a revoked store without fencing tokens like one that was restored from
+        // a backup. Its catalog still refuses former owners.
         if has_left(timeline) || is_inherited {
             tables.forget_tokens(None).await?;
         }
@@ -417,6 +422,8 @@ impl Service {
         let Some(record) = record.filter(|right| right.stamp == guard.timeline) else {
             return Ok(false);
         };
+        // A cluster that contends for the schema has made the epoch odd. Making it even shows that
+        // the owner is still running, which prevents the takeover.
         if record.epoch % 2 == 1 {
             tables.answer_challenge().await?;
         }
