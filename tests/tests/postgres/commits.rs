@@ -427,6 +427,26 @@ async fn commit_without_a_response_is_written_once_on_a_new_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn locks_of_a_dead_connection_are_freed_after_a_failed_probe() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let proxy = Proxy::to(server.port);
+    let process = Process::new(server.trusted_url_at(proxy.port), "commit_orphan");
+    let stores = ranges(&process, 1, 3).await;
+    let journals = held(&stores).await;
+    for payload in [b"1", b"2"] {
+        write(&stores[0], payload).await.unwrap();
+    }
+
+    proxy.cut(Cut::Unfinished);
+    proxy.cuts_termination.store(true, Relaxed);
+    soon(write(&stores[0], b"3")).await.unwrap();
+    assert_eq!(proxy.broken.load(Relaxed), 2);
+    assert_eq!(payloads(&journals[0]), [b"1", b"2", b"3"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn slow_commit_does_not_hold_up_other_stores_after_a_burst() {
     let Some(server) = Server::shared() else {
         return;

@@ -25,6 +25,12 @@ pub(crate) struct Proxy {
     /// While this is set, new connections get the internal error that cloud proxies send.
     pub(crate) is_refusing: AtomicBool,
     pub(crate) refused: AtomicU64,
+    /// While this is set, new connections stay open without a response.
+    pub(crate) is_ignoring: AtomicBool,
+    /// The number of ignored connections that have sent a request.
+    pub(crate) ignored: AtomicU64,
+    /// Cuts the connection that carries the next request to terminate a server process.
+    pub(crate) cuts_termination: AtomicBool,
 }
 
 /// When the proxy cuts a connection.
@@ -57,6 +63,12 @@ impl Proxy {
                     shared.refused.fetch_add(1, Ordering::Relaxed);
                     continue;
                 }
+                if shared.is_ignoring.load(Ordering::Relaxed) {
+                    let proxy = shared.clone();
+                    thread::spawn(move || ignore(&client, &proxy));
+                    continue;
+                }
+
                 let Ok(server) = TcpStream::connect(("127.0.0.1", server)) else {
                     continue;
                 };
@@ -89,6 +101,14 @@ fn refuse(mut client: &TcpStream) -> std::io::Result<()> {
     client.write_all(&[&b"E"[..], &(fields.len() as u32 + 4).to_be_bytes(), fields].concat())
 }
 
+/// Keeps a connection open until its client closes it.
+fn ignore(mut client: &TcpStream, proxy: &Proxy) {
+    if let Ok(1..) = client.read(&mut [0; 1024]) {
+        proxy.ignored.fetch_add(1, Ordering::Relaxed);
+        let _ = std::io::copy(&mut client, &mut std::io::sink());
+    }
+}
+
 /// Forwards requests on this thread, and responses on a second one.
 fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
     thread::scope(|scope| {
@@ -117,9 +137,14 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
                 .any(|some| appends.iter().any(|append| some == *append));
             proxy.parsed.fetch_add(is_append.into(), Ordering::Relaxed);
             let is_renewal = request.windows(17).any(|some| some == b"cluster_exchange(");
+            let is_termination = request
+                .windows(18)
+                .any(|some| some == b"terminate_backend(");
             // A prepared statement starts with the message Bind.
             let cut = if is_append || is_renewal || request.starts_with(b"B\0") {
                 proxy.cuts.lock().expect("no panic").pop()
+            } else if is_termination && proxy.cuts_termination.swap(false, Ordering::Relaxed) {
+                Some(Cut::Before)
             } else {
                 None
             };

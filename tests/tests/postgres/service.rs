@@ -373,6 +373,25 @@ async fn no_renewal_fails_when_its_connection_dies() {
 }
 
 #[tokio::test]
+async fn renewals_share_one_attempt_to_connect_while_it_hangs() {
+    const RENEWALS: u64 = 6;
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let proxy = Proxy::to(server.port);
+    let node = replica_behind(&proxy, server, "hanging_connect").await;
+
+    // A renewal that opened a connection would wait for it before it used one of the stores.
+    proxy.is_ignoring.store(true, Relaxed);
+    let token = node.request(Verb::Acquire, None).await.unwrap();
+    for _ in 0..RENEWALS {
+        assert_eq!(node.request(Verb::Acquire, token).await, Ok(token));
+    }
+    let attempts = proxy.ignored.load(Relaxed);
+    assert!((1..RENEWALS / 2).contains(&attempts), "{attempts} attempts");
+}
+
+#[tokio::test]
 async fn refusal_of_a_repeated_write_is_not_reported_as_a_conflict() {
     let Some(server) = Server::shared() else {
         return;

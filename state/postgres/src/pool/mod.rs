@@ -109,6 +109,11 @@ impl Pool {
         self.is_connected() && self.0.status().available == 0
     }
 
+    /// Returns whether a request is opening a connection, or waiting for one.
+    pub fn has_waiters(&self) -> bool {
+        self.0.status().waiting > 0
+    }
+
     /// Returns why the server refuses new connections, if it has done so recently.
     pub fn refusal(&self) -> Option<String> {
         self.refusal_within(REFUSAL_REPORTED_FOR)

@@ -8,6 +8,7 @@
 //!
 //! Probes run only while a statement is silent.
 
+use std::collections::VecDeque;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
@@ -18,6 +19,7 @@ use futures_util::future::{BoxFuture, Either, select};
 use futures_util::stream::FuturesUnordered;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error};
 use treewarden_base::sync::MutexExt;
@@ -79,8 +81,15 @@ struct Server {
     report: Mutex<Option<Report>>,
     /// Why the last probe got no new connection.
     refusal: Mutex<Option<String>>,
-    /// The processes of dead connections, each with its instance. They may hold locks.
-    orphans: Mutex<Vec<(i64, Backend)>>,
+    /// The processes that have not been terminated yet. They may hold locks.
+    orphans: Mutex<VecDeque<Orphan>>,
+}
+
+/// The server process of a dead connection.
+#[derive(Clone, Copy)]
+struct Orphan {
+    instance: i64,
+    backend: Backend,
 }
 
 /// A task that runs at most once at a time, and no longer than its pool exists.
@@ -226,22 +235,12 @@ impl Server {
     /// Terminates the server processes of dead connections (*orphans*), which may hold locks. Then
     /// records which other processes are working.
     async fn ask(&self, client: &Client) -> Result<(), Error> {
-        let orphans = std::mem::take(&mut *self.orphans.locked());
         let instance = client
             .query_typed_one(&format!("SELECT {INSTANCE}"), &[])
             .await?;
         let instance = instance.try_get(0)?;
         self.instance.store(instance, Relaxed);
-
-        for (_, orphan) in orphans.iter().filter(|(own, _)| *own == instance) {
-            let terminate = "SELECT pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity \
-                             WHERE pid = $1 AND backend_start <= $2";
-            let values = [
-                (&orphan.pid as _, Type::INT4),
-                (&orphan.seen_at as _, Type::TIMESTAMPTZ),
-            ];
-            client.query_typed(terminate, &values).await?;
-        }
+        self.terminate_orphans(client, instance).await?;
 
         let select = "SELECT pid, \
                 (usename = session_user AND application_name = current_setting('application_name')) IS TRUE, \
@@ -262,6 +261,33 @@ impl Server {
         // A statement may have ended just now, so its response gets time to arrive.
         sleep(RECHECK_EVERY).await;
         *self.report.locked() = Some(Report { asked_at, working });
+        Ok(())
+    }
+
+    /// An orphan is forgotten only after the server has responded, because the connection of a
+    /// probe can fail too.
+    async fn terminate_orphans(&self, client: &Client, instance: i64) -> Result<(), Error> {
+        let terminate = "SELECT pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity \
+                         WHERE pid = $1 AND backend_start <= $2";
+        let oldest = || self.orphans.locked().front().copied();
+        while let Some(orphan) = oldest() {
+            // The processes of an earlier instance have ended with it.
+            let mut outcome = Ok(());
+            if orphan.instance == instance {
+                let values = [
+                    (&orphan.backend.pid as _, Type::INT4),
+                    (&orphan.backend.seen_at as _, Type::TIMESTAMPTZ),
+                ];
+                outcome = client.query_typed(terminate, &values).await.map(drop);
+            }
+
+            // A role without the privilege would be refused on each further attempt.
+            let is_denied = |error: &Error| error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE);
+            if outcome.as_ref().err().is_none_or(is_denied) {
+                self.orphans.locked().pop_front();
+            }
+            outcome?;
+        }
         Ok(())
     }
 
@@ -348,8 +374,11 @@ impl Watched {
                 self.replace_all();
             }
             if let Some(backend) = self.backend.locked().take() {
-                let orphans = &self.watchdog.server.orphans;
-                orphans.locked().push((self.instance, backend));
+                let orphan = Orphan {
+                    instance: self.instance,
+                    backend,
+                };
+                self.watchdog.server.orphans.locked().push_back(orphan);
                 self.watchdog.probe_server();
             }
         })

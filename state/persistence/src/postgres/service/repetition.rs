@@ -38,8 +38,10 @@ pub(super) struct Batch {
 
 impl Batch {
     pub(super) async fn execute(self: Arc<Self>, dedicated: &Arc<Server>) -> Outcome {
-        let delay = if dedicated.pool.connections.is_busy() {
-            // The connection still has an earlier statement, which was given up.
+        let connections = &dedicated.pool.connections;
+        let is_blocked = connections.is_busy() || connections.has_waiters();
+        let delay = if is_blocked {
+            // The connection still has a statement that was given up, or is still being opened.
             Duration::ZERO
         } else {
             // On a slow database, the locks of a repetition would only delay the next renewal.
@@ -58,7 +60,12 @@ impl Batch {
             Ok(outcome) => outcome?,
             Err(_) => self.unless_ambiguous(match select(first, second).await {
                 Either::Left((outcome, _)) => outcome?,
-                Either::Right((Some(replies), _)) => replies,
+                Either::Right((Some(replies), _)) => {
+                    if !is_blocked {
+                        reconnect(dedicated);
+                    }
+                    replies
+                }
                 Either::Right((None, first)) => first.await?,
             })?,
         };
@@ -90,6 +97,15 @@ impl Batch {
         let panicked = |_| Failure::found(Failed, "the request has panicked");
         running.await.map_err(panicked)?
     }
+}
+
+/// Opens the dedicated connection in the background. If each batch opened it, and new connections
+/// hung, each would wait for its delay, and the session would end.
+fn reconnect(dedicated: &Server) {
+    let connections = dedicated.pool.connections.clone();
+    // The pool records a failure, and the next batch tries again.
+    let opening = async move { drop(connections.get().await) };
+    task::spawn_on(&dedicated.runtime, opening);
 }
 
 struct AbortOnDrop(AbortHandle);
