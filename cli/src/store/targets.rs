@@ -125,7 +125,7 @@ async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<
     if freed.is_empty() {
         return Err(format!(
             "it has no inbox or read model of the app {app} that this role can change; check the \
-             URL, and start the app first"
+             URL and --schema, and start the app first"
         ));
     }
     Ok(freed)

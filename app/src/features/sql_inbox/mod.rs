@@ -54,7 +54,7 @@ pub(crate) fn install(
         app: wiring.shared.name.clone(),
         schema: format!("\"{}\"", settings.schema),
         process: fresh_seed().cast_signed(),
-        ownership: Ownership::new(wiring, "inbox", &pool),
+        ownership: Ownership::new(wiring, "inbox", &pool, &settings.target.spare),
         layout: wiring.shared.profile.layout,
         pool: pool.share(),
         commands: settings.commands.clone(),

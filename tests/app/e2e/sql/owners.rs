@@ -160,6 +160,39 @@ async fn stale_copy_needs_a_take_over_even_if_the_owner_is_down() {
 }
 
 #[tokio::test]
+async fn heartbeats_continue_while_a_lock_blocks_the_whole_pool() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.url();
+    let program = move |app: &mut App| {
+        let handles = lists(&url, EXPOSED)(app)?;
+        let target = PostgresTarget::with_connections(&url, 1)?;
+        app.export(&handles.0, "lists", &target)?;
+        Ok(handles)
+    };
+    let _production = TestCluster::start(1, program).await.unwrap();
+    let missing = "SELECT to_regproc('treewarden.send') IS NULL OR to_regclass('lists') IS NULL";
+    until_sql(&server, missing, "f").await;
+    server.sql(&push("1", 0..1));
+    until_sql(&server, EXPORTED, "1").await;
+
+    let migration = connect(&server.url()).await;
+    let lock = "BEGIN; LOCK lists IN SHARE MODE";
+    migration.batch_execute(lock).await.unwrap();
+    server.sql(&push("1", 1..2));
+    let is_waiting = "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted";
+    until_sql(&server, is_waiting, "t").await;
+
+    // Without heartbeats, a restored backup would take the export for that of a stopped service.
+    let heartbeat = "SELECT split_part(cursor, ' ', 4)::bigint FROM treewarden_read_models \
+                     WHERE name ~ 'owner'";
+    let before = server.sql(heartbeat);
+    let has_risen = format!("SELECT ({heartbeat}) >= {before} + 2");
+    until_sql(&server, &has_risen, "t").await;
+}
+
+#[tokio::test]
 async fn idle_export_reports_that_it_has_lost_its_ownership() {
     let Some(server) = Server::start() else {
         return;

@@ -84,7 +84,7 @@ impl Cursors {
             version: options.version.into(),
             stores: wiring.shared.profile.layout.homes().count() as i32,
             pool: target.pool.share(),
-            ownership: Ownership::new(wiring, &object, &target.pool),
+            ownership: Ownership::new(wiring, &object, &target.pool, &target.spare),
             owner: format!("{OWNER_PREFIX}{}", options.name),
             named_schema: target.schema.clone(),
             schema: OnceCell::new(),

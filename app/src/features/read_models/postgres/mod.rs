@@ -166,10 +166,14 @@ impl<M: PostgresReadModel> Writer for Custom<M> {
 /// It is separate from the pool of the stores, so a slow read model cannot delay a commit. If several
 /// read models share two or more connections, none of them takes all. While a statement is silent
 /// for over three seconds, one more connection checks whether the server is working on it.
+/// If all connections stay in use for a second, one node opens a spare connection for the
+/// heartbeats that keep other services out.
 #[derive(Clone)]
 #[cfg(feature = "postgres")]
 pub struct PostgresTarget {
     pub(crate) pool: Pool,
+    /// One connection for the heartbeats of all objects, while their pools are exhausted.
+    pub(crate) spare: Pool,
     /// The quoted name.
     schema: Option<String>,
 }
@@ -195,8 +199,11 @@ impl PostgresTarget {
             return Err(AppError::invalid(error));
         }
         let address = Address::parse(url).map_err(AppError::invalid)?;
-        let pool = Pool::new(address, connections, Purpose::Statements);
-        Ok(Self { pool, schema: None })
+        Ok(Self {
+            pool: Pool::new(address.clone(), connections, Purpose::Statements),
+            spare: Pool::new(address, 1, Purpose::Statements),
+            schema: None,
+        })
     }
 
     /// Returns a target with the same pool, whose exports and cursors are in this schema. The app
@@ -210,8 +217,8 @@ impl PostgresTarget {
     pub fn schema(&self, name: &str) -> Result<Self, AppError> {
         check_name("schema", name)?;
         Ok(Self {
-            pool: self.pool.clone(),
             schema: Some(format!("\"{name}\"")),
+            ..self.clone()
         })
     }
 }

@@ -16,7 +16,7 @@ use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_postgres::Address;
-use treewarden_postgres::pool::{Pool, Work};
+use treewarden_postgres::pool::{Connection, Pool, PoolError, Work};
 use treewarden_runtime::Failure;
 
 use super::claimant::{Claimant, Decision, Rival};
@@ -28,6 +28,8 @@ use crate::protocol::{RangeErrorKind, hash};
 
 const CHECK_EVERY: Duration = Duration::from_millis(2500);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// How long a heartbeat waits for a connection of its pool before it uses the spare one.
+const SPARE_AFTER: Duration = Duration::from_secs(1);
 const PENDING_PAUSE: Duration = Duration::from_millis(100);
 
 /// The place of an owner's record. It is in a table that the object has anyway, so it needs no
@@ -67,6 +69,8 @@ pub(crate) struct Ownership {
     database: Option<String>,
     directory: PathBuf,
     pool: Pool,
+    /// The target's connection for heartbeats, which is opened only if `pool` is exhausted.
+    spare: Pool,
     claim: Arc<Mutex<Claim>>,
     /// Lets the projections of all ranges share a request.
     asking: tokio::sync::Mutex<()>,
@@ -111,7 +115,7 @@ pub(crate) fn keep_claim(wiring: &mut Wiring, rivals: Rivals, object: Arc<dyn Ow
 }
 
 impl Ownership {
-    pub(crate) fn new(wiring: &Wiring, object: &str, pool: &Pool) -> Self {
+    pub(crate) fn new(wiring: &Wiring, object: &str, pool: &Pool, spare: &Pool) -> Self {
         let config = &wiring.config;
         let url = config.settings.database_url.as_deref();
         let address = url.and_then(|url| Address::parse(url).ok());
@@ -121,6 +125,7 @@ impl Ownership {
             database: address.map(|address| format!("{} {}", address.place(), config.schema())),
             directory: config.dir(),
             pool: pool.clone(),
+            spare: spare.clone(),
             claim: Arc::default(),
             asking: tokio::sync::Mutex::default(),
         }
@@ -161,8 +166,9 @@ impl Ownership {
 
     fn refusal(&self) -> String {
         format!(
-            "it belongs to another service of the app; correct the URL of the PostgresTarget, or \
-             stop the owner and run `treewarden store take-over URL --app {} --target`",
+            "it belongs to another service of the app, or this service has lost its latest commits; \
+             correct the URL of the PostgresTarget, or stop any other owner and run `treewarden \
+             store take-over URL --app {} --target`",
             self.shared.name
         )
     }
@@ -204,8 +210,23 @@ impl Ownership {
         Err(Failure::msg(self.refusal()))
     }
 
+    /// Takes a connection for the owner's record. Statements that wait for a lock can occupy the
+    /// whole pool, and a service without heartbeats would look stopped to a restored backup.
+    async fn connection(&self) -> Result<Connection, PoolError> {
+        let spare = async {
+            sleep(SPARE_AFTER).await;
+            self.spare.get().await
+        };
+        tokio::select! {
+            biased;
+            pooled = self.pool.get() => pooled,
+            // A server without a free slot refuses the spare connection.
+            Ok(spare) = spare => Ok(spare),
+        }
+    }
+
     async fn read(&self, select: &str) -> Result<Vec<String>, Failure> {
-        let client = self.pool.get().await?;
+        let client = self.connection().await?;
         let rows = client.watch(client.query_typed(select, &[])).await??;
         rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
@@ -217,7 +238,7 @@ impl Ownership {
             "UPDATE {} SET {column} = $1 WHERE {} AND {column} = $2",
             row.table, row.condition
         );
-        let mut client = self.pool.get().await?;
+        let mut client = self.connection().await?;
         let updating = client.transact(|transaction, _| {
             Box::pin(async {
                 let records = [(&record as _, Type::TEXT), (&found as _, Type::TEXT)];
