@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
-use tokio_postgres::Client;
+use tokio_postgres::{Client, Row};
 use treewarden_base::backoff::grown;
 use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
@@ -227,7 +227,13 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
         "SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead LIMIT {DEAD_MAX}) AS dead),
             lanes.lane::text, due_at <= now(),
             extract(epoch FROM greatest(due_at, sent_at) - now())::float8,
-            current_setting('transaction_read_only') = 'on'
+            current_setting('transaction_read_only') = 'on',
+            EXISTS (SELECT FROM {schema}.inbox_command),
+            row_security_active('{schema}.inbox') AND NOT EXISTS (
+                SELECT FROM pg_catalog.pg_policy, unnest(polroles) AS grantee
+                WHERE polrelid = '{schema}.inbox'::regclass AND polpermissive
+                AND (grantee = 0 OR pg_has_role(grantee, 'USAGE'))
+            )
         FROM generate_series(0, {LANES} - 1) AS lanes (lane) LEFT JOIN LATERAL (
             SELECT due_at, sent_at FROM {schema}.inbox
             WHERE lane = lanes.lane ORDER BY due_at, id LIMIT 1
@@ -237,9 +243,7 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
     let mut polled = Polled::default();
     let mut next = Duration::MAX;
     for row in client.query_typed(&select, &[]).await? {
-        if row.try_get(4)? {
-            return Err(Failure::msg("the server has become read-only"));
-        }
+        check_access(inbox, &row)?;
         polled.dead_letters = row.try_get(0)?;
 
         // A lane without rows has nulls.
@@ -257,4 +261,27 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
 
     inbox.monitor.set(polled);
     Ok(next)
+}
+
+/// Fails if a row of a poll shows that messages cannot be sent or received, although no statement
+/// fails. The watcher then reconnects, and registers the commands again.
+fn check_access(inbox: &Inbox, row: &Row) -> Result<(), Failure> {
+    let is_read_only: bool = row.try_get(4)?;
+    let has_commands: bool = row.try_get(5)?;
+    let has_hidden_rows: bool = row.try_get(6)?;
+
+    let schema = &inbox.schema;
+    let cause = if is_read_only {
+        "the server has become read-only".into()
+    } else if has_hidden_rows {
+        format!(
+            "row-level security hides the messages in {schema}.inbox from the app's role; disable \
+             it for the tables of the inbox, or add a policy for that role"
+        )
+    } else if !has_commands && !inbox.commands.is_empty() {
+        format!("the table {schema}.inbox_command was emptied")
+    } else {
+        return Ok(());
+    };
+    Err(Failure::msg(cause))
 }

@@ -51,6 +51,8 @@ pub fn schema(schema: &str, is_granted: bool, setting: &str) -> String {
     let hidden = hidden_table(schema, is_granted);
     format!(
         "DO $do$ DECLARE hidden text; BEGIN
+-- Reading a table refreshes the session's cache of names, which waiting for a lock does not.
+PERFORM FROM pg_catalog.pg_class LIMIT 0;
 IF to_regnamespace($n${schema}$n$) IS NULL THEN
     hidden := {hidden};
     IF hidden IS NOT NULL THEN

@@ -14,6 +14,7 @@ use treewarden::testkit::{TestCluster, TestClusterBuilder};
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::until;
 
+use super::inbox::List;
 use super::{health, metric, take_over, until_reported, until_sql};
 use crate::app::fixtures::accounts::{AccountEvent, keys, restore_without, retry};
 
@@ -459,6 +460,38 @@ async fn export_follows_migrations_and_rollbacks_in_place() {
         assert_eq!(server.sql(totals), "3|3", "{migration}");
     }
     assert_eq!(server.sql("SELECT count(*) FROM reports.remarks"), "3");
+}
+
+#[tokio::test]
+async fn rollback_rebuilds_an_export_that_has_followed_another_type() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let release = |exports_lists| {
+        let url = server.url();
+        move |app: &mut App| {
+            let accounts = app.entities::<Balance>()?;
+            let lists = app.entities::<List>()?;
+            let target = PostgresTarget::new(&url)?;
+            let export = if exports_lists {
+                app.export(&lists, "people", &target)?
+            } else {
+                app.export(&accounts, "people", &target)?
+            };
+            Ok((export, accounts, lists))
+        }
+    };
+    let mut app = TestCluster::start(1, release(false)).await.unwrap();
+    deposit(&app.node(0).1, &["ann".into()], 1).await;
+    retry(|| app.node(0).2.of(7).push(1)).await;
+    retry(|| app.node(0).0.caught_up()).await;
+
+    for (exports_lists, expected) in [(true, "7"), (false, "ann")] {
+        app.stop(0).await;
+        app.restart_with(0, release(exports_lists)).await.unwrap();
+        retry(|| app.node(0).0.caught_up()).await;
+        assert_eq!(server.sql("SELECT key FROM people"), expected);
+    }
 }
 
 #[tokio::test]

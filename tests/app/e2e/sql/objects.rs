@@ -2,10 +2,11 @@
 
 use treewarden::app::{App, PostgresTarget};
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden_postgres::scripts;
 use treewarden_test_support::postgres::Server;
 
-use super::inbox::{EXPOSED, expect, lists, push, start};
-use super::{store_command, until_sql};
+use super::inbox::{EXPOSED, connect, expect, lists, push, start};
+use super::{store_command, until_reported, until_sql};
 
 const COMMANDS: &str = "SELECT count(*) > 0 FROM treewarden.inbox_command";
 /// A function with the signature of release 0.1.5.
@@ -63,6 +64,55 @@ async fn start_repairs_a_copy_without_rows_and_privileges() {
     assert!(can_send(&server, "web") && !can_send(&server, "analyst"));
     server.sql(&push("1", 0..1));
     expect(app.node(0), 1, 0..1).await;
+}
+
+#[tokio::test]
+async fn running_app_registers_its_commands_again_after_a_truncate() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start(&server).await;
+    server.sql(&push("1", 0..1));
+    expect(app.node(0), 1, 0..1).await;
+
+    server.sql("TRUNCATE treewarden.inbox_command");
+    until_sql(&server, COMMANDS, "t").await;
+}
+
+#[tokio::test]
+async fn row_level_security_that_hides_the_inbox_is_reported() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("CREATE ROLE service LOGIN");
+    server.sql(&store_command("schema --inbox --role service"));
+    server.sql("ALTER TABLE treewarden.inbox ENABLE ROW LEVEL SECURITY");
+
+    let url = server.url().replace("app@", "service@");
+    let app = TestCluster::start(1, lists(&url, EXPOSED)).await.unwrap();
+    until_sql(&server, COMMANDS, "t").await;
+    server.sql(&push("1", 0..1));
+    until_reported(app.system(0), "row-level security").await;
+
+    server.sql("CREATE POLICY own ON treewarden.inbox TO service USING (true)");
+    expect(app.node(0), 1, 0..1).await;
+}
+
+#[tokio::test]
+async fn script_finds_the_table_that_was_created_while_it_waited() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let script = scripts::cursors("public");
+    let waiting = connect(&server.url()).await;
+    // The first run loads all else that the script needs into the session's caches.
+    waiting.batch_execute(&script).await.unwrap();
+    server.sql("DROP TABLE treewarden_read_models");
+
+    let begin = "BEGIN; SELECT to_regclass('public.treewarden_read_models')";
+    waiting.batch_execute(begin).await.unwrap();
+    server.sql(&script);
+    waiting.batch_execute(&script).await.unwrap();
 }
 
 #[tokio::test]

@@ -126,12 +126,26 @@ impl Table {
                     tracing::info!(target: "treewarden::app", table = name, "building an export whose table is empty or was replaced");
                     cursors.restart(transaction, fresh_seed().cast_signed()).await?;
                 }
+                self.outdate_namesakes(transaction).await?;
                 cursors.remove_note(transaction, &note).await?;
                 let file: &str = file.try_get(0)?;
                 cursors.add_note(transaction, &note, Range(0), 0, file).await
             })
         });
         checking.await
+    }
+
+    /// Clears the files in the notes of all exports with this name. One that follows another entity
+    /// type has its own cursors, so after a rollback it must rebuild the rows that this one writes.
+    async fn outdate_namesakes(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
+        let cursors = &*self.cursors;
+        let (export, _) = cursors.name.split_once('/').unwrap_or_default();
+        let update = format!(
+            "UPDATE {} SET cursor = '' WHERE app = '{}' AND starts_with(name, '$file/{export}/')",
+            cursors.table()?,
+            cursors.app
+        );
+        Ok(transaction.batch_execute(&update).await?)
     }
 
     async fn is_empty(&self, transaction: &Transaction<'_>) -> Result<bool, Failure> {
