@@ -340,7 +340,8 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
             .collect()
     };
     if is_in_workspace(&whole) {
-        let (_, manifest) = &mut files[0];
+        let manifest = files.iter_mut().find(|(file, _)| file == "Cargo.toml");
+        let (_, manifest) = manifest.expect("each template has a manifest");
         manifest.push_str(
             "\n# This package is not a member of the enclosing workspace.\n[workspace]\n",
         );

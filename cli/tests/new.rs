@@ -173,7 +173,10 @@ fn a_service_that_cannot_be_written_leaves_nothing_behind() {
 fn service_inside_a_workspace_gets_its_own_workspace() {
     let scratch = temp_dir();
     fs::write(scratch.path().join("Cargo.toml"), "[workspace]\n").unwrap();
-    assert!(new(scratch.path(), &["shop"]).status.success());
-    let manifest = fs::read_to_string(scratch.path().join("shop/Cargo.toml")).unwrap();
-    assert!(manifest.ends_with("\n[workspace]\n"), "{manifest}");
+    for arguments in [&["shop"][..], &["bank", "--durable"]] {
+        assert!(new(scratch.path(), arguments).status.success());
+        let path = scratch.path().join(arguments[0]).join("Cargo.toml");
+        let manifest = fs::read_to_string(path).unwrap();
+        assert!(manifest.ends_with("\n[workspace]\n"), "{manifest}");
+    }
 }
