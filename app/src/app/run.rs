@@ -2,6 +2,7 @@
 
 use std::env;
 use std::io::{self, Write};
+use std::net::{IpAddr, Ipv4Addr};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -183,7 +184,31 @@ fn check_config(name: &str) -> Result<(), Failure> {
     let text = config.show().map_err(Failure::permanent)?;
     let checked = listen(&config.settings).check();
     checked.map_err(|error| Failure::permanent(format!("TREEWARDEN_TOKEN is invalid: {error}")))?;
+    check_ports(&config.settings)?;
     Ok(io::stdout().write_all(text.as_bytes())?)
+}
+
+/// Fails if the routes would need the port of the probes, or the next one, which has the dashboard.
+fn check_ports(settings: &Settings) -> Result<(), Failure> {
+    let routes = settings.listen;
+    let probes = settings.operate;
+    if routes.port() == 0 || probes.port() == 0 {
+        return Ok(());
+    }
+
+    let overlaps = |ip: IpAddr| {
+        let is_any = ip.is_unspecified() || routes.ip().is_unspecified();
+        ip == routes.ip() || (is_any && ip.is_ipv4() == routes.is_ipv4())
+    };
+    let takes_probes = routes.port() == probes.port() && overlaps(probes.ip());
+    let takes_dashboard =
+        routes.port() - 1 == probes.port() && overlaps(Ipv4Addr::LOCALHOST.into());
+    if takes_probes || takes_dashboard {
+        return Err(Failure::permanent(format!(
+            "listen is {routes}, but operate is {probes} and also takes the next port; change one"
+        )));
+    }
+    Ok(())
 }
 
 fn listen(settings: &Settings) -> Listen {

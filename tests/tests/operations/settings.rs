@@ -72,6 +72,8 @@ fn check_names_the_setting_that_a_start_would_refuse() {
         ),
         ("TREEWARDEN__SUSPECTS_WAIT", "maybe", "true or false"),
         ("TREEWARDEN__LISTEN", "shop:8080", "IP:PORT"),
+        ("TREEWARDEN__LISTEN", "127.0.0.1:9464", "operate is"),
+        ("TREEWARDEN__LISTEN", ":9465", "operate is"),
         ("TREEWARDEN__LOG", "shop=loud", "shop=loud"),
         (
             "TREEWARDEN__DATABASE_URL",
