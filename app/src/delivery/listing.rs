@@ -20,7 +20,6 @@ use crate::protocol::{
     BulkProgress, Envelope, Message, QueueKind, Record, Sender, Started, Subject,
     decode_dead_letter, envelope, name_of, sender_name,
 };
-use crate::scheduler::running_activity;
 use crate::tables::{Holds, Queue, RangeState, payload, stored_timer};
 
 /// The most stuck messages of a range that are read before its whole journal.
@@ -110,7 +109,7 @@ impl RangeState {
             // An activity's own row shows its timeout, unless that timer is itself the problem.
             let listed_id = |name| {
                 let id = queue.timers().timer(entity, name)?;
-                (running_activity(name).is_none() || queue.is_tried(id)).then_some(id)
+                (!queue.is_part_of_activity(id)).then_some(id)
             };
             queue
                 .timers()

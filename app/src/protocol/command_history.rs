@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Record, Trace, digest};
+use super::{QueueKind, Record, Trace, digest};
 use crate::base::Range;
 
 /// The start of the names of these journals within their range.
@@ -45,6 +45,16 @@ pub(crate) struct HistoryEntry {
     pub(crate) has_no_effects: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
+}
+
+impl HistoryEntry {
+    /// Returns whether an operator has run a command that changed something. The completion or the
+    /// discard of an activity is no command, and is named `VERB QUEUE`.
+    pub(crate) fn is_repair(&self) -> bool {
+        let queue = self.name.split_once(' ').map(|(_, queue)| queue);
+        let ends_activity = queue.is_some_and(|queue| QueueKind::Activity.has(queue));
+        self.origin == EntryOrigin::Operator && !self.has_no_effects && !ends_activity
+    }
 }
 
 impl Record for HistoryEntry {

@@ -1,6 +1,6 @@
 //! What an operator sees of a scheduler.
 
-use super::{Pending, Scheduler};
+use super::{Pending, Scheduler, running_activity};
 use crate::protocol::inspection::Stage;
 
 impl Pending {
@@ -47,6 +47,12 @@ impl Scheduler {
     pub(crate) fn is_running(&self, id: u64) -> bool {
         self.tried.get(&id).is_some_and(|tried| tried.is_in_flight)
             && self.policy.is_running(&self.pending, id)
+    }
+
+    /// Returns whether a timer only keeps an activity pending. An operator sees it in the
+    /// activity's row, and as a timer only once it has been tried.
+    pub(crate) fn is_part_of_activity(&self, id: u64) -> bool {
+        self.timers().name(id).and_then(running_activity).is_some() && !self.is_tried(id)
     }
 
     pub(crate) fn last_error(&self, id: u64) -> Option<String> {

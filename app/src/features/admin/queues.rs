@@ -30,7 +30,8 @@ use crate::tables::{Messaging, Queue, RangeState, append, serve_range};
 const PAGE: usize = 100;
 /// The input that selects everything.
 const ALL: &str = "all";
-/// With this prefix, an ID also selects a delivery that is not failing.
+/// With this prefix, an ID also selects a delivery that is not failing, and an entity also selects
+/// the timers that keep its activities pending.
 const PENDING: &str = "pending:";
 /// A list shows this many bytes of a delivery's content.
 const CONTENT_BYTES: usize = 256;
@@ -89,6 +90,12 @@ async fn operate(
 pub(super) fn parse_id(wanted: &str) -> Option<(Range, u64)> {
     let (range, id) = wanted.split_once(':')?;
     Some((Range(range.parse().ok()?), id.parse().ok()?))
+}
+
+/// Returns the `type/key` of an input that selects an entity.
+fn parse_entity(wanted: &str) -> Option<&str> {
+    let wanted = wanted.strip_prefix(PENDING).unwrap_or(wanted);
+    wanted.strip_prefix(ENTITIES)
 }
 
 fn parse_loop(wanted: &str) -> Option<u32> {
@@ -219,7 +226,13 @@ impl QueueActions {
     }
 
     async fn discard(self, order: ActionOrder) -> Result<String, Failure> {
-        let wanted = order.value.trim();
+        // A key may end with a space, and is then another entity than the key without it.
+        let wanted = order.value.trim_start();
+        let wanted = match parse_entity(wanted) {
+            Some(_) => wanted,
+            None => wanted.trim_end(),
+        };
+
         let mut count = 0;
         let mut rounds = 0;
         let missing = loop {
@@ -346,15 +359,18 @@ impl Part {
         let (_, id) = parse_id(wanted)?;
         let functions = shared.get::<Functions>();
         let holds = &self.state.holds;
+        let app = &shared.name;
         self.queue.with(|queue, _| {
             if !queue.records.contains(id) || queue.is_running(id) {
                 None
             } else if queue.was_quarantined(id) {
-                Some("it is quarantined; use the action release of app/NAME/quarantine".into())
+                Some(format!(
+                    "it is quarantined; use the action release of app/{app}/quarantine"
+                ))
             } else {
                 let pause = holds.read(|holds| functions.pause_of(name, &holds.stored))?;
                 Some(format!(
-                    "it is paused; use the action resume of app/NAME/deliveries with {pause}"
+                    "it is paused; use the action resume of app/{app}/deliveries with {pause}"
                 ))
             }
         })
@@ -436,7 +452,7 @@ impl Part {
         {
             count += disk_timers.discard_one(id).await?;
         }
-        if let Some(entity) = wanted.strip_prefix(ENTITIES) {
+        if let Some(entity) = parse_entity(wanted) {
             count += disk_timers.discard_entity(entity).await?;
         }
         Ok(count)
@@ -458,14 +474,20 @@ impl Part {
                 pending
                     .filter(|&id| queue.tag(id).looping == looping)
                     .collect()
-            } else if let Some(entity) = wanted.strip_prefix(ENTITIES) {
+            } else if let Some(entity) = parse_entity(wanted) {
                 // An outside call has no receiving entity, and is selected by its sender.
                 let name = name_of(entity);
                 let is_wanted = |&id: &u64| match queue.sender(id) {
                     Some(sender) => sender.from == name,
                     None => queue.entity(id).is_some_and(|owner| **owner == *entity),
                 };
-                pending.filter(is_wanted).collect()
+                // An activity ends without an outcome if its timer is discarded.
+                let spares_activities =
+                    queue.kind == QueueKind::Timers && !wanted.starts_with(PENDING);
+                pending
+                    .filter(is_wanted)
+                    .filter(|&id| !(spares_activities && queue.is_part_of_activity(id)))
+                    .collect()
             } else if let Some(one) = wanted.strip_prefix(PENDING).and_then(parse_id) {
                 pending.filter(|&id| (range, id) == one).collect()
             } else if wanted == ALL {
@@ -569,7 +591,9 @@ impl Part {
 
         if let Some((id, error)) = refusal {
             return Err(Failure::msg(format!(
-                "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard entities/TYPE/KEY in the queue of timers"
+                "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard \
+                 {PENDING}{ENTITIES}TYPE/KEY in the queue of timers, which deletes all its timers \
+                 and ends its activities without outcomes"
             )));
         }
         let dead = match wanted {

@@ -121,6 +121,10 @@ impl Timers {
         self.ids.get(&(entity.into(), name.into())).copied()
     }
 
+    pub(super) fn name(&self, id: u64) -> Option<&str> {
+        self.names.get(&id).map(|(_, name)| &**name)
+    }
+
     /// Returns when the timer of an activity is due.
     pub(crate) fn deadline(&self, id: u64) -> Option<Instant> {
         self.deadlines.get(&id).copied()

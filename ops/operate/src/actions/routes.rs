@@ -140,6 +140,12 @@ async fn act(
         by,
     } = match wanted {
         Ok(Json(wanted)) => wanted,
+        Err(error) if error.status() == StatusCode::PAYLOAD_TOO_LARGE => {
+            let why = format!(
+                "the request exceeds the length limit of {ORDER_MAX} bytes; nothing was changed"
+            );
+            return answer(refusal(error.status(), why));
+        }
         Err(error) => return answer(refusal(error.status(), error.body_text())),
     };
 

@@ -409,7 +409,7 @@ fn paused_activities_keep_their_total_timeouts_or_are_discarded() {
         crash(&mut app).await;
         sleep(90 * SECOND).await;
         // Release 0.1.2 also leaves a letter without its timer when it deletes an entity.
-        operate(&app, "timers", "discard", "entities/probes/orphan")
+        operate(&app, "timers", "discard", "pending:entities/probes/orphan")
             .await
             .unwrap();
         operate(&app, "deliveries", "resume", QUEUE).await.unwrap();

@@ -182,7 +182,47 @@ fn retry_of_a_paused_activity_names_the_pause() {
 
         let id = row(&app, "k").await["id"].take();
         let retried = act(&app, CHARGES, "retry-one", id.as_str().unwrap()).await;
-        assert_has(retried.unwrap_err(), "it is paused; use the action resume");
+        assert_has(
+            retried.unwrap_err(),
+            "it is paused; use the action resume of app/test/deliveries",
+        );
+    });
+}
+
+#[test]
+fn discarding_the_timers_of_an_entity_leaves_its_activities() {
+    simulate_small(async || {
+        let (app, world) = start(single(), hourly()).await;
+        bill(&app, "k").pay().await.unwrap();
+        bill(&app, "k").plan(1, HOUR / 2).await.unwrap();
+        sleep(5 * SECOND).await;
+
+        let discard = || act(&app, "app/test/timers", "discard", "entities/bills/k");
+        assert_eq!(discard().await.unwrap(), "discarded: 1");
+        assert_has(discard().await.unwrap_err(), "no delivery matches");
+
+        world.set_down(&[]);
+        act(&app, CHARGES, "retry", "").await.unwrap();
+        sleep(5 * SECOND).await;
+        assert_eq!(outcomes(&app, "k").await, [Outcome::Done(500)]);
+    });
+}
+
+#[test]
+fn discard_keeps_the_space_at_the_end_of_a_key() {
+    simulate_small(async || {
+        let (app, _) = start(single(), hourly()).await;
+        for key in ["k", "k "] {
+            bill(&app, key).pay().await.unwrap();
+        }
+        sleep(5 * SECOND).await;
+
+        act(&app, CHARGES, "discard", "entities/bills/k ")
+            .await
+            .unwrap();
+        sleep(5 * SECOND).await;
+        assert_eq!(outcomes(&app, "k ").await, [Outcome::Cancelled]);
+        assert_eq!(outcomes(&app, "k").await, []);
     });
 }
 

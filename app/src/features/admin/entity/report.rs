@@ -72,13 +72,11 @@ fn history(entries: &[HistoryEntry]) -> Value {
     entries.iter().map(shown).collect()
 }
 
-/// Describes the latest activity that has failed, unless an operator has acted since, or the same
-/// function has had another outcome.
+/// Describes the latest activity that has failed, unless an operator has repaired the entity since,
+/// or the same function has had another outcome.
 fn failed_activity(entries: &[HistoryEntry]) -> Option<String> {
     let mut superseded = Vec::new();
-    let recent = entries
-        .iter()
-        .take_while(|entry| entry.origin != EntryOrigin::Operator || entry.has_no_effects);
+    let recent = entries.iter().take_while(|entry| !entry.is_repair());
     for entry in recent.filter(|entry| entry.origin == EntryOrigin::Activity) {
         let name = entry.source.as_deref()?;
         if superseded.contains(&name) {
@@ -241,4 +239,28 @@ fn delivery_problems(subject: &str, listing: &Listing) -> Vec<String> {
     }
 
     problems
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_command_of_an_operator_repairs_a_failed_activity() {
+        for (name, is_listed) in [("refund", false), ("discard activity/notify", true)] {
+            let by_operator = HistoryEntry {
+                name: name.into(),
+                origin: EntryOrigin::Operator,
+                ..HistoryEntry::default()
+            };
+            let failed = HistoryEntry {
+                origin: EntryOrigin::Activity,
+                source: Some("ship".into()),
+                error: Some("the address is unknown".into()),
+                ..HistoryEntry::default()
+            };
+            let problem = failed_activity(&[by_operator, failed]);
+            assert_eq!(problem.is_some(), is_listed, "{name}");
+        }
+    }
 }
