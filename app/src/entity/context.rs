@@ -209,8 +209,8 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// Prefer [`reply_checked`](Self::reply_checked), which generated entities use.
     pub fn reply(&mut self, reply: &impl Serialize) {
-        let mut bytes = Vec::with_capacity(16);
-        self.draft.reply = Some(cbor::encode(reply, &mut bytes).map(|()| bytes));
+        // A vector without spare capacity becomes `Bytes` without another allocation.
+        self.draft.reply = Some(cbor::internal::with_encoding(reply, <[u8]>::to_vec));
     }
 
     /// Like [`reply`](Self::reply), and rejects the command unless the caller can decode the same

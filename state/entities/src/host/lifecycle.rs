@@ -62,7 +62,7 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
     pub(super) takes_turns: bool,
     /// Its uses also test `E::FORWARDS`, so that they are not compiled for plain entities.
     pub(super) protection: Option<Protection<E::Msg>>,
-    pub(super) overload: Overload,
+    pub(super) overload: Overload<EnvelopeOf<E>>,
     /// When the current turn began, if it is measured.
     pub(super) turn_began: Option<Instant>,
     /// The hashes of the entities that may have no data, the oldest first.
@@ -201,7 +201,7 @@ where
             handlers: Handlers::new(run, myself),
             has_limits,
             protection: callbacks.protection,
-            overload: Overload::default(),
+            overload: Overload::new(),
             turn_began: None,
             without_data: VecDeque::new(),
             config,

@@ -21,18 +21,31 @@ use crate::protection::Protection;
 use crate::shedding::{Backlog, Congestion, Terms};
 
 const CHECK_EVERY: Duration = Duration::from_millis(50);
+/// The most backlogs that a host keeps for reuse. Each takes about 1 KB.
+const SPARE_MAX: usize = 64;
 
 /// The state of the periodic check.
-#[derive(Default)]
-pub(super) struct Overload {
+pub(super) struct Overload<T> {
     /// The hashes of the entities that may have a backlog. The timer is set while there are any.
     waiting: Vec<u64>,
     timer: Option<Timer>,
     /// The state of the run queue.
     congestion: Congestion,
+    /// Empty backlogs. While entities take turns, nearly each request needs one for a moment.
+    #[allow(clippy::vec_box, reason = "the boxes are reused too")]
+    spare: Vec<Box<Backlog<T>>>,
 }
 
-impl Overload {
+impl<T> Overload<T> {
+    pub(super) fn new() -> Self {
+        Self {
+            waiting: Vec::new(),
+            timer: None,
+            congestion: Congestion::default(),
+            spare: Vec::new(),
+        }
+    }
+
     pub(super) fn stop(&mut self) {
         if let Some(timer) = self.timer.take() {
             timer.cancel();
@@ -100,7 +113,13 @@ where
                 self.deferred.push(Deferred::CheckBacklogs);
             }
             self.overload.waiting.push(hash);
-            Box::new(Backlog::new(now, self.config.queue))
+            match self.overload.spare.pop() {
+                Some(mut spare) => {
+                    spare.reset(now);
+                    spare
+                }
+                None => Box::new(Backlog::new(now, self.config.queue)),
+            }
         });
 
         let mut shed = Vec::new();
@@ -128,7 +147,13 @@ where
 
     /// Refuses requests that have left a backlog, and removes the backlog if it is empty.
     fn refuse(&mut self, extra: &mut Extra<E>, shed: Vec<EnvelopeOf<E>>) {
-        extra.backlog.take_if(|backlog| backlog.is_empty());
+        if let Some(emptied) = extra.backlog.take_if(|backlog| backlog.is_empty())
+            && emptied.is_small()
+            && self.overload.spare.len() < SPARE_MAX
+        {
+            self.overload.spare.push(emptied);
+        }
+
         for envelope in shed {
             self.note_dequeued(1);
             self.metrics().shed.add(1);

@@ -1,5 +1,6 @@
 //! [`Backlog`]: stores the requests, so that the rules are not compiled for each type of request.
 
+use std::mem;
 use std::time::{Duration, Instant};
 
 use slab::Slab;
@@ -20,6 +21,20 @@ impl<T> Backlog<T> {
             requests: Slab::with_capacity(1),
             lanes: Lanes::new(now, capacity),
         }
+    }
+
+    /// Returns whether the queue has never held more than one request at a time.
+    pub(crate) fn is_small(&self) -> bool {
+        self.requests.capacity() <= 1
+    }
+
+    /// Makes an empty queue like a new one, but keeps its memory.
+    pub(crate) fn reset(&mut self, now: Instant) {
+        debug_assert!(self.is_empty());
+        self.lanes = Lanes {
+            lanes: mem::take(&mut self.lanes.lanes),
+            ..Lanes::new(now, self.lanes.capacity)
+        };
     }
 
     /// Returns whether no request is waiting.

@@ -197,3 +197,28 @@ fn repetition_joins_the_waiting_request_or_outlives_it() {
     assert_eq!(backlog.pop(at(4), &mut shed), Some(("b2", vec![])));
     assert_eq!((shed, backlog.len()), (vec!["b"], 0));
 }
+
+#[test]
+fn reused_backlog_does_not_take_its_unused_time_for_a_stall() {
+    let start = Instant::now();
+    let later = start + Duration::from_secs(3600);
+    let terms = Terms {
+        criticality: CALL,
+        deadline: None,
+        id: None,
+        bytes: 100,
+    };
+
+    // A stalled backlog holds only its capacity, and any other one accepts a burst.
+    for (is_reset, expected) in [(false, &["second"][..]), (true, &[])] {
+        let mut backlog = Backlog::new(start, 1);
+        if is_reset {
+            backlog.reset(later);
+        }
+        let mut shed = Vec::new();
+        for request in ["first", "second"] {
+            backlog.push(later, request, terms, &mut shed);
+        }
+        assert_eq!(shed, expected);
+    }
+}

@@ -1,5 +1,6 @@
 //! The checks behind `#[derive(Stored)]` and durable entities. Not part of the public API.
 
+use std::cell::Cell;
 use std::collections::{BTreeSet, HashMap};
 
 use serde::de::DeserializeOwned;
@@ -12,6 +13,41 @@ use super::items::Item;
 pub use super::unknown::unknown_fields;
 use super::{CodecError, decode, encode, unknown};
 use crate::abbreviated::Abbreviated;
+
+/// The largest buffer that a thread keeps for [`with_encoding`].
+const KEPT_BYTES_MAX: usize = 4096;
+
+thread_local! {
+    static BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
+
+/// Passes the encoding of `value` to `read`. A small value needs no allocation.
+///
+/// # Errors
+///
+/// Fails if [`encode`] fails.
+pub fn with_encoding<V: Serialize + ?Sized, R>(
+    value: &V,
+    read: impl FnOnce(&[u8]) -> R,
+) -> Result<R, CodecError> {
+    // The buffer is taken, so a `Serialize` implementation can call this function too.
+    let mut buffer = take_buffer();
+    let result = encode(value, &mut buffer).map(|()| read(&buffer));
+    keep_buffer(buffer);
+    result
+}
+
+/// A thread that is exiting has no buffer.
+fn take_buffer() -> Vec<u8> {
+    BUFFER.try_with(Cell::take).unwrap_or_default()
+}
+
+fn keep_buffer(mut buffer: Vec<u8>) {
+    if buffer.capacity() <= KEPT_BYTES_MAX {
+        buffer.clear();
+        let _ = BUFFER.try_with(|kept| kept.set(buffer));
+    }
+}
 
 /// Decodes the encoding of `value`. `T` is the type of the value, or its owned form.
 ///

@@ -93,12 +93,13 @@ pub fn decode_checked<T: Serialize + DeserializeOwned>(
     drops: &[&str],
 ) -> Result<T, CodecError> {
     let value = decode(bytes)?;
-    let mut current = Vec::with_capacity(bytes.len());
     // A value that does not encode cannot replace the stored one.
-    if encode(&value, &mut current).is_ok() && current != bytes {
-        let digest_of = |bytes: &[u8]| digest::digest(&read::<T>(&mut &*bytes).ok()?).ok();
-        unknown::check(name, drops, bytes, &current, digest_of);
-    }
+    let _ = internal::with_encoding(&value, |current| {
+        if current != bytes {
+            let digest_of = |bytes: &[u8]| digest::digest(&read::<T>(&mut &*bytes).ok()?).ok();
+            unknown::check(name, drops, bytes, current, digest_of);
+        }
+    });
     Ok(value)
 }
 
