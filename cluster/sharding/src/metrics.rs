@@ -98,8 +98,8 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         for kind in shared.kinds() {
             if let Some(stores) = kind.reported_stores() {
                 let name = format!("{}/{}", report.name, kind.name());
-let is_writable = stores.health().unwritable == 0;
-families.extend(Store::metrics_of(&name, &stores.stats(), is_writable));
+                let is_writable = stores.health().unwritable == 0;
+                families.extend(Store::metrics_of(&name, &stores.stats(), is_writable));
             }
         }
         Some(families)
