@@ -130,7 +130,10 @@ async fn main() -> Result<(), Failure> {
     let url = args.get(1).cloned().unwrap_or_default();
 
     if let [_, _, phase, dir] = &args[..] {
-        let mut config = AppConfig::new("pending").data_dir(dir.as_str());
+        // The pass fills the index cache, whose default size would hide the memory of the pass.
+        let mut config = AppConfig::new("pending")
+            .data_dir(dir.as_str())
+            .index_cache_kib(8 << 10);
         if !url.is_empty() {
             config = config.database_url(url);
         }
