@@ -99,7 +99,7 @@ fn desk(from: &Node, on: &NodeId) -> RemoteRef<Desk> {
     from.remote(on, "desk")
 }
 
-async fn has_asks_in_hand(node: &Node, asks: u64) {
+async fn wait_for_asks_in_hand(node: &Node, asks: u64) {
     soon(async {
         while node.counters().asks_in_hand() != asks {
             tokio::task::yield_now().await;
@@ -147,7 +147,7 @@ async fn a_node_that_drains_answers_what_it_was_asked_and_then_leaves() {
         let to_b = to_b.clone();
         async move { to_b.ask(Desk::Ask).await }
     });
-    has_asks_in_hand(&b, 1).await;
+    wait_for_asks_in_hand(&b, 1).await;
     let draining = tokio::spawn(async move { b.retire(Duration::MAX).await });
     sees_health(&a, "b", 0).await;
     assert!(!draining.is_finished(), "an ask is in hand");
@@ -170,7 +170,7 @@ async fn a_node_that_drains_waits_no_longer_than_it_was_told_to() {
     let (b, _) = start("b", &[&a]).await;
     let to_b = desk(&a, &b.id());
     let asking = tokio::spawn(async move { to_b.ask(Desk::Ask).await });
-    has_asks_in_hand(&b, 1).await;
+    wait_for_asks_in_hand(&b, 1).await;
     let drained = soon(b.retire(Duration::from_millis(50))).await;
     assert_eq!(drained, Drained { asks_left: 1 });
     assert!(soon(asking).await.unwrap().is_err());
@@ -191,7 +191,7 @@ async fn a_node_that_drains_does_the_work_of_its_singletons_until_it_leaves() {
         let to_a = to_a.clone();
         async move { to_a.ask(Desk::Ask).await }
     });
-    has_asks_in_hand(&a, 1).await;
+    wait_for_asks_in_hand(&a, 1).await;
     let draining = tokio::spawn(async move { a.retire(SAFETY_NET).await });
     sees_health(&b, "a", 0).await;
     let stopped = tokio::time::timeout(Duration::from_millis(100), election.next()).await;

@@ -62,8 +62,8 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
         }
         Ok(mut greeted) => {
             links.counters.add(LinkCount::LinksDialed, 1);
-            let room_for = peer.clone();
-            let has_room = move || room_for.has_room();
+            let served_peer = peer.clone();
+            let on_batch_taken = move || served_peer.serve_waiting_senders();
             let reading = async {
                 let receiving = receive(&peer, &mut greeted.reader, greeted.decoder, &links.config);
                 tokio::select! {
@@ -77,7 +77,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                 &peer,
                 greeted.writer,
                 &links.config,
-                has_room,
+                on_batch_taken,
                 &mut stop,
                 reading,
             )

@@ -149,14 +149,14 @@ async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coal
     }
 }
 
-/// Writes until the queue is closed or nothing can be written. `has_room` is called after each
-/// batch was taken.
+/// Writes until the queue is closed or nothing can be written. `on_batch_taken` is called after
+/// each batch was taken.
 async fn write(
     of: Arc<impl HasQueue>,
     mut half: Writer,
     ping_interval: Duration,
     silence_max: Duration,
-    has_room: impl Fn() + Send,
+    on_batch_taken: impl Fn() + Send,
 ) -> LinkError {
     let mut batch = Batch::default();
     let mut coalescing = Coalescing::default();
@@ -173,7 +173,7 @@ async fn write(
                 false
             }
         };
-        has_room();
+        on_batch_taken();
 
         let mut rest: &mut [IoSlice<'_>] = match batch.as_slice() {
             Some([]) => &mut [],
@@ -217,13 +217,13 @@ pub(crate) async fn run(
     of: &Arc<impl HasQueue>,
     half: Writer,
     config: &LinkConfig,
-    has_room: impl Fn() + Send + 'static,
+    on_batch_taken: impl Fn() + Send + 'static,
     stop: &mut StopReceiver,
     reading: impl Future<Output = LinkError>,
 ) -> LinkError {
     let ping_interval = config.ping_interval;
     let silence_max = config.silence_max;
-    let writing = write(of.clone(), half, ping_interval, silence_max, has_room);
+    let writing = write(of.clone(), half, ping_interval, silence_max, on_batch_taken);
     let mut writing = task::spawn(writing);
 
     let why = tokio::select! {

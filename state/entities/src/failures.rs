@@ -98,7 +98,7 @@ impl Failures {
     }
 
     /// Records a successful start.
-    pub(crate) fn has_started(&mut self) {
+    pub(crate) fn record_start(&mut self) {
         self.failed_starts = 0;
     }
 

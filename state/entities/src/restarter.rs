@@ -206,7 +206,7 @@ impl Observer for Restarter {
         let is_stopping = self.is_stopping.load(Ordering::SeqCst);
         match event {
             Life::Started { .. } => {
-                self.failures.locked().has_started();
+                self.failures.locked().record_start();
                 self.phase.send_replace(Phase::Running);
                 // The request to stop may have been given to the previous incarnation.
                 if self.is_stopping.load(Ordering::SeqCst) {

@@ -94,8 +94,8 @@ impl Acquire {
     ) -> Next<V> {
         match answer {
             Answer::Stored(None) => {
-                // `is_over` counts a round. After too many rounds, the lease is reported as held.
-                if self.is_over() {
+                // After too many rounds, the lease is reported as held.
+                if self.spend_round() {
                     Next::Done(Err(Failure::Held))
                 } else {
                     Next::Request(Request::Create)
@@ -119,7 +119,7 @@ impl Acquire {
 
             // Another client wrote first, so the decision has to be made again.
             Answer::Changed => {
-                if self.is_over() {
+                if self.spend_round() {
                     Next::Done(Err(Failure::Held))
                 } else {
                     Next::Request(Request::Read)
@@ -165,7 +165,8 @@ impl Acquire {
         Next::Request(Request::Write { record, version })
     }
 
-    fn is_over(&mut self) -> bool {
+    /// Counts a round, and returns whether the limit is reached.
+    fn spend_round(&mut self) -> bool {
         self.rounds += 1;
         self.rounds >= ROUNDS
     }

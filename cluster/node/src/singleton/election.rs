@@ -419,7 +419,7 @@ impl SingletonElection {
         self.contact.take(part);
 
         let in_touch = if is_my_turn {
-            match self.contact.is_kept() {
+            match self.contact.take_contact() {
                 Some(is_kept) => is_kept,
                 None if self.machine.is_working() => true,
                 // The work does not start before the first contact check.

@@ -71,13 +71,14 @@ impl QuorumContact {
 
     /// Returns whether this member is in contact and has not lost contact since the last call, or
     /// `None` if that is not known yet.
-    pub(super) fn is_kept(&mut self) -> Option<bool> {
+    pub(super) fn take_contact(&mut self) -> Option<bool> {
         let seen = *self.seen.borrow_and_update();
         let was_lost = std::mem::replace(&mut self.losses, seen.losses) != seen.losses;
         Some(seen.is_kept? && !was_lost)
     }
 
-    /// Resolves when the result of [`is_kept`](Self::is_kept) may have changed. Cancel safe.
+    /// Resolves when the result of [`take_contact`](Self::take_contact) may have changed. Cancel
+    /// safe.
     pub(super) async fn changed(&mut self) {
         if self.seen.changed().await.is_err() {
             std::future::pending().await // The task has stopped with the runtime.

@@ -302,11 +302,11 @@ impl Peer {
     }
 
     /// Serves waiting senders after the writer has taken the queued frames.
-    pub(crate) fn has_room(&self) {
+    pub(crate) fn serve_waiting_senders(&self) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
         for channel in state.queue.take_finished() {
-            state.has_sent_large(channel, &self.config, &mut aftermath);
+            state.resume_after_large(channel, &self.config, &mut aftermath);
         }
         state.serve_those_who_wait_for_room(&self.config, &mut aftermath);
         drop(state);

@@ -483,7 +483,7 @@ impl State {
     }
 
     /// Resumes a channel after the writer has taken the last fragment of its large message.
-    pub(super) fn has_sent_large(
+    pub(super) fn resume_after_large(
         &mut self,
         number: u32,
         config: &LinkConfig,

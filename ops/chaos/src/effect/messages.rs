@@ -82,7 +82,7 @@ impl MessageFault {
         }
     }
 
-    async fn is_over(&self) {
+    async fn wait_until_over(&self) {
         // Nothing is ever sent.
         let _ = self.over.clone().changed().await;
     }
@@ -92,10 +92,10 @@ impl MessageFault {
     async fn happens(&self) -> Fate {
         self.felt.note();
         match self.harm {
-            MessageEffect::Hang => self.is_over().await,
+            MessageEffect::Hang => self.wait_until_over().await,
             MessageEffect::Slow(by) => tokio::select! {
                 () = tokio::time::sleep(by) => {}
-                () = self.is_over() => {}
+                () = self.wait_until_over() => {}
             },
             MessageEffect::Fail => return Fate::Dropped,
             MessageEffect::Lose => return Fate::Lost,

@@ -187,7 +187,7 @@ impl Edge {
     /// continue.
     pub async fn leave(&self) -> Left {
         let shared = &self.shared;
-        self.presence.leaves();
+        self.presence.mark_away();
         self.tell_of_leaving();
         shared.reach(Stage::Notified);
         sleep(self.notice).await;
@@ -209,7 +209,7 @@ impl Edge {
 
     /// Leaves immediately, and closes all connections even if they have a request in progress.
     pub(super) fn abort(&self) {
-        self.presence.leaves();
+        self.presence.mark_away();
         self.shared.reach(Stage::Left);
         self.shared.clients.close(|_| Some(Reason::Shutdown));
     }

@@ -34,11 +34,11 @@ impl Presence {
         }
     }
 
-    pub(super) fn leaves(&self) {
+    pub(super) fn mark_away(&self) {
         self.set_away(true);
     }
 
-    pub(super) fn is_back(&self) {
+    pub(super) fn mark_present(&self) {
         self.set_away(false);
     }
 

@@ -202,7 +202,7 @@ fn serve_on<'a>(
 ) -> BoxFuture<'a, Result<(), Failure>> {
     Box::pin(async move {
         // An earlier incarnation may have made the node unready when it stopped.
-        edge.presence.is_back();
+        edge.presence.mark_present();
         let _abort = AbortOnDrop(edge);
         if let Some(address) = edge.address() {
             tracing::info!(path = %cx.path(), %address, "serves HTTP");

@@ -89,9 +89,9 @@ impl PollBudget {
 
     /// Counts a message, and returns whether the budget is spent.
     #[inline]
-    pub(super) fn is_spent(&mut self) -> bool {
+    pub(super) fn spend(&mut self) -> bool {
         self.messages += 1;
-        self.messages & (self.messages_per_look - 1) == 0 && self.is_spent_by_the_clock()
+        self.messages & (self.messages_per_look - 1) == 0 && self.check_clock()
     }
 
     /// Returns whether the last clock check found the actor slow.
@@ -146,8 +146,10 @@ impl PollBudget {
         expects
     }
 
+    /// Reads the clock, adapts the interval between checks, and returns whether the budget is
+    /// spent.
     #[cold]
-    fn is_spent_by_the_clock(&mut self) -> bool {
+    fn check_clock(&mut self) -> bool {
         let now_us = micros_now();
         let began_us = *self.began_us.get_or_insert(now_us);
         let is_slow = micros_between(began_us, now_us) >= POLL_TIME_MAX_US;

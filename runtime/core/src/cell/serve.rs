@@ -100,7 +100,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
 
             // A busy actor yields when its budget is spent, and a parked one waits for its wake-up.
             match parked {
-                Parked::No if budget.is_spent() => {
+                Parked::No if budget.spend() => {
                     if budget.was_slow() {
                         serving.consumer.publish();
                     }

@@ -592,7 +592,7 @@ where
         resident.used_at = self.now;
         resident.uses = 0;
         if let Some(extra) = &mut resident.extra {
-            extra.failures.has_started();
+            extra.failures.record_start();
         }
         if is_first && self.config.idle_after.is_some() {
             self.deferred.push(Deferred::Tick);

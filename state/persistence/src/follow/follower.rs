@@ -135,7 +135,7 @@ impl Follower {
     ///
     /// See [`FollowError`].
     pub async fn page(&mut self) -> Result<Batch, FollowError> {
-        self.is_done();
+        self.mark_processed();
         let shared = &self.store.inner.shared;
         let keep = self.follow.keep;
         self.bookmark.move_to(shared, self.segment, keep);
@@ -151,9 +151,9 @@ impl Follower {
             if !batch.is_empty() || batch.is_milestone || batch.is_last {
                 self.segment = segment;
                 if batch.is_empty() {
-                    self.is_done();
+                    self.mark_processed();
                 } else {
-                    self.progress.is_busy_with(batch.written_ms);
+                    self.progress.record_busy(batch.written_ms);
                 }
                 return Ok(batch);
             }
@@ -161,9 +161,9 @@ impl Follower {
     }
 
     /// Records that the caller has processed all batches that were returned.
-    pub(super) fn is_done(&self) {
+    pub(super) fn mark_processed(&self) {
         if let Some(reading) = &self.reading {
-            self.progress.is_at(reading);
+            self.progress.record_position(reading);
         }
     }
 

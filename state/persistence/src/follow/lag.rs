@@ -33,14 +33,14 @@ pub(super) struct Progress {
 
 impl Progress {
     /// Records that the reader has processed everything before the position of `reading`.
-    pub(super) fn is_at(&self, reading: &Reading) {
+    pub(super) fn record_position(&self, reading: &Reading) {
         self.existing.store(reading.existing(), Ordering::Relaxed);
         self.position.store(reading.position().0, Ordering::Relaxed);
         self.busy_with_ms.store(0, Ordering::Relaxed);
     }
 
     /// Records that the reader is processing events that were written at `written_ms`.
-    pub(super) fn is_busy_with(&self, written_ms: u64) {
+    pub(super) fn record_busy(&self, written_ms: u64) {
         self.busy_with_ms.store(written_ms, Ordering::Relaxed);
     }
 

@@ -92,7 +92,7 @@ impl Source {
                 let shared = store.inner.shared.clone();
                 let look = move || next(&shared, ask.at.as_ref());
                 let (next, oldest, common) = crate::store::blocking(&store, look).await?;
-                store.has_copy(common.min(synced));
+                store.record_replicated(common.min(synced));
                 (next, oldest)
             };
             let is_over = next != Next::Nothing

@@ -359,7 +359,7 @@ impl Store {
     }
 
     /// Records that a replica has everything before `position`.
-    pub(crate) fn has_copy(&self, position: u64) {
+    pub(crate) fn record_replicated(&self, position: u64) {
         self.inner.copies.have(position, self.position());
     }
 

@@ -267,7 +267,7 @@ impl World {
 
     /// Inspects a voter's response, and records the vote if it has granted one.
     /// With `hits_votes`, one granted vote in four also kills and restarts the voter.
-    fn has_answered(&self, id: u64, request: &[u8], answer: &[u8]) {
+    fn inspect_response(&self, id: u64, request: &[u8], answer: &[u8]) {
         let Ok(wire::Reply::Voted(Voted {
             is_granted: true, ..
         })) = postcard::from_bytes(answer)
@@ -557,10 +557,10 @@ impl Peers for Network {
             }
 
             // A voter that was killed in the meantime sends no response.
-            // `has_answered` may kill the voter after it has responded, so the flag is read first.
+            // `inspect_response` may kill the voter after it has responded, so the flag is read first.
             let is_alive = running.is_alive.load(Ordering::Relaxed);
             if is_alive {
-                network.world.has_answered(to.0, &request, &answer);
+                network.world.inspect_response(to.0, &request, &answer);
             }
             if is_alive && network.carry(to.0, me).await {
                 let _ = send.send(answer);

@@ -53,7 +53,7 @@ impl Codel {
 
     /// Judges the message at the head, which has waited for `sojourn`.
     pub(super) fn judge(&mut self, now: Instant, sojourn: Duration, is_last: bool) -> Action {
-        let ok_to_drop = self.is_above(now, sojourn, is_last);
+        let ok_to_drop = self.track_sojourn(now, sojourn, is_last);
         match (self.dropping, ok_to_drop) {
             (false, false) => Action::Serve,
             (true, false) => {
@@ -75,8 +75,9 @@ impl Codel {
         }
     }
 
-    /// Returns whether every message has exceeded the target for a whole interval.
-    fn is_above(&mut self, now: Instant, sojourn: Duration, is_last: bool) -> bool {
+    /// Records a message's sojourn time. Returns whether every message has exceeded the target for
+    /// a whole interval.
+    fn track_sojourn(&mut self, now: Instant, sojourn: Duration, is_last: bool) -> bool {
         if sojourn < self.target || is_last {
             self.first_above = None;
             return false;

@@ -233,7 +233,7 @@ impl Runner {
             self.record_progress();
 
             // This marks the batch as processed, for the lag that the projection reports.
-            follower.is_done();
+            follower.mark_processed();
             self.status.reached.send_replace(follower.reached());
 
             if is_idle {

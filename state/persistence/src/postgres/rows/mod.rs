@@ -150,7 +150,7 @@ impl RowBackend for PostgresRows {
                 .call(function, arguments, move |rows| calls::found(&rows, right))
                 .await?;
             // This raises the number of commits that later reads require.
-            self.member().has_commits(commits);
+            self.member().record_commits(commits);
             Ok(found)
         })
     }

@@ -37,7 +37,7 @@ impl PostgresRows {
             Some(Ok(())) => {}
             first => Box::pin(finish(&self.link, draft.clone(), first)).await?,
         }
-        self.member().has_commits(draft.commit.version);
+        self.member().record_commits(draft.commit.version);
         Ok(())
     }
 }

@@ -170,7 +170,7 @@ impl Member {
     }
 
     /// Records that the server has at least this many commits of the store's rows.
-    pub(in super::super) fn has_commits(&self, commits: u64) {
+    pub(in super::super) fn record_commits(&self, commits: u64) {
         let mut acknowledged = self.claim().acknowledged.locked();
         acknowledged.commits = acknowledged.commits.max(commits.cast_signed());
     }
