@@ -43,7 +43,7 @@ pub(crate) struct Shared {
     pub(crate) disks: Disks,
     pub(crate) own: Own,
     /// How often the faults of each kind had an effect.
-    felt: BTreeMap<&'static str, Arc<AtomicU64>>,
+    effect_counts: BTreeMap<&'static str, Arc<AtomicU64>>,
     state: Mutex<State>,
     changed: Condvar,
 }
@@ -59,7 +59,7 @@ struct Entry {
     /// The fault in its text form, with its operator.
     what: String,
     path: Arc<str>,
-    felt: EffectCounter,
+    counter: EffectCounter,
     effect: Option<Box<dyn Effect>>,
     next_turn: Option<Instant>,
     /// Set if the fault must end as soon as its effect is returned to the table.
@@ -91,7 +91,7 @@ impl Shared {
             links: Links::default(),
             disks: Disks::default(),
             own: Own::default(),
-            felt: KINDS.map(|(kind, _)| (kind, Arc::default())).into(),
+            effect_counts: KINDS.map(|(kind, _)| (kind, Arc::default())).into(),
             changed: Condvar::new(),
         }
     }
@@ -105,12 +105,12 @@ impl Shared {
     ) -> Result<Begun, BeginError> {
         let kind = order.fault.kind();
         let plan = effect::plan(self, system, order).map_err(BeginError::Refused)?;
-        let felt = EffectCounter::of_kind(self.felt[kind].clone());
+        let counter = EffectCounter::of_kind(self.effect_counts[kind].clone());
         let entry = Entry {
             kind,
             what: format!("{order}, by {by}"),
             path: plan.path.clone(),
-            felt: felt.clone(),
+            counter: counter.clone(),
             effect: None,
             next_turn: None,
             ending: None,
@@ -133,7 +133,7 @@ impl Shared {
             format!("{order}, by {by}: {text}")
         });
 
-        match plan.start(felt) {
+        match plan.start(counter) {
             // This runs the first turn, and ends the fault if that was requested during its start.
             Ok(effect) => self.bring_back(id, effect, Instant::now()),
             Err(why) => {
@@ -201,7 +201,7 @@ impl Shared {
             kind,
             what,
             path,
-            felt,
+            counter,
             effect,
             ..
         }) = entry
@@ -220,14 +220,14 @@ impl Shared {
             End::Abandoned => "it was not renewed",
             End::Ordered => "it was ended on request",
         };
-        let felt = felt.count();
+        let times = counter.count();
         self.tell(&path, "fault.ended", end.kind(), || {
             format!(
                 "{what}: {why}; had an effect {}",
-                counted(felt, "time", "times")
+                counted(times, "time", "times")
             )
         });
-        tracing::debug!(kind, %path, felt, "a fault has ended");
+        tracing::debug!(kind, %path, felt = times, "a fault has ended");
     }
 
     fn tell(
@@ -289,11 +289,11 @@ impl Shared {
                 .filter(|fault| fault.kind == kind)
                 .count() as u64
         };
-        let felt = self.felt.iter().map(|(kind, felt)| {
-            let felt = felt.load(std::sync::atomic::Ordering::Relaxed);
-            (*kind, active(*kind), felt)
+        let counts = self.effect_counts.iter().map(|(kind, count)| {
+            let times = count.load(std::sync::atomic::Ordering::Relaxed);
+            (*kind, active(*kind), times)
         });
-        felt.collect()
+        counts.collect()
     }
 
     /// Wakes the expiry thread, or starts it if necessary.

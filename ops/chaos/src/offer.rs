@@ -21,15 +21,15 @@ fn register_metrics(system: &System, shared: &Arc<Shared>) {
     let figures = Arc::downgrade(shared);
     system.metrics().add(move || {
         let mut active = MetricFamily::gauge("faults_active", "Injected faults that are active.");
-        let mut felt = MetricFamily::counter(
+        let mut effects = MetricFamily::counter(
             "faults_felt_total",
             "Times that an injected fault had an effect.",
         );
         for (kind, count, times) in figures.upgrade()?.figures() {
             active.push([("fault", kind.into())], count as f64);
-            felt.push([("fault", kind.into())], times as f64);
+            effects.push([("fault", kind.into())], times as f64);
         }
-        Some(vec![active, felt])
+        Some(vec![active, effects])
     });
 }
 

@@ -40,9 +40,9 @@ pub(super) fn plan(shared: &Arc<Shared>, system: &System, name: &str) -> Result<
     }
     let runtime = shared.runtime.clone();
     let text = format!("opens the breaker {name:?}: all calls through it fail at once");
-    Ok(Plan::new(path, text, move |felt| {
+    Ok(Plan::new(path, text, move |counter| {
         at_once(&open, &runtime).map_err(|failure| format!("{failure:#}"))?;
-        felt.note();
+        counter.note();
         Ok(Box::new(Open { release, runtime }))
     }))
 }

@@ -15,14 +15,14 @@ const LOOK: Duration = Duration::from_millis(100);
 
 struct Wrong {
     off: Off,
-    felt: EffectCounter,
+    counter: EffectCounter,
     noted: u64,
 }
 
 impl Wrong {
     fn note(&mut self) {
         let read = self.off.read();
-        self.felt.add(read - self.noted);
+        self.counter.add(read - self.noted);
         self.noted = read;
     }
 }
@@ -46,14 +46,14 @@ pub(super) fn plan(by: Duration, is_ahead: bool) -> Plan {
         "puts the clock of this process {} {direction}; timestamps written in the meantime keep the wrong time",
         in_words(by)
     );
-    Plan::new("node", text, move |felt| {
+    Plan::new("node", text, move |counter| {
         let by_ms = by.as_millis() as i64;
         let ahead_ms = if is_ahead { by_ms } else { -by_ms };
         // All systems of a process have one clock.
         let off = clock::set_off(ahead_ms).ok_or("a clock fault is already active")?;
         Ok(Box::new(Wrong {
             off,
-            felt,
+            counter,
             noted: 0,
         }))
     })

@@ -20,7 +20,7 @@ pub(super) struct Crashes {
     children: Children,
     every: Option<Duration>,
     next: Option<Instant>,
-    felt: EffectCounter,
+    counter: EffectCounter,
 }
 
 impl Crashes {
@@ -37,7 +37,7 @@ impl Crashes {
             children,
             every,
             next: None,
-            felt: EffectCounter::default(),
+            counter: EffectCounter::default(),
         }
     }
 
@@ -49,7 +49,7 @@ impl Crashes {
     fn crash(&self, system: &System, paths: &[Arc<str>]) {
         for path in paths {
             if system.kill_at(path) {
-                self.felt.note();
+                self.counter.note();
             }
         }
     }
@@ -63,8 +63,8 @@ pub(super) fn plan(system: &System, mut crashes: Crashes) -> Result<Plan, String
     };
     let path = common_path(&crashes.children, &paths);
     let system = system.clone();
-    Ok(Plan::new(path, text, move |felt| {
-        crashes.felt = felt;
+    Ok(Plan::new(path, text, move |counter| {
+        crashes.counter = counter;
         crashes.crash(&system, &paths);
         crashes.next = crashes.every.map(|every| Instant::now() + every);
         Ok(match crashes.every {

@@ -19,7 +19,7 @@ pub(crate) struct Disks(Mutex<BTreeMap<String, Arc<Disk>>>);
 /// The fault state of one disk.
 #[derive(Default)]
 pub(crate) struct Disk {
-    harm: Mutex<Option<(DiskEffect, EffectCounter)>>,
+    fault: Mutex<Option<(DiskEffect, EffectCounter)>>,
     changed: Condvar,
 }
 
@@ -38,7 +38,7 @@ impl Disks {
         disks.entry(name.to_owned()).or_default().clone()
     }
 
-    pub(crate) fn plan(&self, name: &str, harm: DiskEffect) -> Result<Plan, String> {
+    pub(crate) fn plan(&self, name: &str, effect: DiskEffect) -> Result<Plan, String> {
         let disks = self.0.locked();
         let Some(disk) = disks.get(name).cloned() else {
             let known: Vec<_> = disks.keys().map(String::as_str).collect();
@@ -48,17 +48,17 @@ impl Disks {
             };
             return Err(format!("no disk is called {name:?}; {known}"));
         };
-        if disk.harm.locked().is_some() {
+        if disk.fault.locked().is_some() {
             return Err(format!("a fault is already active on the disk {name:?}"));
         }
-        let text = match harm {
+        let text = match effect {
             DiskEffect::Slow(_) => "slows down the disk",
             DiskEffect::Full => "fills the disk",
             DiskEffect::Fails => "breaks the disk",
         };
         let text = format!("{text} {name:?}; reads still work");
-        Ok(Plan::new(format!("disk/{name}"), text, move |felt| {
-            *disk.harm.locked() = Some((harm, felt));
+        Ok(Plan::new(format!("disk/{name}"), text, move |counter| {
+            *disk.fault.locked() = Some((effect, counter));
             Ok(Box::new(Broken(disk)))
         }))
     }
@@ -68,12 +68,12 @@ impl Disk {
     /// Applies the active fault before a write, by blocking or by returning an error.
     #[cfg_attr(not(feature = "persistence"), allow(dead_code))]
     pub(crate) fn write(&self) -> Result<(), DiskRefusal> {
-        let mut harm = self.harm.locked();
-        let by = match &*harm {
+        let mut fault = self.fault.locked();
+        let by = match &*fault {
             None => return Ok(()),
-            Some((harm, felt)) => {
-                felt.note();
-                match harm {
+            Some((effect, counter)) => {
+                counter.note();
+                match effect {
                     DiskEffect::Full => return Err(DiskRefusal::Full),
                     DiskEffect::Fails => return Err(DiskRefusal::Failed),
                     DiskEffect::Slow(by) => *by,
@@ -82,13 +82,13 @@ impl Disk {
         };
         // Waits for the delay, or until the fault ends.
         let until = Instant::now() + by;
-        while harm.is_some() {
+        while fault.is_some() {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;
             }
-            let waited = self.changed.wait_timeout(harm, left);
-            harm = waited.unwrap_or_else(PoisonError::into_inner).0;
+            let waited = self.changed.wait_timeout(fault, left);
+            fault = waited.unwrap_or_else(PoisonError::into_inner).0;
         }
         Ok(())
     }
@@ -100,7 +100,7 @@ impl Effect for Broken {}
 
 impl Drop for Broken {
     fn drop(&mut self) {
-        *self.0.harm.locked() = None;
+        *self.0.fault.locked() = None;
         self.0.changed.notify_all();
     }
 }

@@ -73,7 +73,7 @@ mod gated {
             &self,
             member: &str,
             way: Way,
-            harm: LinkEffect,
+            effect: LinkEffect,
         ) -> Result<Plan, String> {
             let members = self.0.members.locked().clone();
             let members = members.ok_or(
@@ -94,7 +94,7 @@ mod gated {
                 return Err(format!("there is no other member {member:?}; {known}"));
             }
 
-            let (text, impairment) = described(harm);
+            let (text, impairment) = described(effect);
             let whom = match member {
                 "*" => format!("all others ({})", names.join(", ")),
                 _ => member.into(),
@@ -111,7 +111,7 @@ mod gated {
             };
 
             // The closure runs only when the fault starts. Dropping its `Held` ends the fault.
-            Ok(Plan::new(path, format!("{text} {whom}"), move |felt| {
+            Ok(Plan::new(path, format!("{text} {whom}"), move |counter| {
                 let fault = links.next();
                 let wishes = addrs.iter().flat_map(|addr| {
                     directions.iter().map(|direction| Wish {
@@ -125,7 +125,7 @@ mod gated {
                 links.apply(&addrs);
 
                 // The impairment itself counts as the effect, whether or not any traffic follows.
-                felt.note();
+                counter.note();
                 Ok(Box::new(Held {
                     links,
                     fault,
@@ -156,9 +156,9 @@ mod gated {
         }
     }
 
-    fn described(harm: LinkEffect) -> (&'static str, Impairment) {
+    fn described(effect: LinkEffect) -> (&'static str, Impairment) {
         let nothing = Impairment::default();
-        match harm {
+        match effect {
             LinkEffect::Cut => (
                 "cuts this node off from",
                 Impairment {

@@ -34,7 +34,7 @@ impl Drop for Busy {
 
 pub(super) fn cpu(threads: u64) -> Plan {
     let text = format!("keeps {threads} threads busy");
-    Plan::new("node", text, move |felt| {
+    Plan::new("node", text, move |counter| {
         let busy = Busy(Arc::default());
         for _ in 0..threads {
             let is_over = busy.0.clone();
@@ -48,7 +48,7 @@ pub(super) fn cpu(threads: u64) -> Plan {
                 .name("chaos-cpu".into())
                 .spawn(burn);
             begun.map_err(|error| format!("failed to start a thread: {error}"))?;
-            felt.note();
+            counter.note();
         }
         Ok(Box::new(busy))
     })
@@ -58,13 +58,13 @@ pub(super) fn workers(threads: u64, runtime: Handle) -> Plan {
     let all = runtime.metrics().num_workers() as u64;
     let threads = threads.min(all);
     let text = format!("blocks {threads} of {all} worker threads of the runtime");
-    Plan::new("node", text, move |felt| {
+    Plan::new("node", text, move |counter| {
         let busy = Busy(Arc::default());
         for _ in 0..threads {
             let is_over = busy.0.clone();
-            let felt = felt.clone();
+            let counter = counter.clone();
             runtime.spawn(async move {
-                felt.note();
+                counter.note();
                 // This deliberately has no await, so that it blocks the worker thread.
                 while !is_over.load(Ordering::Relaxed) {
                     std::thread::sleep(SLICE);
@@ -84,12 +84,12 @@ pub(super) fn memory(mebibytes: u64) -> Result<Plan, String> {
         ));
     }
     let text = format!("allocates {mebibytes} MiB of memory");
-    Ok(Plan::new("node", text, move |felt| {
+    Ok(Plan::new("node", text, move |counter| {
         let busy = Busy(Arc::default());
         let is_over = busy.0.clone();
         let hold = move || {
             let ballast = ballast(mebibytes, &is_over);
-            felt.note();
+            counter.note();
             while !is_over.load(Ordering::Relaxed) {
                 std::thread::sleep(SLICE);
             }

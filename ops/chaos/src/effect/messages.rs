@@ -38,11 +38,11 @@ pub(crate) struct Messages(RwLock<HashMap<Arc<str>, Vec<Arc<MessageFault>>>>);
 /// A fault that affects the messages of some actors.
 pub(crate) struct MessageFault {
     which: Which,
-    harm: MessageEffect,
+    effect: MessageEffect,
     seed: u64,
     /// The number of messages that matched.
     fitted: AtomicU64,
-    felt: EffectCounter,
+    counter: EffectCounter,
     /// Closed when the fault is over.
     over: watch::Receiver<()>,
     /// The sender of `over`. Dropping it closes the channel.
@@ -51,14 +51,14 @@ pub(crate) struct MessageFault {
 }
 
 impl MessageFault {
-    pub(super) fn new(which: Which, harm: MessageEffect, seed: u64) -> Self {
+    pub(super) fn new(which: Which, effect: MessageEffect, seed: u64) -> Self {
         let (open, over) = watch::channel(());
         Self {
             which,
-            harm,
+            effect,
             seed,
             fitted: AtomicU64::new(0),
-            felt: EffectCounter::default(),
+            counter: EffectCounter::default(),
             over,
             open: Mutex::new(Some(open)),
             kept: Mutex::default(),
@@ -90,8 +90,8 @@ impl MessageFault {
     /// Applies the fault to a matching message, including any delay, and returns the message's
     /// fate.
     async fn happens(&self) -> Fate {
-        self.felt.note();
-        match self.harm {
+        self.counter.note();
+        match self.effect {
             MessageEffect::Hang => self.wait_until_over().await,
             MessageEffect::Slow(by) => tokio::select! {
                 () = tokio::time::sleep(by) => {}
@@ -170,7 +170,7 @@ impl Injector for Hook {
 
     fn keep(&self, path: &str, message: Box<dyn Any + Send>) {
         let faults = self.0.messages.of(path).into_iter();
-        let mut losing = faults.filter(|fault| fault.harm == MessageEffect::Lose);
+        let mut losing = faults.filter(|fault| fault.effect == MessageEffect::Lose);
         if let Some(fault) = losing.next() {
             let mut kept = fault.kept.locked();
             if kept.len() < KEPT_MAX {
@@ -202,7 +202,7 @@ pub(super) fn plan(
         hosts.push((path.clone(), host));
     }
 
-    let verb = match fault.harm {
+    let verb = match fault.effect {
         MessageEffect::Hang => "hangs",
         MessageEffect::Slow(_) => "slows down",
         MessageEffect::Fail => "refuses messages of",
@@ -216,8 +216,8 @@ pub(super) fn plan(
     Ok(Plan::new(
         common_path(children, &paths),
         text,
-        move |felt| {
-            fault.felt = felt;
+        move |counter| {
+            fault.counter = counter;
             let fault = Arc::new(fault);
             for (path, host) in &hosts {
                 shared.messages.add(path.clone(), fault.clone());

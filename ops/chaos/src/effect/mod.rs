@@ -110,8 +110,8 @@ impl Plan {
     }
 
     /// Injects the fault. An error includes the remedy, and leaves no effect behind.
-    pub(crate) fn start(self, felt: EffectCounter) -> Result<Box<dyn Effect>, String> {
-        (self.start)(felt)
+    pub(crate) fn start(self, counter: EffectCounter) -> Result<Box<dyn Effect>, String> {
+        (self.start)(counter)
     }
 }
 
@@ -125,14 +125,18 @@ pub(crate) fn plan(shared: &Arc<Shared>, system: &System, order: &Order) -> Resu
         Fault::Messages {
             children,
             which,
-            harm,
+            effect,
         } => {
             let paths = targets(shared, system, order, children)?;
-            let fault = messages::MessageFault::new(which.clone(), *harm, order.seed);
+            let fault = messages::MessageFault::new(which.clone(), *effect, order.seed);
             messages::plan(shared, system, children, paths, fault)
         }
-        Fault::Link { member, way, harm } => shared.links.plan(member, *way, *harm),
-        Fault::Disk { name, harm } => shared.disks.plan(name, *harm),
+        Fault::Link {
+            member,
+            way,
+            effect,
+        } => shared.links.plan(member, *way, *effect),
+        Fault::Disk { name, effect } => shared.disks.plan(name, *effect),
         Fault::Own { name } => shared.own.plan(name),
         Fault::Breaker { name } => breaker::plan(shared, system, name),
         Fault::Clock { by, is_ahead } => Ok(clock::plan(*by, *is_ahead)),

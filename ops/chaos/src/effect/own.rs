@@ -38,9 +38,9 @@ impl Own {
             };
             return Err(format!("the program has no fault {name:?}; {known}"));
         };
-        Ok(Plan::new(format!("own/{name}"), effect, move |felt| {
+        Ok(Plan::new(format!("own/{name}"), effect, move |counter| {
             let guard = begin();
-            felt.note();
+            counter.note();
             Ok(Box::new(Begun(guard)))
         }))
     }

@@ -55,9 +55,9 @@ pub(super) fn pause(system: &System, order: &Order) -> Result<Plan, String> {
     check(system, order)?;
     let seconds = order.lasts.as_secs().max(1);
     let text = format!("pauses this process for {seconds} s, in a second");
-    Ok(Plan::new("node", text, move |felt| {
+    Ok(Plan::new("node", text, move |counter| {
         let helper = help("STOP", seconds)?;
-        felt.note();
+        counter.note();
         Ok(Box::new(helper))
     }))
 }
@@ -65,9 +65,9 @@ pub(super) fn pause(system: &System, order: &Order) -> Result<Plan, String> {
 pub(super) fn kill(system: &System, order: &Order) -> Result<Plan, String> {
     check(system, order)?;
     let text = "kills this process in a second; its process manager has to restart it";
-    Ok(Plan::new("node", text, |felt| {
+    Ok(Plan::new("node", text, |counter| {
         let helper = help("KILL", 0)?;
-        felt.note();
+        counter.note();
         Ok(Box::new(helper))
     }))
 }

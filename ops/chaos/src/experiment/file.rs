@@ -221,7 +221,7 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
         fault: Fault::Link {
             member: member.into(),
             way: Way::Both,
-            harm: LinkEffect::Cut,
+            effect: LinkEffect::Cut,
         },
         lasts,
         may_hit_last: false,

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use super::service::Told;
+use super::service::NodeEvent;
 
 /// The events of one node at the previous poll.
 #[derive(Default)]
@@ -17,14 +17,14 @@ pub(super) struct History {
 /// The difference between two polls.
 pub(super) struct Changes {
     /// The new and the repeated events, oldest first. A repeated event has its latest time.
-    pub(super) events: Vec<Told>,
+    pub(super) events: Vec<NodeEvent>,
     /// The number of new events that precede the polled page.
     pub(super) skipped: u64,
 }
 
 impl History {
     /// Compares `page`, which has the newest event first, with the previous page.
-    pub(super) fn update(&mut self, page: Vec<Told>) -> Changes {
+    pub(super) fn update(&mut self, page: Vec<NodeEvent>) -> Changes {
         let counts = page
             .iter()
             .map(|event| ((event.number, event.at), event.count));
@@ -38,14 +38,14 @@ impl History {
             });
         let since = if has_restarted { 0 } else { last };
         let oldest = page.last().map_or(0, |event| event.number);
-        let changed = |event: Told| match before.get(&(event.number, event.at)) {
-            Some(&count) => (event.count > count).then_some(Told {
+        let changed = |event: NodeEvent| match before.get(&(event.number, event.at)) {
+            Some(&count) => (event.count > count).then_some(NodeEvent {
                 at: event.last_at,
                 ..event
             }),
             None => (event.number > since).then_some(event),
         };
-        let mut events: Vec<Told> = page.into_iter().rev().filter_map(changed).collect();
+        let mut events: Vec<NodeEvent> = page.into_iter().rev().filter_map(changed).collect();
         events.sort_by_key(|event| event.at);
         Changes {
             events,
@@ -59,8 +59,8 @@ mod tests {
     use super::*;
 
     /// Returns an event that has occurred at each of `times`.
-    fn event(number: u64, times: &[u64]) -> Told {
-        Told {
+    fn event(number: u64, times: &[u64]) -> NodeEvent {
+        NodeEvent {
             number,
             at: times[0],
             last_at: times[times.len() - 1],
@@ -72,7 +72,7 @@ mod tests {
         }
     }
 
-    fn changes(before: &[Told], after: &[Told]) -> Changes {
+    fn changes(before: &[NodeEvent], after: &[NodeEvent]) -> Changes {
         let mut history = History::default();
         history.update(before.into());
         let changes = history.update(after.into());

@@ -39,7 +39,7 @@ pub(super) struct Seen {
     /// Whether a warning or an error has occurred, or a node did not respond.
     pub(super) has_trouble: bool,
     /// Whether each fault has had an effect so far.
-    pub(super) felt: Vec<bool>,
+    pub(super) had_effect: Vec<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +68,7 @@ pub(super) struct Machine {
     /// Since when all conditions have held.
     well_since: Option<Duration>,
     has_begun: Vec<bool>,
-    felt: Vec<bool>,
+    had_effect: Vec<bool>,
     events_missing: Vec<String>,
     /// When the faults began and ended.
     pub(super) faults_at: Option<Duration>,
@@ -87,7 +87,7 @@ impl Machine {
             broken: vec![None; terms.steady.len()],
             well_since: None,
             has_begun: vec![false; terms.faults.len()],
-            felt: vec![false; terms.faults.len()],
+            had_effect: vec![false; terms.faults.len()],
             events_missing: terms.events.clone(),
             faults_at: None,
             over_at: None,
@@ -132,8 +132,8 @@ impl Machine {
         if self.phase == Phase::Before {
             return;
         }
-        for (felt, now) in self.felt.iter_mut().zip(&seen.felt) {
-            *felt |= *now;
+        for (had_effect, now) in self.had_effect.iter_mut().zip(&seen.had_effect) {
+            *had_effect |= *now;
         }
         self.events_missing
             .retain(|wanted| !seen.events.contains(wanted));
@@ -204,14 +204,14 @@ impl Machine {
         }
 
         // It proves nothing unless every fault had an effect and every expected event was seen.
-        let unfelt = self.felt.iter().position(|felt| !felt);
-        let is_missing = unfelt.is_some() || !self.events_missing.is_empty();
+        let without_effect = self.had_effect.iter().position(|had| !had);
+        let is_missing = without_effect.is_some() || !self.events_missing.is_empty();
         if is_missing && now - over_at < self.terms.well_again_within {
             // The effects of a fault may be delayed.
             return Vec::new();
         }
 
-        let verdict = match (self.events_missing.first(), unfelt) {
+        let verdict = match (self.events_missing.first(), without_effect) {
             (Some(event), _) => Conclusion::Inconclusive(format!(
                 "the steady state held, but the event {event} was expected and never seen: the fault had no effect"
             )),
@@ -319,7 +319,7 @@ mod tests {
             };
             let mut seen = Seen {
                 steady: vec![measured],
-                felt: vec![true; 2],
+                had_effect: vec![true; 2],
                 ..Seen::default()
             };
             change(second, &mut seen);
@@ -425,9 +425,13 @@ mod tests {
         let mut unseen = machine(2, &["child.exited"]);
         run(&mut unseen, |_| false, |_, _| {});
         assert!(verdict(&unseen).contains("child.exited was expected"));
-        let mut unfelt = machine(2, &[]);
-        run(&mut unfelt, |_| false, |_, seen| seen.felt[1] = false);
-        assert!(verdict(&unfelt).contains("nothing was affected by crash"));
+        let mut without_effect = machine(2, &[]);
+        run(
+            &mut without_effect,
+            |_| false,
+            |_, seen| seen.had_effect[1] = false,
+        );
+        assert!(verdict(&without_effect).contains("nothing was affected by crash"));
         let mut refused = machine(2, &[]);
         assert_eq!(refused.refuse(0, "it is the last one"), [Command::EndAll]);
         assert!(verdict(&refused).contains("slow did not begin: it is the last one"));

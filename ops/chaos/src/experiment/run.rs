@@ -15,7 +15,7 @@ use super::{
     history::History,
     machine::{Command, Machine, Phase, Seen, Terms, rounded},
     report::{FaultReport, MeasureReport, Moment, Report, Spread},
-    service::{Looked, Told},
+    service::{NodeEvent, PollResult},
 };
 use crate::{fields::in_words, order::Fault};
 
@@ -172,7 +172,7 @@ struct Run<'e> {
     faults: Vec<FaultReport>,
     measures: Vec<MeasureReport>,
     /// The effect counters at the start of each fault, or `None` if it has not started.
-    felt_before: Vec<Option<Values>>,
+    effect_counts_before: Vec<Option<Values>>,
     lost_before: Values,
     events: Vec<Moment>,
     events_left_out: u64,
@@ -191,8 +191,8 @@ impl<'e> Run<'e> {
             let mut retries = 0;
             loop {
                 let now = SystemTime::now();
-                let looked = place.look(None).map_err(|why| away(place, why))?;
-                evaluator.read(now, Some(&place.name), &looked.metrics);
+                let polled = place.look(None).map_err(|why| away(place, why))?;
+                evaluator.read(now, Some(&place.name), &polled.metrics);
                 let active = evaluator.value(&series("faults_active").last(), now);
                 let here = active
                     .iter()
@@ -206,7 +206,7 @@ impl<'e> Run<'e> {
                 if here.iter().all(|active| *active == 0.0) {
                     let mut history = History::default();
                     // The result is discarded, so that earlier events do not count for this run.
-                    history.update(looked.events);
+                    history.update(polled.events);
                     histories.push(history);
                     break;
                 }
@@ -240,7 +240,7 @@ impl<'e> Run<'e> {
             histories,
             faults: Vec::new(),
             measures: steady.map(measure).collect(),
-            felt_before: vec![None; experiment.faults.len()],
+            effect_counts_before: vec![None; experiment.faults.len()],
             lost_before: lost(&evaluator, now),
             evaluator,
             events: Vec::new(),
@@ -258,7 +258,7 @@ impl<'e> Run<'e> {
         let nodes = &self.experiment.nodes;
 
         // The nodes are polled in parallel, so that a paused one does not delay the others.
-        let looked: Vec<Result<Looked, String>> = thread::scope(|scope| {
+        let polled: Vec<Result<PollResult, String>> = thread::scope(|scope| {
             let looks: Vec<_> = nodes
                 .iter()
                 .map(|place| scope.spawn(move || place.look(run)))
@@ -272,8 +272,8 @@ impl<'e> Run<'e> {
         let now = SystemTime::now();
         let at = self.begun.elapsed();
         let mut seen = Seen::default();
-        for (number, looked) in looked.into_iter().enumerate() {
-            self.read(number, looked, now, &mut seen);
+        for (number, polled) in polled.into_iter().enumerate() {
+            self.read(number, polled, now, &mut seen);
         }
         // The evaluator has no rules, so this only removes old samples.
         self.evaluator.evaluate(now);
@@ -300,22 +300,22 @@ impl<'e> Run<'e> {
     fn read(
         &mut self,
         number: usize,
-        looked: Result<Looked, String>,
+        polled: Result<PollResult, String>,
         now: SystemTime,
         seen: &mut Seen,
     ) {
         let name = &self.experiment.nodes[number].name;
-        let Ok(looked) = looked else {
+        let Ok(polled) = polled else {
             // The node's last metrics are stale now.
             self.evaluator.forget(name);
             self.evaluator.read(now, Some(name), "up 0");
             seen.has_trouble = true;
             return;
         };
-        self.evaluator.read(now, Some(name), &looked.metrics);
+        self.evaluator.read(now, Some(name), &polled.metrics);
         self.evaluator.read(now, Some(name), "up 1");
-        let changes = self.histories[number].update(looked.events);
-        if looked.has_more {
+        let changes = self.histories[number].update(polled.events);
+        if polled.has_more {
             self.events_left_out += changes.skipped;
         }
         for event in changes.events {
@@ -326,7 +326,7 @@ impl<'e> Run<'e> {
         }
     }
 
-    fn note(&mut self, node: String, event: Told) {
+    fn note(&mut self, node: String, event: NodeEvent) {
         if !self.events_seen.contains(&event.kind) {
             self.events_seen.push(event.kind.clone());
         }
@@ -368,20 +368,20 @@ impl<'e> Run<'e> {
 
         // The counters are cumulative, so a fault had an effect if one of its kind has risen since
         // the fault began.
-        let felt = felt(&self.evaluator, now);
-        let faults = self.felt_before.iter().enumerate();
-        seen.felt = faults
+        let counts = effect_counts(&self.evaluator, now);
+        let faults = self.effect_counts_before.iter().enumerate();
+        seen.had_effect = faults
             .map(|(number, before)| {
                 let fault = &self.experiment.faults[number].order.fault;
-                let is_felt = |before: &Values| {
+                let had_effect = |before: &Values| {
                     // A paused or killed process cannot report the effect.
                     matches!(fault, Fault::Pause | Fault::Kill)
-                        || felt.iter().any(|(labels, times)| {
+                        || counts.iter().any(|(labels, times)| {
                             labels.get("fault").is_some_and(|kind| kind == fault.kind())
                                 && *times > before.get(labels).copied().unwrap_or(0.0)
                         })
                 };
-                before.as_ref().is_some_and(is_felt)
+                before.as_ref().is_some_and(had_effect)
             })
             .collect();
     }
@@ -403,7 +403,7 @@ impl<'e> Run<'e> {
                     }
                 }
                 Command::Begin(fault) => {
-                    self.felt_before[fault] = Some(felt(&self.evaluator, now));
+                    self.effect_counts_before[fault] = Some(effect_counts(&self.evaluator, now));
                     if let Err(why) = self.begin_fault(fault, at, tell) {
                         let commands = self.machine.refuse(fault, &why);
                         return self.obey(commands, now, at, tell);
@@ -532,7 +532,7 @@ impl Experiment {
     }
 }
 
-fn felt(evaluator: &Evaluator, now: SystemTime) -> Values {
+fn effect_counts(evaluator: &Evaluator, now: SystemTime) -> Values {
     evaluator.value(&series("faults_felt_total").last(), now)
 }
 

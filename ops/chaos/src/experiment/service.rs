@@ -14,7 +14,7 @@ const ORDER_TIME_MAX: Duration = Duration::from_secs(4);
 
 /// An event, as the dashboard's API returns it.
 #[derive(Clone, Debug)]
-pub(super) struct Told {
+pub(super) struct NodeEvent {
     pub(super) number: u64,
     /// The Unix time of its first occurrence in milliseconds, by the node's clock.
     pub(super) at: u64,
@@ -30,18 +30,18 @@ pub(super) struct Told {
 
 /// The result of polling a node.
 #[derive(Clone, Debug)]
-pub(super) struct Looked {
+pub(super) struct PollResult {
     /// The text of `/metrics`.
     pub(super) metrics: String,
     /// The latest events, the newest first.
-    pub(super) events: Vec<Told>,
+    pub(super) events: Vec<NodeEvent>,
     /// Whether the node has further events that are not in `events`.
     pub(super) has_more: bool,
 }
 
 impl Endpoint {
     /// Polls the node. If `run` is given, this also renews the faults of that run.
-    pub(super) fn look(&self, run: Option<&str>) -> Result<Looked, String> {
+    pub(super) fn look(&self, run: Option<&str>) -> Result<PollResult, String> {
         if let Some(run) = run {
             // The renewal goes first, because it must not be late.
             self.order("renew", run, "")?;
@@ -52,10 +52,10 @@ impl Endpoint {
         }
         let events = self.get("/api/events?severity=info")?;
         let events: Value = serde_json::from_str(&events).map_err(|error| error.to_string())?;
-        let told = events["events"].as_array().into_iter().flatten();
-        Ok(Looked {
+        let listed = events["events"].as_array().into_iter().flatten();
+        Ok(PollResult {
             metrics,
-            events: told.map(told_of).collect(),
+            events: listed.map(parse_event).collect(),
             has_more: events["more"] == true,
         })
     }
@@ -83,9 +83,9 @@ impl Endpoint {
     }
 }
 
-fn told_of(event: &Value) -> Told {
+fn parse_event(event: &Value) -> NodeEvent {
     let text = |name: &str| client::plain(event[name].as_str().unwrap_or(""));
-    Told {
+    NodeEvent {
         number: event["number"].as_u64().unwrap_or(0),
         at: event["at"].as_u64().unwrap_or(0),
         last_at: event["last"].as_u64().unwrap_or(0),

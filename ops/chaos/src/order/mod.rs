@@ -40,17 +40,17 @@ pub(crate) enum Fault {
     Messages {
         children: Children,
         which: Which,
-        harm: MessageEffect,
+        effect: MessageEffect,
     },
     /// The traffic between this node and another one is impaired.
     Link {
         /// The name of the other member, or `*` for all other members.
         member: String,
         way: Way,
-        harm: LinkEffect,
+        effect: LinkEffect,
     },
     /// A disk is slow, full or broken.
-    Disk { name: String, harm: DiskEffect },
+    Disk { name: String, effect: DiskEffect },
     /// A circuit breaker is forced open.
     Breaker { name: String },
     /// A custom fault that the program has registered.
@@ -170,19 +170,19 @@ impl Fault {
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Crash { .. } => "crash",
-            Self::Messages { harm, .. } => match harm {
+            Self::Messages { effect, .. } => match effect {
                 MessageEffect::Hang => "hang",
                 MessageEffect::Slow(_) => "slow",
                 MessageEffect::Fail => "fail",
                 MessageEffect::Lose => "lose",
                 MessageEffect::Panic => "panic",
             },
-            Self::Link { harm, .. } => match harm {
+            Self::Link { effect, .. } => match effect {
                 LinkEffect::Cut => "cut",
                 LinkEffect::Lag(_) => "lag",
                 LinkEffect::Throttle(_) => "throttle",
             },
-            Self::Disk { harm, .. } => match harm {
+            Self::Disk { effect, .. } => match effect {
                 DiskEffect::Slow(_) => "disk-slow",
                 DiskEffect::Full => "disk-full",
                 DiskEffect::Fails => "disk-fails",

@@ -96,7 +96,7 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
 }
 
 fn messages(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
-    let harm = match kind {
+    let effect = match kind {
         "hang" => MessageEffect::Hang,
         "fail" => MessageEffect::Fail,
         "lose" => MessageEffect::Lose,
@@ -111,18 +111,18 @@ fn messages(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
             label: fields.text("label")?,
             trace: fields.read("trace", "the beginning of a trace id in hexadecimal", trace)?,
         },
-        harm,
+        effect,
     })
 }
 
 fn disk(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
-    let harm = match kind {
+    let effect = match kind {
         "disk-full" => DiskEffect::Full,
         "disk-fails" => DiskEffect::Fails,
         _ => DiskEffect::Slow(by(fields, "each write")?),
     };
     let name = registered_name(fields)?;
-    Ok(Fault::Disk { name, harm })
+    Ok(Fault::Disk { name, effect })
 }
 
 fn memory(fields: &mut Fields) -> Result<Fault, FieldError> {
@@ -178,7 +178,7 @@ fn clock(fields: &mut Fields) -> Result<Fault, FieldError> {
 }
 
 fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
-    let harm = match kind {
+    let effect = match kind {
         "cut" => LinkEffect::Cut,
         "lag" => LinkEffect::Lag(by(fields, "what is sent")?),
         _ => {
@@ -193,7 +193,7 @@ fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
         }
     };
 
-    let way = match harm {
+    let way = match effect {
         LinkEffect::Cut => fields.read("way", "both, in or out", |text| {
             let known = Way::WORDS.iter().find(|(word, _)| *word == text);
             known.map(|(_, way)| *way)
@@ -208,7 +208,7 @@ fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
             (!text.is_empty()).then(|| text.to_owned())
         })?,
         way: way.unwrap_or(Way::Both),
-        harm,
+        effect,
     })
 }
 

@@ -40,18 +40,22 @@ impl Display for Fault {
             Self::Messages {
                 children,
                 which,
-                harm,
+                effect,
             } => {
                 write!(f, "{children}")?;
-                if let MessageEffect::Slow(by) = harm {
+                if let MessageEffect::Slow(by) = effect {
                     write!(f, " by={}", in_words(*by))?;
                 }
                 write!(f, "{which}")
             }
 
-            Self::Link { member, way, harm } => {
+            Self::Link {
+                member,
+                way,
+                effect,
+            } => {
                 write!(f, " member={}", quoted(member))?;
-                match (harm, way) {
+                match (effect, way) {
                     (LinkEffect::Cut, Way::Both) => Ok(()),
                     (LinkEffect::Cut, Way::In) => f.write_str(" way=in"),
                     (LinkEffect::Cut, Way::Out) => f.write_str(" way=out"),
@@ -60,9 +64,9 @@ impl Display for Fault {
                 }
             }
 
-            Self::Disk { name, harm } => {
+            Self::Disk { name, effect } => {
                 write!(f, " name={}", quoted(name))?;
-                match harm {
+                match effect {
                     DiskEffect::Slow(by) => write!(f, " by={}", in_words(*by)),
                     DiskEffect::Full | DiskEffect::Fails => Ok(()),
                 }
