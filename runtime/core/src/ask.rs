@@ -14,7 +14,7 @@ use std::{
 use tokio::time::{Instant, Sleep, sleep_until};
 
 use crate::{
-    cell::{Cell, order},
+    cell::{Cell, command},
     deadlock::{
         self,
         asks::{PendingAsk, Question, Registration},
@@ -387,7 +387,7 @@ fn answer_probe<M>(target: &Cell<M>, more: &mut Option<More>, constructor: &'sta
     if let Some(registration) = &mut more.registration
         && registration.accept_probe()
     {
-        target.core.give_order(order::PROBE);
+        target.core.send_command(command::PROBE);
         target.queue.signal().wake();
     }
 }

@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc};
 
 use crate::{
     actor::Actor,
-    cell::{Cell, order},
+    cell::{Cell, command},
     dead_letter::DeadLetterReason,
     envelope::{Envelope, MessageContext},
     exit::ExitReason,
@@ -102,7 +102,7 @@ impl<A: Actor> Context<A> {
         if scope::is_given_up() {
             return;
         }
-        self.cell.core.give_order(order::STOP);
+        self.cell.core.send_command(command::STOP);
     }
 
     /// Refuses new messages, handles those in the mailbox, then stops with [`ExitReason::Normal`].

@@ -56,7 +56,7 @@ impl<M: Send + 'static> FailureHandle<M> {
         let Some(cell) = self.cell.upgrade() else {
             return;
         };
-        cell.core.order_failure(self.incarnation, failure);
+        cell.core.request_failure(self.incarnation, failure);
         cell.queue.signal().wake();
     }
 }

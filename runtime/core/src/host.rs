@@ -22,7 +22,7 @@ use std::{any::Any, fmt, panic::Location, sync::Arc};
 pub use crate::cell::thread::thread_of;
 
 use crate::{
-    cell::{Cell, order},
+    cell::{Cell, command},
     dead_letter::DeadLetterReason,
     exit::{ExitReason, Suspect},
     mailbox::{Mailbox, MailboxLoad},
@@ -277,12 +277,12 @@ pub(crate) trait Hosted: Send + Sync {
 }
 
 impl<M: Send + 'static> Cell<M> {
-    fn order(&self, orders: u32) {
-        self.core.give_order(orders);
-        self.have_orders_read();
+    fn command(&self, commands: u32) {
+        self.core.send_command(commands);
+        self.have_commands_read();
     }
 
-    fn have_orders_read(&self) {
+    fn have_commands_read(&self) {
         if !self.core.attends() {
             self.queue.signal().wake();
         }
@@ -291,32 +291,32 @@ impl<M: Send + 'static> Cell<M> {
 
 impl<M: Send + 'static> Hosted for Cell<M> {
     fn start(&self) {
-        self.core.order_start();
-        self.have_orders_read();
+        self.core.request_start();
+        self.have_commands_read();
     }
 
     fn stop(&self, drain: bool) {
         if drain {
-            self.drain(order::SHUTDOWN);
+            self.drain(command::SHUTDOWN);
         } else {
-            self.core.give_order(order::SHUTDOWN);
+            self.core.send_command(command::SHUTDOWN);
         }
-        self.have_orders_read();
+        self.have_commands_read();
     }
 
     fn renew(&self) {
-        self.order(order::SHUTDOWN | order::RENEW);
+        self.command(command::SHUTDOWN | command::RENEW);
     }
 
     fn kill(&self) {
-        self.order(order::KILL);
+        self.command(command::KILL);
     }
 
     fn inject(&self, is_on: bool) {
         if is_on {
-            self.order(order::INJECT);
+            self.command(command::INJECT);
         } else {
-            self.core.take_orders(order::INJECT);
+            self.core.take_commands(command::INJECT);
         }
     }
 
@@ -342,26 +342,26 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         }
         // The task of the address notifies the watchers, because they run user code and this caller
         // may hold locks.
-        self.order(if restart_follows {
-            order::TELL_RESTARTING
+        self.command(if restart_follows {
+            command::TELL_RESTARTING
         } else {
-            order::TELL_STOPPED | order::DISCARD_STOPPED
+            command::TELL_STOPPED | command::DISCARD_STOPPED
         });
     }
 
     fn discard_queue(&self, reason: DeadLetterReason) {
-        self.order(match reason {
-            DeadLetterReason::GroupRestart => order::DISCARD_GROUP,
-            _ => order::DISCARD_STOPPED,
+        self.command(match reason {
+            DeadLetterReason::GroupRestart => command::DISCARD_GROUP,
+            _ => command::DISCARD_STOPPED,
         });
     }
 
     fn release(&self) {
-        self.order(order::RELEASE);
+        self.command(command::RELEASE);
     }
 
     fn retire(&self) {
-        self.order(order::RETIRE);
+        self.command(command::RETIRE);
     }
 
     fn state(&self) -> AddressState {

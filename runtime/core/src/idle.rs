@@ -18,7 +18,7 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 
-use crate::cell::{Cell, order};
+use crate::cell::{Cell, command};
 
 /// An idle actor frees its memory after at most two intervals, and a cycle of asks is reported
 /// within the same time.
@@ -64,7 +64,7 @@ impl<M: Send + 'static> MemoryHolder for Cell<M> {
 
     /// Asks the run loop to free the block, which the run loop owns.
     fn trim(&self) -> bool {
-        self.core.give_order(order::TRIM | order::PROBE);
+        self.core.send_command(command::TRIM | command::PROBE);
         self.queue.signal().wake();
         true
     }

@@ -9,7 +9,7 @@ use std::{
 
 use crate::{
     ask::Ask,
-    cell::{Cell, order},
+    cell::{Cell, command},
     envelope::{Envelope, MessageContext},
     id::ActorId,
     mailbox::MailboxLoad,
@@ -253,7 +253,7 @@ impl<M> ActorRef<M> {
     /// # }
     /// ```
     pub fn stop(&self) {
-        self.cell.core.give_order(order::STOP);
+        self.cell.core.send_command(command::STOP);
         self.cell.queue.signal().wake();
     }
 
@@ -284,7 +284,7 @@ impl<M> ActorRef<M> {
     /// Kills the current incarnation at its next await, even in the middle of a handler or of a
     /// slow start. Its state is dropped; [`stopped`](crate::Actor::stopped) does not run.
     pub fn kill(&self) {
-        self.cell.core.give_order(order::KILL);
+        self.cell.core.send_command(command::KILL);
         self.cell.queue.signal().wake();
     }
 

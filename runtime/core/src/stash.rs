@@ -12,7 +12,7 @@ use std::fmt;
 use treewarden_base::plural::counted;
 
 use crate::actor::Actor;
-use crate::cell::{Cell, order};
+use crate::cell::{Cell, command};
 use crate::context::Context;
 use crate::dead_letter::DeadLetterReason;
 use crate::envelope::{Envelope, MessageContext};
@@ -162,7 +162,7 @@ impl<A: Actor> Context<A> {
                 let mut waiting = std::mem::take(&mut stashed.waiting);
                 stashed.replay.append(&mut waiting);
             });
-            self.cell.core.give_order(order::REPLAY);
+            self.cell.core.send_command(command::REPLAY);
         }
     }
 
@@ -235,7 +235,7 @@ impl<M: Send + 'static> Cell<M> {
     /// thread.
     pub(crate) fn replay(&self, envelope: Envelope<M>) {
         self.with_stash(|stashed| stashed.replay.push_back(envelope));
-        self.core.give_order(order::REPLAY);
+        self.core.send_command(command::REPLAY);
         self.queue.signal().wake();
         // An ending address sets its state before it discards the stash, so one side discards this
         // message.
@@ -249,13 +249,13 @@ impl<M: Send + 'static> Cell<M> {
     pub(crate) fn next_replayed(&self) -> Option<Envelope<M>> {
         // Clear the request before the check, because another thread sets it after adding a
         // message.
-        self.core.take_orders(order::REPLAY);
+        self.core.take_commands(command::REPLAY);
         let (next, is_last) = self.with_stash(|stashed| {
             let next = stashed.replay.pop_front();
             (next, stashed.replay.is_empty())
         });
         if !is_last {
-            self.core.give_order(order::REPLAY);
+            self.core.send_command(command::REPLAY);
         }
         next
     }
@@ -298,7 +298,7 @@ impl<M: Send + 'static> Cell<M> {
             stashed.config.is_kept || is_renewed
         });
         if is_kept {
-            self.core.give_order(order::REPLAY);
+            self.core.send_command(command::REPLAY);
         } else {
             self.discard_stash(DeadLetterReason::Stashed);
         }
@@ -314,7 +314,7 @@ impl<M: Send + 'static> Cell<M> {
             all.append(&mut stashed.replay);
             all
         });
-        self.core.take_orders(order::REPLAY);
+        self.core.take_commands(command::REPLAY);
         for envelope in discarded {
             let is_result = is_task_result(&envelope);
             self.discard(

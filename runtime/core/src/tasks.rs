@@ -283,7 +283,7 @@ impl<M: Send + 'static> Cell<M> {
     pub(crate) fn fail_by_panic(&self, incarnation: u64, place: &str, panic: &Panic) {
         let text = format!("{place} of this actor panicked: {panic}");
         let failure = Failure::passed_on_boxed(text.into());
-        self.core.order_failure(incarnation, failure);
+        self.core.request_failure(incarnation, failure);
         self.queue.signal().wake();
     }
 

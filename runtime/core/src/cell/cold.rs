@@ -25,7 +25,7 @@ use slab::Slab;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
-use super::{Core, order};
+use super::{Core, command};
 use crate::{
     exit::ExitReason,
     failure::Failure,
@@ -197,7 +197,7 @@ impl Core {
         }
     }
 
-    /// Reports to the observer. The run loop calls this outside user code, and reads `orders`
+    /// Reports to the observer. The run loop calls this outside user code, and reads `commands`
     /// afterwards. Returns `false` if there is no observer, in which case the address has only one
     /// incarnation.
     pub(super) fn report_at_rest(&self, life: Life) -> bool {
@@ -210,7 +210,7 @@ impl Core {
 
     /// Requests that `incarnation` fails. A later incarnation that has started in the meantime is
     /// not affected. The caller must wake the run loop.
-    pub(crate) fn order_failure(&self, incarnation: u64, failure: Failure) {
+    pub(crate) fn request_failure(&self, incarnation: u64, failure: Failure) {
         // The replaced failure is dropped outside the lock, because its destructor is user code.
         let _before = {
             let mut cold = self.make_cold();
@@ -223,7 +223,7 @@ impl Core {
             }
             known.replace((incarnation, failure))
         };
-        self.give_order(order::FAIL);
+        self.send_command(command::FAIL);
     }
 
     /// Returns whether a failure was requested for the current incarnation.

@@ -14,7 +14,7 @@ use std::{
 use super::{
     Cell,
     address::{Phase, host_in},
-    order,
+    command,
     serve_guard::ServeGuard,
     starter::Factory,
 };
@@ -112,7 +112,7 @@ impl<M: Send + 'static> DetachedAddress<M> {
 
     /// Returns whether the incarnation was killed.
     pub fn is_killed(&self) -> bool {
-        self.cell.core.orders() & order::KILL != 0
+        self.cell.core.commands() & command::KILL != 0
     }
 
     /// Returns whether the incarnation was told to stop.
@@ -124,7 +124,7 @@ impl<M: Send + 'static> DetachedAddress<M> {
     /// address is not observable.
     pub fn is_used(&mut self) -> bool {
         Arc::get_mut(&mut self.cell).is_none_or(|Cell { queue, core }| {
-            !queue.is_empty() || core.orders() != 0 || core.is_registered() || core.has_extras()
+            !queue.is_empty() || core.commands() != 0 || core.is_registered() || core.has_extras()
         })
     }
 

@@ -12,7 +12,7 @@ use std::{
 
 use pin_project_lite::pin_project;
 
-use super::{Cell, Core, order};
+use super::{Cell, Core, command};
 use crate::{
     ask::AskError,
     exit::{ExitReason, Panic},
@@ -61,7 +61,7 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.project();
         this.cell.queue.prefetch_next();
-        // Register before reading `orders`, so that any later request finds this waker.
+        // Register before reading `commands`, so that any later command finds this waker.
         this.cell.queue.signal().register(cx.waker());
         let _scope = scope::enter(this.cell.address());
         let mut code = Running {
@@ -114,15 +114,15 @@ impl<F: Future> Code for Running<'_, F> {
 
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
-    if core.orders() & (order::KILL | order::PROBE) != 0 {
+    if core.commands() & (command::KILL | command::PROBE) != 0 {
         crate::cold_path();
-        if core.orders() & order::KILL != 0 {
+        if core.commands() & command::KILL != 0 {
             let ended = end(code, Ended::Killed);
             settle(core, AskError::CrashedWhileHandling);
             return Poll::Ready(ended);
         }
         // A probe makes the pending asks of this poll register with the deadlock detector.
-        core.take_orders(order::PROBE);
+        core.take_commands(command::PROBE);
         scope::begin_probe();
     }
 

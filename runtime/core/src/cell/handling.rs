@@ -186,7 +186,7 @@ mod tests {
         // Host the same address again, with the test's watch.
         let cell = actor.cell.clone();
         let was_free = Arc::<AtomicBool>::default();
-        cell.core.order_start();
+        cell.core.request_start();
         let watch = GivesUp {
             cell: cell.clone(),
             was_free: was_free.clone(),

@@ -1,4 +1,4 @@
-//! Fault injection for the next message of a [marked](super::order::INJECT) actor.
+//! Fault injection for the next message of a [marked](super::command::INJECT) actor.
 
 use std::{panic::resume_unwind, sync::Arc};
 

@@ -3,7 +3,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod` | [`Cell`]: the mailbox and the [`Core`], as senders use them |
-//! | `order` | the control lane: requests (*orders*) as bits of one word |
+//! | `command` | the control lane: commands as bits of one word |
 //! | `guarded` | polling user code, with kill checks, panic handling and the actor's scope |
 //! | `cold` | rarely used state: watchers, an observer, resources, a stash |
 //! | `address` | the task of an address, and the memory that an idle actor frees |
@@ -43,7 +43,7 @@
 //!
 //! | data | accessed by |
 //! |---|---|
-//! | `orders` | any thread sets bits; the run loop takes them |
+//! | `commands` | any thread sets bits; the run loop takes them |
 //! | state, last exit | the run loop; the supervisor's handle between an exit and the next start |
 //! | the cold state | the holder of its lock; its existence is visible without the lock |
 //! | the actor and its context | the run loop, inside a guarded poll |
@@ -59,11 +59,11 @@
 
 pub(crate) mod address;
 mod cold;
+pub(crate) mod command;
 pub(crate) mod detached;
 pub(crate) mod guarded;
 mod handling;
 mod injected;
-pub(crate) mod order;
 mod park;
 pub(crate) mod poll_budget;
 mod run;
@@ -119,7 +119,7 @@ pub(crate) struct Core {
     /// How many messages were taken into a handler, over all incarnations.
     handled: AtomicU64,
     cold: Mutex<Option<Box<ColdState>>>,
-    orders: AtomicU32,
+    commands: AtomicU32,
     /// The key among the system's roots, or [`NO_ROOT`] if the address is in a tree.
     root_key: AtomicU32,
     incarnation: AtomicU32,
@@ -135,14 +135,14 @@ pub(crate) struct Core {
 const NO_ROOT: u32 = u32::MAX;
 
 impl Core {
-    pub(crate) fn new(id: ActorId, name: Option<Arc<str>>, system: System, orders: u32) -> Self {
+    pub(crate) fn new(id: ActorId, name: Option<Arc<str>>, system: System, commands: u32) -> Self {
         Self {
             id,
             name,
             system,
             handled: AtomicU64::new(0),
             cold: Mutex::new(None),
-            orders: AtomicU32::new(orders),
+            commands: AtomicU32::new(commands),
             root_key: AtomicU32::new(NO_ROOT),
             incarnation: AtomicU32::new(0),
             state: AtomicU8::new(AddressState::Restarting as u8),
@@ -420,7 +420,7 @@ impl<M> Cell<M> {
 
     /// Opens the mailbox for a new incarnation, unless a drain was requested before its first poll.
     fn open(&self) {
-        let drains = || self.core.orders() & order::DRAIN != 0;
+        let drains = || self.core.commands() & command::DRAIN != 0;
         if !drains() {
             self.queue.reopen();
             if drains() {
@@ -430,9 +430,9 @@ impl<M> Cell<M> {
     }
 
     /// Closes the mailbox and requests an exit after the queued messages have been handled.
-    pub(crate) fn drain(&self, orders: u32) {
+    pub(crate) fn drain(&self, commands: u32) {
         self.queue.close();
-        self.core.give_order(orders | order::DRAIN);
+        self.core.send_command(commands | command::DRAIN);
         // An incarnation may have begun in between.
         self.queue.close();
     }

@@ -6,7 +6,7 @@ use std::{
     task::{Context as TaskContext, Poll},
 };
 
-use super::{order, serve_guard::ServeGuard};
+use super::{command, serve_guard::ServeGuard};
 use crate::watchdog::Watch;
 
 /// The result of an attempt to park.
@@ -44,9 +44,9 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     #[inline]
     pub(super) fn unpark(&mut self) {
         self.consumer.unpark();
-        if self.cell.core.orders() & order::TRIM != 0 {
+        if self.cell.core.commands() & command::TRIM != 0 {
             crate::cold_path();
-            self.cell.core.take_orders(order::TRIM);
+            self.cell.core.take_commands(command::TRIM);
             self.consumer.trim();
         }
     }

@@ -18,7 +18,7 @@ use super::{
     handling::Interrupted,
     poll_budget::{POLL_TIME_MAX_US, micros_between, micros_now},
     serve::{Instance, serve},
-    serve_guard::{Order, ServeGuard},
+    serve_guard::{Command, ServeGuard},
     starter::Starter,
 };
 use crate::{
@@ -61,14 +61,14 @@ where
             if has_rested {
                 serving.unpark();
             } else {
-                match poll_fn(|cx| Poll::Ready(serving.next_order(cx.waker()))).await {
-                    Some(Order::Start) => {}
-                    Some(Order::Release) => {
+                match poll_fn(|cx| Poll::Ready(serving.next_command(cx.waker()))).await {
+                    Some(Command::Start) => {}
+                    Some(Command::Release) => {
                         release_factory(&cell.core, &mut || starter.release());
                         continue;
                     }
-                    Some(Order::Retire) => break 'lives,
-                    // The run loop rests. `next_order` has registered the waker for the next
+                    Some(Command::Retire) => break 'lives,
+                    // The run loop rests. `next_command` has registered the waker for the next
                     // request.
                     None => break 'serving,
                 }

@@ -6,9 +6,9 @@
 use std::{future::Future, sync::Arc};
 
 use super::{
-    Cell,
+    Cell, command,
     handling::{Handling, Interrupted},
-    injected, order,
+    injected,
     park::{Parked, Suspend},
     poll_budget::{PollBudget, YieldNow},
     serve_guard::ServeGuard,
@@ -50,7 +50,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     instance.cx.in_handler = None;
                     // An actor that receives one message at a time parks without first checking for
                     // a second one.
-                    if budget.expects_no_more() && serving.cell.core.orders() == 0 {
+                    if budget.expects_no_more() && serving.cell.core.commands() == 0 {
                         serving.park()
                     } else {
                         Parked::No
@@ -95,7 +95,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     }
                     parked => parked,
                 },
-                Next::End => return Ok(Some(serving.ordered_exit())),
+                Next::End => return Ok(Some(serving.requested_exit())),
             };
 
             // A busy actor yields when its budget is spent, and a parked one waits for its wake-up.
@@ -147,10 +147,11 @@ fn take_next<A: Actor, W: Watch>(
     cx: &mut Context<A>,
 ) -> Next {
     let cell = serving.cell;
-    let orders = cell.core.orders();
-    const RARE: u32 = order::STOP | order::SHUTDOWN | order::REPLAY | order::FAIL | order::INJECT;
-    if orders & RARE != 0
-        && let Some(next) = next_by_order(cell, orders)
+    let commands = cell.core.commands();
+    const RARE: u32 =
+        command::STOP | command::SHUTDOWN | command::REPLAY | command::FAIL | command::INJECT;
+    if commands & RARE != 0
+        && let Some(next) = next_by_command(cell, commands)
     {
         return next;
     }
@@ -186,8 +187,8 @@ fn take_next<A: Actor, W: Watch>(
             Next::Handle
         }
         Some(Err(reason)) => serving.pass_over(reason),
-        None if orders & order::REPLAY != 0 => Next::Replay,
-        None if orders & order::DRAIN != 0 && is_drained(cell) => Next::End,
+        None if commands & command::REPLAY != 0 => Next::Replay,
+        None if commands & command::DRAIN != 0 && is_drained(cell) => Next::End,
         None => Next::Park,
     }
 }
@@ -200,24 +201,24 @@ fn is_drained<M>(cell: &Cell<M>) -> bool {
 
 /// Returns the action that the control requests demand, or `None` to continue with the queue.
 #[cold]
-fn next_by_order<M: Send + 'static>(cell: &Cell<M>, orders: u32) -> Option<Next> {
+fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<Next> {
     let core = &cell.core;
-    if orders & order::FAIL != 0 {
+    if commands & command::FAIL != 0 {
         if core.is_to_fail() {
             return Some(Next::End);
         }
-        core.take_orders(order::FAIL); // meant for an earlier incarnation
+        core.take_commands(command::FAIL); // meant for an earlier incarnation
     }
-    if orders & (order::STOP | order::SHUTDOWN) != 0 && orders & order::DRAIN == 0 {
+    if commands & (command::STOP | command::SHUTDOWN) != 0 && commands & command::DRAIN == 0 {
         Some(Next::End)
-    } else if orders & order::REPLAY != 0 && !cell.is_turn_of_mailbox() {
+    } else if commands & command::REPLAY != 0 && !cell.is_turn_of_mailbox() {
         Some(Next::Replay)
-    } else if orders & order::INJECT != 0 {
+    } else if commands & command::INJECT != 0 {
         // Decide here, so that a message that arrives now cannot bypass the injector.
         Some(if cell.queue.is_empty() {
-            if orders & order::REPLAY != 0 {
+            if commands & command::REPLAY != 0 {
                 Next::Replay
-            } else if orders & order::DRAIN != 0 && is_drained(cell) {
+            } else if commands & command::DRAIN != 0 && is_drained(cell) {
                 Next::End
             } else {
                 Next::Park
@@ -316,17 +317,17 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     /// Returns the exit reason if a stop is the only pending request.
     #[inline]
     pub(super) fn plain_stop(&self) -> Option<ExitReason> {
-        match self.cell.core.orders() {
-            order::STOP => Some(ExitReason::Normal),
-            order::SHUTDOWN => Some(ExitReason::Shutdown),
+        match self.cell.core.commands() {
+            command::STOP => Some(ExitReason::Normal),
+            command::SHUTDOWN => Some(ExitReason::Shutdown),
             _ => None,
         }
     }
 
-    fn ordered_exit(&self) -> ExitReason {
+    fn requested_exit(&self) -> ExitReason {
         if let Some(failure) = self.cell.core.take_failure() {
             ExitReason::Failed(failure)
-        } else if self.cell.core.orders() & order::SHUTDOWN != 0 {
+        } else if self.cell.core.commands() & command::SHUTDOWN != 0 {
             ExitReason::Shutdown
         } else {
             ExitReason::Normal

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, task::Waker};
 
-use super::{Cell, order, poll_budget::POLL_MESSAGES_MAX};
+use super::{Cell, command, poll_budget::POLL_MESSAGES_MAX};
 use crate::{
     dead_letter::DeadLetterReason,
     envelope::{Envelope, MessageContext},
@@ -13,7 +13,7 @@ use crate::{
     watchdog::Watch,
 };
 
-pub(super) enum Order {
+pub(super) enum Command {
     Start,
     Release,
     Retire,
@@ -44,27 +44,27 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
     }
 
     /// Returns the next request between incarnations. If there is none, the next one wakes `waker`.
-    pub(super) fn next_order(&mut self, waker: &Waker) -> Option<Order> {
+    pub(super) fn next_command(&mut self, waker: &Waker) -> Option<Command> {
         let core = &self.cell.core;
         self.cell.queue.signal().register(waker);
-        let tell = order::TELL_RESTARTING | order::TELL_STOPPED;
-        let discard = order::DISCARD_GROUP | order::DISCARD_STOPPED;
-        let taken = core.take_orders(order::START | order::RELEASE | discard | tell);
+        let tell = command::TELL_RESTARTING | command::TELL_STOPPED;
+        let discard = command::DISCARD_GROUP | command::DISCARD_STOPPED;
+        let taken = core.take_commands(command::START | command::RELEASE | discard | tell);
         if taken & tell != 0 {
-            core.tell_down(taken & order::TELL_STOPPED == 0);
+            core.tell_down(taken & command::TELL_STOPPED == 0);
         }
-        if taken & order::DISCARD_GROUP != 0 {
+        if taken & command::DISCARD_GROUP != 0 {
             self.discard_queue(DeadLetterReason::GroupRestart);
         }
-        if taken & order::DISCARD_STOPPED != 0 {
+        if taken & command::DISCARD_STOPPED != 0 {
             self.discard_queue(DeadLetterReason::Stopped);
         }
-        if core.orders() & order::RETIRE != 0 {
-            Some(Order::Retire)
-        } else if taken & order::START != 0 {
-            Some(Order::Start)
-        } else if taken & order::RELEASE != 0 {
-            Some(Order::Release)
+        if core.commands() & command::RETIRE != 0 {
+            Some(Command::Retire)
+        } else if taken & command::START != 0 {
+            Some(Command::Start)
+        } else if taken & command::RELEASE != 0 {
+            Some(Command::Release)
         } else {
             self.consumer.publish();
             None
@@ -118,7 +118,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             });
         }
         // A requested start will never happen, so the observer must not keep waiting for it.
-        if cell.core.orders() & order::START != 0 {
+        if cell.core.commands() & command::START != 0 {
             cell.core.report(Life::StartFailed {
                 incarnation: incarnation + 1,
                 reason: ExitReason::Killed,

@@ -11,7 +11,7 @@ use std::{
 
 use tokio::{runtime::Handle, sync::oneshot};
 
-use super::{Cell, order};
+use super::{Cell, command};
 use crate::plumbing::erased;
 
 /// Returns a builder for a thread named after `path`. NUL characters are removed, because thread
@@ -58,7 +58,7 @@ impl<M: Send + 'static> RuntimeGuard<M> {
 impl<M: Send + 'static> Drop for RuntimeGuard<M> {
     fn drop(&mut self) {
         if let Some(cell) = self.0.upgrade() {
-            cell.core.give_order(order::KILL | order::RETIRE);
+            cell.core.send_command(command::KILL | command::RETIRE);
             cell.queue.signal().wake();
         }
     }

@@ -11,7 +11,7 @@ use std::{
 use super::{HeldRoots, System};
 use crate::{
     action::Action,
-    cell::{Cell, order},
+    cell::{Cell, command},
     host::{HostHandle, Hosted},
     reference::{ActorRef, AddressState},
     roots::Counted,
@@ -124,7 +124,7 @@ impl System {
         cell.core.set_root_key(key);
         if self.is_closed() {
             // The system has been shut down, so the actor stops before its first message.
-            cell.core.give_order(order::SHUTDOWN);
+            cell.core.send_command(command::SHUTDOWN);
         }
         ActorRef { cell: cell.clone() }
     }

@@ -11,7 +11,7 @@ use crate::{
     cell::{
         Cell, Core,
         address::host,
-        order,
+        command,
         starter::{Factory, Once},
         thread,
         watched::WatchedAddress,
@@ -148,7 +148,7 @@ impl System {
                 .expect("the default mailbox weighs nothing"),
         );
         let id = self.next_id();
-        let cell = self.cell(id, None, queue, order::START);
+        let cell = self.cell(id, None, queue, command::START);
         let reference = self.attach_cell(&cell);
         let host = host::<A, _, _>(cell, Some(actor), Once, Unwatched);
         self.spawn_task_here(&reference.cell.core, task_of(host));
@@ -189,7 +189,7 @@ impl System {
             .map_err(SpawnError::WeighsOtherMessages)?;
         let id = self.next_id();
         let path = options.name.as_ref().map(|name| format!("/{name}").into());
-        let cell = self.cell(id, path, Queue::new(queue), order::START);
+        let cell = self.cell(id, path, Queue::new(queue), command::START);
         if let Some(name) = options.name {
             let reference = ActorRef { cell: cell.clone() };
             self.registry()
@@ -383,12 +383,12 @@ impl System {
         id: ActorId,
         path: Option<Arc<str>>,
         queue: Queue<Envelope<M>>,
-        orders: u32,
+        commands: u32,
     ) -> Arc<Cell<M>> {
         super::heap::grow_ahead(id.0);
         Arc::new(Cell {
             queue,
-            core: Core::new(id, path, self.clone(), orders),
+            core: Core::new(id, path, self.clone(), commands),
         })
     }
 }

@@ -1,8 +1,8 @@
-//! The control lane: requests to the run loop (*orders*), stored as bits of one word.
+//! The control lane: commands for the run loop, stored as bits of one word.
 //!
-//! A control request never waits behind messages, needs no capacity, and does not allocate. Making
+//! A command never waits behind messages, needs no capacity, and does not allocate. Sending
 //! one costs a read-modify-write operation and a wake-up, which is skipped while the run loop
-//! [attends](Core::attends). Duplicate requests are merged. The run loop reads the word before each
+//! [attends](Core::attends). Duplicate commands are merged. The run loop reads the word before each
 //! message and at each poll.
 
 use std::sync::atomic::Ordering;
@@ -38,7 +38,7 @@ pub(crate) const TELL_RESTARTING: u32 = 1 << 10;
 /// `TELL_RESTARTING`.
 pub(crate) const TELL_STOPPED: u32 = 1 << 11;
 
-/// End as a failure after the message in the handler, if the [failure](Core::order_failure) is
+/// End as a failure after the message in the handler, if the [failure](Core::request_failure) is
 /// meant for this incarnation.
 pub(super) const FAIL: u32 = 1 << 13;
 
@@ -53,57 +53,58 @@ pub(crate) const PROBE: u32 = 1 << 16;
 /// Drop the factory, between incarnations.
 pub(crate) const RELEASE: u32 = 1 << 17;
 
-/// A flag, not a request: the run loop will read this word before it parks, so it needs no wake-up.
+/// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
 
-/// The requests that apply to one incarnation and end with it.
+/// The commands that apply to one incarnation and end with it.
 pub(super) const OF_AN_INCARNATION: u32 = STOP | SHUTDOWN | DRAIN | KILL | FAIL | RENEW;
 
 impl Core {
     /// Returns the pending requests.
     #[inline]
-    pub(super) fn orders(&self) -> u32 {
-        self.orders.load(Ordering::SeqCst)
+    pub(super) fn commands(&self) -> u32 {
+        self.commands.load(Ordering::SeqCst)
     }
 
     pub(crate) fn is_stopping(&self) -> bool {
-        self.orders() & (STOP | SHUTDOWN | KILL) != 0 || self.is_to_fail()
+        self.commands() & (STOP | SHUTDOWN | KILL) != 0 || self.is_to_fail()
     }
 
     pub(crate) fn is_renewing(&self) -> bool {
-        self.orders() & RENEW != 0
+        self.commands() & RENEW != 0
     }
 
     pub(crate) fn is_draining(&self) -> bool {
-        self.orders() & DRAIN != 0
+        self.commands() & DRAIN != 0
     }
 
     /// Sets request bits. The caller must wake the run loop.
-    pub(crate) fn give_order(&self, orders: u32) {
-        self.orders.fetch_or(orders, Ordering::SeqCst);
+    pub(crate) fn send_command(&self, commands: u32) {
+        self.commands.fetch_or(commands, Ordering::SeqCst);
     }
 
     /// Requests a start, and clears the requests that were meant for the previous incarnation.
-    pub(crate) fn order_start(&self) {
-        self.orders.fetch_and(!OF_AN_INCARNATION, Ordering::SeqCst);
-        self.give_order(START);
+    pub(crate) fn request_start(&self) {
+        self.commands
+            .fetch_and(!OF_AN_INCARNATION, Ordering::SeqCst);
+        self.send_command(START);
     }
 
-    /// Returns whether the run loop is about to read `orders`, so that a request needs no wake-up.
+    /// Returns whether the run loop is about to read `commands`, so that a command needs no wake-up.
     pub(crate) fn attends(&self) -> bool {
-        self.orders() & ATTENDS != 0
+        self.commands() & ATTENDS != 0
     }
 
-    /// Runs `during` with `ATTENDS` set. The run loop must read `orders` afterwards.
+    /// Runs `during` with `ATTENDS` set. The run loop must read `commands` afterwards.
     pub(super) fn attend<T>(&self, during: impl FnOnce() -> T) -> T {
-        self.give_order(ATTENDS);
+        self.send_command(ATTENDS);
         let result = during();
-        self.take_orders(ATTENDS);
+        self.take_commands(ATTENDS);
         result
     }
 
     /// Clears the given bits, and returns those that were set.
-    pub(crate) fn take_orders(&self, orders: u32) -> u32 {
-        self.orders.fetch_and(!orders, Ordering::SeqCst) & orders
+    pub(crate) fn take_commands(&self, commands: u32) -> u32 {
+        self.commands.fetch_and(!commands, Ordering::SeqCst) & commands
     }
 }
