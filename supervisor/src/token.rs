@@ -27,10 +27,10 @@ impl TaskContext {
         // Return child tokens, so that cancelling one does not affect the others.
         let all = self.token.get_or_init(|| {
             let all = CancellationToken::new();
-            let orders = self.orders_only();
+            let commands = self.stop_receiver();
             let cancelled = all.clone();
             task::spawn(async move {
-                orders.cancelled().await;
+                commands.cancelled().await;
                 cancelled.cancel();
             });
             all

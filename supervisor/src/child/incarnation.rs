@@ -7,7 +7,7 @@ use tokio::sync::watch;
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::host::{Life, Observer};
 
-use super::order::Order;
+use super::command::ChildCommand;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
@@ -67,13 +67,16 @@ impl Drop for IncarnationReporter {
     }
 }
 
-/// Waits for a command that is stronger than `last_order`. A dropped sender counts as a stop
+/// Waits for a command that is stronger than `last_command`. A dropped sender counts as a stop
 /// command.
-pub(super) async fn next_order(orders: &mut watch::Receiver<Order>, last_order: Order) -> Order {
-    let given = orders.wait_for(|order| *order > last_order).await;
-    match given.map(|order| *order) {
-        Ok(order) => order,
-        Err(_) if last_order == Order::Run => Order::Stop,
+pub(super) async fn next_command(
+    commands: &mut watch::Receiver<ChildCommand>,
+    last_command: ChildCommand,
+) -> ChildCommand {
+    let given = commands.wait_for(|command| *command > last_command).await;
+    match given.map(|command| *command) {
+        Ok(command) => command,
+        Err(_) if last_command == ChildCommand::Run => ChildCommand::Stop,
         Err(_) => std::future::pending().await,
     }
 }

@@ -13,9 +13,9 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
-use super::incarnation::{IncarnationReporter, next_order};
+use super::command::{ChildCommand, CommandSender};
+use super::incarnation::{IncarnationReporter, next_command};
 use super::kind::never_started;
-use super::order::{Order, Orders};
 use super::{ChildContext, ChildKind};
 
 pub(super) type Handle<E> = JoinHandle<Result<(), E>>;
@@ -24,7 +24,7 @@ type Spawner<E> = dyn FnMut() -> Handle<E> + Send;
 pub(super) struct JoinKind<E> {
     child: ChildContext,
     spawner: Arc<Mutex<Spawner<E>>>,
-    orders: Orders,
+    commands: CommandSender,
 }
 
 impl<E> JoinKind<E> {
@@ -32,7 +32,7 @@ impl<E> JoinKind<E> {
         JoinKind {
             child,
             spawner,
-            orders: Orders::default(),
+            commands: CommandSender::default(),
         }
     }
 }
@@ -49,12 +49,12 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
         let spawner = self.spawner.clone();
-        let orders = self.orders.renew();
+        let commands = self.commands.renew();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
-            let reason = run(&spawner, orders, &mut reporter).await;
+            let reason = run(&spawner, commands, &mut reporter).await;
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(spawner);
             reporter.report(reason);
@@ -62,7 +62,7 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
     }
 
     fn stop(&mut self) {
-        self.orders.give(Order::Stop);
+        self.commands.send(ChildCommand::Stop);
     }
 
     fn release(&mut self) {
@@ -75,7 +75,7 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
     }
 
     fn kill(&mut self) {
-        self.orders.give(Order::Kill);
+        self.commands.send(ChildCommand::Kill);
     }
 }
 
@@ -90,7 +90,7 @@ impl<E> Drop for Joined<E> {
 
 async fn run<E: Into<Failure>>(
     spawner: &Mutex<Spawner<E>>,
-    mut orders: watch::Receiver<Order>,
+    mut commands: watch::Receiver<ChildCommand>,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
     let spawned = catch_unwind(AssertUnwindSafe(|| (spawner.locked())()));
@@ -99,35 +99,35 @@ async fn run<E: Into<Failure>>(
         Err(payload) => return ExitReason::Panicked(Panic::from_payload(payload)),
     };
     reporter.started();
-    let mut last_order = Order::Run;
+    let mut last_command = ChildCommand::Run;
     let ended = loop {
         tokio::select! {
             biased;
             ended = &mut joined.0 => break ended,
-            order = next_order(&mut orders, last_order) => {
-                last_order = order;
+            command = next_command(&mut commands, last_command) => {
+                last_command = command;
                 joined.0.abort();
             }
         }
     };
-    reason_of(ended, last_order)
+    reason_of(ended, last_command)
 }
 
 fn reason_of<E: Into<Failure>>(
     ended: Result<Result<(), E>, JoinError>,
-    last_order: Order,
+    last_command: ChildCommand,
 ) -> ExitReason {
-    match (ended, last_order) {
-        (Ok(Ok(())), Order::Run) => ExitReason::Normal,
+    match (ended, last_command) {
+        (Ok(Ok(())), ChildCommand::Run) => ExitReason::Normal,
         (Ok(Ok(())), _) => ExitReason::Shutdown,
         // The conversion may be the user's code.
         (Ok(Err(error)), _) => contain(|| Failure::passed_on(error))
             .map_or_else(ExitReason::Panicked, ExitReason::Failed),
-        (Err(error), last_order) => match (error.try_into_panic(), last_order) {
+        (Err(error), last_command) => match (error.try_into_panic(), last_command) {
             (Ok(payload), _) => ExitReason::Panicked(Panic::from_payload(payload)),
-            (Err(_), Order::Stop) => ExitReason::Shutdown,
+            (Err(_), ChildCommand::Stop) => ExitReason::Shutdown,
             // The task was killed, aborted by other code, or dropped with its runtime.
-            (Err(_), Order::Run | Order::Kill) => ExitReason::Killed,
+            (Err(_), ChildCommand::Run | ChildCommand::Kill) => ExitReason::Killed,
         },
     }
 }

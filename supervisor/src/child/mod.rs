@@ -7,12 +7,12 @@
 
 mod actor;
 mod blocking;
+mod command;
 mod custom;
 mod incarnation;
 mod join;
 mod kept;
 mod kind;
-mod order;
 #[cfg(all(unix, feature = "process"))]
 mod process;
 #[cfg(feature = "ractor")]

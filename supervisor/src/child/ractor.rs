@@ -18,9 +18,9 @@ use tokio::sync::{mpsc, watch};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
-use super::incarnation::{IncarnationReporter, next_order};
+use super::command::{ChildCommand, CommandSender};
+use super::incarnation::{IncarnationReporter, next_command};
 use super::kind::never_started;
-use super::order::{Order, Orders};
 use super::task::poll_caught;
 use super::{ChildContext, ChildKind};
 
@@ -30,7 +30,7 @@ type RactorFactory = dyn FnMut(ActorCell) -> RactorFuture + Send;
 pub(super) struct RactorKind {
     child: ChildContext,
     factory: Arc<Mutex<RactorFactory>>,
-    orders: Orders,
+    commands: CommandSender,
 }
 
 impl RactorKind {
@@ -38,7 +38,7 @@ impl RactorKind {
         RactorKind {
             child,
             factory,
-            orders: Orders::default(),
+            commands: CommandSender::default(),
         }
     }
 }
@@ -54,20 +54,20 @@ impl ChildKind for RactorKind {
             Ok(runtime) => runtime,
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
-        let orders = self.orders.renew();
+        let commands = self.commands.renew();
         let factory = self.factory.clone();
         let drain = self.child.options.drain;
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
-            let reason = run(&factory, orders, drain, &mut reporter).await;
+            let reason = run(&factory, commands, drain, &mut reporter).await;
             reporter.report(reason);
         });
     }
 
     fn stop(&mut self) {
-        self.orders.give(Order::Stop);
+        self.commands.send(ChildCommand::Stop);
     }
 
     fn release(&mut self) {
@@ -76,14 +76,14 @@ impl ChildKind for RactorKind {
     }
 
     fn kill(&mut self) {
-        self.orders.give(Order::Kill);
+        self.commands.send(ChildCommand::Kill);
     }
 }
 
 /// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<RactorFactory>,
-    orders: watch::Receiver<Order>,
+    commands: watch::Receiver<ChildCommand>,
     drain: bool,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
@@ -93,7 +93,7 @@ async fn run(
         Ok((sentinel, _)) => sentinel,
         Err(error) => return ExitReason::Failed(error.into()),
     };
-    let reason = supervise(factory, &sentinel, orders, ends, drain, reporter).await;
+    let reason = supervise(factory, &sentinel, commands, ends, drain, reporter).await;
     // Ractor also kills any actor still linked to the sentinel, such as one whose start was
     // interrupted.
     if let Err(error) = sentinel.kill_and_wait(None).await {
@@ -105,7 +105,7 @@ async fn run(
 async fn supervise(
     factory: &Mutex<RactorFactory>,
     sentinel: &ActorRef<u8>,
-    mut orders: watch::Receiver<Order>,
+    mut commands: watch::Receiver<ChildCommand>,
     mut ends: mpsc::Receiver<ExitReason>,
     drain: bool,
     reporter: &mut IncarnationReporter,
@@ -119,9 +119,9 @@ async fn supervise(
     // There is no actor to stop yet, so a command drops the start.
     let actor = tokio::select! {
         biased;
-        order = next_order(&mut orders, Order::Run) => return match order {
-            Order::Kill => ExitReason::Killed,
-            Order::Run | Order::Stop => ExitReason::Shutdown,
+        command = next_command(&mut commands, ChildCommand::Run) => return match command {
+            ChildCommand::Kill => ExitReason::Killed,
+            ChildCommand::Run | ChildCommand::Stop => ExitReason::Shutdown,
         },
         started = poll_caught(&mut starting) => match started {
             Ok(actor) => actor,
@@ -130,17 +130,17 @@ async fn supervise(
     };
     reporter.started();
 
-    let mut last_order = Order::Run;
+    let mut last_command = ChildCommand::Run;
     let reason = loop {
         tokio::select! {
             biased;
             end = ends.recv() => break end.unwrap_or(ExitReason::Killed),
-            order = next_order(&mut orders, last_order) => {
-                last_order = order;
-                match order {
-                    Order::Kill => actor.kill(),
-                    Order::Stop if drain && actor.drain().is_ok() => {}
-                    Order::Stop | Order::Run => actor.stop(None),
+            command = next_command(&mut commands, last_command) => {
+                last_command = command;
+                match command {
+                    ChildCommand::Kill => actor.kill(),
+                    ChildCommand::Stop if drain && actor.drain().is_ok() => {}
+                    ChildCommand::Stop | ChildCommand::Run => actor.stop(None),
                 }
             }
         }
@@ -151,7 +151,7 @@ async fn supervise(
         tracing::debug!("waiting for an end without a limit cannot time out");
     }
     match reason {
-        ExitReason::Normal if last_order != Order::Run => ExitReason::Shutdown,
+        ExitReason::Normal if last_command != ChildCommand::Run => ExitReason::Shutdown,
         reason => reason,
     }
 }

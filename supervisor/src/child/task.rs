@@ -19,8 +19,8 @@ use treewarden_runtime::host::{Life, Observer};
 use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
+use super::command::{ChildCommand, CommandSender};
 use super::kind::never_started;
-use super::order::{Order, Orders};
 use super::{ChildContext, ChildKind};
 
 type FallibleFuture<T> = Pin<Box<dyn Future<Output = Result<T, Failure>> + Send>>;
@@ -42,7 +42,7 @@ pub(super) enum Style {
 /// Clones belong to the same incarnation. When the last one is dropped, the task counts as started.
 #[derive(Clone)]
 pub struct TaskContext {
-    orders: watch::Receiver<Order>,
+    commands: watch::Receiver<ChildCommand>,
     readiness: Arc<ContextReadiness>,
     child: ChildContext,
     last_exit: Option<ExitReason>,
@@ -62,22 +62,24 @@ impl TaskContext {
     /// [`Shutdown`](crate::Shutdown) timeout. It is cancel safe, and can be awaited any number of
     /// times.
     pub async fn cancelled(&self) {
-        let mut orders = self.orders.clone();
+        let mut commands = self.commands.clone();
         // An error means that the sender was dropped, which counts as a stop command.
-        let _ = orders.wait_for(|order| *order != Order::Run).await;
+        let _ = commands
+            .wait_for(|command| *command != ChildCommand::Run)
+            .await;
     }
 
     /// Returns a receiver of the stop command that does not delay readiness, as a context clone
     /// would.
     #[cfg(feature = "cancellation")]
-    pub(crate) fn orders_only(&self) -> TaskOrders {
-        TaskOrders(self.orders.clone())
+    pub(crate) fn stop_receiver(&self) -> StopReceiver {
+        StopReceiver(self.commands.clone())
     }
 
     /// Whether the task should stop.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
-        *self.orders.borrow() != Order::Run
+        *self.commands.borrow() != ChildCommand::Run
     }
 
     /// The system.
@@ -105,15 +107,18 @@ impl TaskContext {
     }
 }
 
-/// A receiver of a task's stop command. See [`TaskContext::orders_only`].
+/// A receiver of a task's stop command. See [`TaskContext::stop_receiver`].
 #[cfg(feature = "cancellation")]
-pub(crate) struct TaskOrders(watch::Receiver<Order>);
+pub(crate) struct StopReceiver(watch::Receiver<ChildCommand>);
 
 #[cfg(feature = "cancellation")]
-impl TaskOrders {
+impl StopReceiver {
     pub(crate) async fn cancelled(mut self) {
         // An error means that the sender was dropped, which counts as a stop command.
-        let _ = self.0.wait_for(|order| *order != Order::Run).await;
+        let _ = self
+            .0
+            .wait_for(|command| *command != ChildCommand::Run)
+            .await;
     }
 }
 
@@ -166,7 +171,7 @@ pub(crate) struct TaskKind {
     child: ChildContext,
     factory: Arc<Mutex<TaskFactory>>,
     style: Style,
-    orders: Orders,
+    commands: CommandSender,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
 }
 
@@ -176,7 +181,7 @@ impl TaskKind {
             child,
             factory,
             style,
-            orders: Orders::default(),
+            commands: CommandSender::default(),
             last_exit: Arc::default(),
         }
     }
@@ -212,7 +217,7 @@ impl ChildKind for TaskKind {
             }
         };
 
-        let orders = self.orders.renew();
+        let commands = self.commands.renew();
         let readiness = Arc::new(Readiness {
             observer: self.child.observer.clone(),
             incarnation,
@@ -220,7 +225,7 @@ impl ChildKind for TaskKind {
             contexts_gone: Notify::new(),
         });
         let context = TaskContext {
-            orders: orders.clone(),
+            commands: commands.clone(),
             readiness: Arc::new(ContextReadiness(readiness.clone())),
             child: self.child.clone(),
             last_exit: self.last_exit.locked().clone(),
@@ -244,7 +249,7 @@ impl ChildKind for TaskKind {
             let path = context.path().clone();
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.
-                let running = std::pin::pin!(run(&factory, context, orders, style, &readiness));
+                let running = std::pin::pin!(run(&factory, context, commands, style, &readiness));
                 crate::spawn::as_source(path, running).await
             };
             // After the exit, the supervisor has the last reference, and contains its drop.
@@ -254,7 +259,7 @@ impl ChildKind for TaskKind {
     }
 
     fn stop(&mut self) {
-        self.orders.give(Order::Stop);
+        self.commands.send(ChildCommand::Stop);
     }
 
     fn release(&mut self) {
@@ -267,7 +272,7 @@ impl ChildKind for TaskKind {
     }
 
     fn kill(&mut self) {
-        self.orders.give(Order::Kill);
+        self.commands.send(ChildCommand::Kill);
     }
 }
 
@@ -314,7 +319,7 @@ impl Drop for ExitReporter {
 async fn run(
     factory: &Mutex<TaskFactory>,
     context: TaskContext,
-    mut orders: watch::Receiver<Order>,
+    mut commands: watch::Receiver<ChildCommand>,
     style: Style,
     readiness: &Readiness,
 ) -> ExitReason {
@@ -332,14 +337,14 @@ async fn run(
 
     // A task is notified of a stop and keeps running. A plain future can only be dropped.
     let dropped_at = match style {
-        Style::Task => Order::Kill,
-        Style::Future => Order::Stop,
+        Style::Task => ChildCommand::Kill,
+        Style::Future => ChildCommand::Stop,
     };
     let mut contexts_live = true;
     let result = loop {
         tokio::select! {
             biased;
-            _ = orders.wait_for(|order| *order >= dropped_at) => break None,
+            _ = commands.wait_for(|command| *command >= dropped_at) => break None,
             result = poll_caught(&mut future) => break Some(result),
             // A task that has dropped all its contexts cannot call `ready`, so it counts as ready.
             // This branch runs only after a poll that left the future pending, so a future that
@@ -354,7 +359,7 @@ async fn run(
     // The incarnation has ended when everything it held has been dropped.
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(future.take())));
 
-    let order = *orders.borrow();
+    let command = *commands.borrow();
     match (result, dropped) {
         (Some(Err(reason)), Ok(())) => reason,
         // The original failure takes precedence.
@@ -363,9 +368,9 @@ async fn run(
             reason
         }
         (_, Err(payload)) => ExitReason::Panicked(Panic::from_payload(payload)),
-        (Some(Ok(())), _) if order == Order::Run => ExitReason::Normal,
+        (Some(Ok(())), _) if command == ChildCommand::Run => ExitReason::Normal,
         (Some(Ok(())), _) => ExitReason::Shutdown,
-        (None, _) if order == Order::Kill => ExitReason::Killed,
+        (None, _) if command == ChildCommand::Kill => ExitReason::Killed,
         (None, _) => ExitReason::Shutdown,
     }
 }

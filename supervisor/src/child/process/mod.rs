@@ -41,8 +41,8 @@ use treewarden_runtime::ExitReason;
 pub use self::failure::{GroupKilled, ProcessFailed};
 use self::reaper::Reaper;
 use self::run::{Begin, run};
+use super::command::{ChildCommand, CommandSender};
 use super::incarnation::IncarnationReporter;
-use super::order::{Order, Orders};
 use super::{ChildContext, ChildKind};
 use crate::machine::{Restart, Shutdown};
 
@@ -149,7 +149,7 @@ pub(super) struct ProcessKind {
     process: Process,
     terms: (Restart, Shutdown),
     reaper: Option<Arc<Reaper>>,
-    orders: Orders,
+    commands: CommandSender,
     /// The ID of the newest process, for display and memory measurement.
     id: Arc<Mutex<Option<u32>>>,
 }
@@ -161,7 +161,7 @@ impl ProcessKind {
             child,
             process,
             terms: Default::default(),
-            orders: Orders::default(),
+            commands: CommandSender::default(),
             id: Arc::default(),
         }
     }
@@ -186,7 +186,7 @@ impl ChildKind for ProcessKind {
             path: self.child.path.clone(),
             terms: self.terms,
             reaper: self.reaper.clone(),
-            orders: self.orders.renew(),
+            commands: self.commands.renew(),
             id: self.id.clone(),
         };
         let id = self.id.clone();
@@ -205,11 +205,11 @@ impl ChildKind for ProcessKind {
     }
 
     fn stop(&mut self) {
-        self.orders.give(Order::Stop);
+        self.commands.send(ChildCommand::Stop);
     }
 
     fn kill(&mut self) {
-        self.orders.give(Order::Kill);
+        self.commands.send(ChildCommand::Kill);
     }
 
     /// Reads the line `VmRSS:    1234 kB` from `/proc`. Works only on Linux.

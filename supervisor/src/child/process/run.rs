@@ -21,8 +21,8 @@ use super::output::Lines;
 use super::reaper::Reaper;
 use super::termination::{GroupSignal, Termination};
 use super::{Output, Process};
-use crate::child::incarnation::{IncarnationReporter, next_order};
-use crate::child::order::Order;
+use crate::child::command::ChildCommand;
+use crate::child::incarnation::{IncarnationReporter, next_command};
 use crate::machine::{Restart, Shutdown};
 use crate::program;
 
@@ -36,7 +36,7 @@ pub(super) struct Begin {
     pub(super) path: Arc<str>,
     pub(super) terms: (Restart, Shutdown),
     pub(super) reaper: Option<Arc<Reaper>>,
-    pub(super) orders: watch::Receiver<Order>,
+    pub(super) commands: watch::Receiver<ChildCommand>,
     /// Holds the process ID while the process runs.
     pub(super) id: Arc<Mutex<Option<u32>>>,
 }
@@ -106,7 +106,7 @@ async fn follow(
     begin: Begin,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
-    let mut orders = begin.orders;
+    let mut commands = begin.commands;
     let (restart, shutdown) = begin.terms;
     let mut termination = Termination::new(shutdown);
     let mut leader_runs = true;
@@ -129,7 +129,9 @@ async fn follow(
                 termination.handle_left_over(Instant::now())
             }
             () = group.gone(), if !leader_runs => break,
-            order = next_order(&mut orders, termination.last_order()) => termination.handle_order(order),
+            command = next_command(&mut commands, termination.last_command()) => {
+                termination.handle_command(command)
+            }
             () = at(termination.kill_at()) => Some(termination.handle_time_over()),
             () = lines.ready() => {
                 reporter.started();

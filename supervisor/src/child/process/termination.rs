@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use treewarden_runtime::{ExitReason, Failure};
 
 use super::failure::{GroupKilled, ProcessFailed, was_killed, was_terminated};
-use crate::child::order::Order;
+use crate::child::command::ChildCommand;
 use crate::machine::Shutdown;
 
 /// A signal for the whole group.
@@ -27,10 +27,10 @@ pub(super) enum GroupSignal {
 #[derive(Debug)]
 pub(super) struct Termination {
     shutdown: Shutdown,
-    last_order: Order,
+    last_command: ChildCommand,
     was_asked: bool,
     /// The leader's exit status, and the command in effect when it exited.
-    leader: Option<(ExitStatus, Order)>,
+    leader: Option<(ExitStatus, ChildCommand)>,
     kill_at: Option<Instant>,
 }
 
@@ -39,7 +39,7 @@ impl Termination {
     pub(super) fn new(shutdown: Shutdown) -> Self {
         Termination {
             shutdown,
-            last_order: Order::Run,
+            last_command: ChildCommand::Run,
             was_asked: false,
             leader: None,
             kill_at: None,
@@ -47,14 +47,14 @@ impl Termination {
     }
 
     /// Returns the strongest command received so far.
-    pub(super) fn last_order(&self) -> Order {
-        self.last_order
+    pub(super) fn last_command(&self) -> ChildCommand {
+        self.last_command
     }
 
     /// Returns whether the leader exited unprompted, with a status that satisfies `how`.
     pub(super) fn ended_by_itself(&self, how: impl Fn(ExitStatus) -> bool) -> bool {
         let ended = self.leader;
-        ended.is_some_and(|(status, order)| order == Order::Run && how(status))
+        ended.is_some_and(|(status, command)| command == ChildCommand::Run && how(status))
     }
 
     /// Returns when [`handle_time_over`](Self::handle_time_over) must be called.
@@ -63,23 +63,23 @@ impl Termination {
     }
 
     /// Handles a command from the supervisor.
-    pub(super) fn handle_order(&mut self, order: Order) -> Option<GroupSignal> {
-        self.last_order = order;
-        match order {
-            Order::Kill => Some(GroupSignal::Kill),
+    pub(super) fn handle_command(&mut self, command: ChildCommand) -> Option<GroupSignal> {
+        self.last_command = command;
+        match command {
+            ChildCommand::Kill => Some(GroupSignal::Kill),
             // Many programs treat a second `SIGTERM` as a request to exit immediately.
-            Order::Stop | Order::Run => self.ask(),
+            ChildCommand::Stop | ChildCommand::Run => self.ask(),
         }
     }
 
     /// Records the leader's exit.
     pub(super) fn handle_leader_end(&mut self, status: ExitStatus) {
-        self.leader = Some((status, self.last_order));
+        self.leader = Some((status, self.last_command));
     }
 
     /// Handles members of the group that outlived the leader.
     pub(super) fn handle_left_over(&mut self, now: Instant) -> Option<GroupSignal> {
-        if self.last_order != Order::Run {
+        if self.last_command != ChildCommand::Run {
             return None;
         }
         match self.shutdown {
@@ -107,20 +107,22 @@ impl Termination {
     /// `killed` lists the members that were killed after the leader exited. `service_ends` means
     /// that the `SIGTERM` that stops the service may have reached the child process too.
     pub(super) fn reason(&self, killed: Option<Vec<String>>, service_ends: bool) -> ExitReason {
-        let Some((status, last_order)) = self.leader else {
+        let Some((status, last_command)) = self.leader else {
             return ExitReason::Killed;
         };
         if let Some(killed) = killed
-            && self.last_order != Order::Run
+            && self.last_command != ChildCommand::Run
         {
             return ExitReason::Failed(Failure::passed_on(GroupKilled { status, killed }));
         }
         let was_terminated = was_terminated(status);
-        match last_order {
-            Order::Run if was_terminated && service_ends => ExitReason::Shutdown,
-            Order::Run if status.success() => ExitReason::Normal,
-            Order::Stop | Order::Kill if status.success() || was_terminated => ExitReason::Shutdown,
-            Order::Kill if was_killed(status) => ExitReason::Killed,
+        match last_command {
+            ChildCommand::Run if was_terminated && service_ends => ExitReason::Shutdown,
+            ChildCommand::Run if status.success() => ExitReason::Normal,
+            ChildCommand::Stop | ChildCommand::Kill if status.success() || was_terminated => {
+                ExitReason::Shutdown
+            }
+            ChildCommand::Kill if was_killed(status) => ExitReason::Killed,
             _ => ExitReason::Failed(Failure::passed_on(ProcessFailed { status })),
         }
     }
@@ -162,14 +164,14 @@ mod tests {
     fn survivors_of_a_stop_get_no_signal_until_the_kill() {
         let mut termination = termination();
         assert_eq!(
-            termination.handle_order(Order::Stop),
+            termination.handle_command(ChildCommand::Stop),
             Some(GroupSignal::Terminate)
         );
         termination.handle_leader_end(ExitStatus::from_raw(SIGTERM));
         assert_eq!(termination.handle_left_over(Instant::now()), None);
         assert_eq!(termination.kill_at(), None);
         assert_eq!(
-            termination.handle_order(Order::Kill),
+            termination.handle_command(ChildCommand::Kill),
             Some(GroupSignal::Kill)
         );
     }
@@ -183,7 +185,7 @@ mod tests {
             termination.handle_left_over(now),
             Some(GroupSignal::Terminate)
         );
-        assert_eq!(termination.handle_order(Order::Stop), None);
+        assert_eq!(termination.handle_command(ChildCommand::Stop), None);
         assert_eq!(termination.kill_at(), Some(now + GRANTED));
     }
 
@@ -209,23 +211,26 @@ mod tests {
     #[test]
     fn exit_reason_depends_on_status_and_last_command() {
         let terminated = [ExitStatus::from_raw(SIGTERM), exit_code(128 + SIGTERM)];
-        let kind = |order, status, service_ends| {
+        let kind = |command, status, service_ends| {
             let mut termination = termination();
-            if order != Order::Run {
-                termination.handle_order(order);
+            if command != ChildCommand::Run {
+                termination.handle_command(command);
             }
             termination.handle_leader_end(status);
             termination.reason(None, service_ends).kind()
         };
-        assert_eq!(kind(Order::Run, exit_code(0), false), "normal");
-        assert_eq!(kind(Order::Run, exit_code(1), true), "failed");
-        assert_eq!(kind(Order::Stop, exit_code(0), false), "shutdown");
-        assert_eq!(kind(Order::Stop, exit_code(1), false), "failed");
-        assert_eq!(kind(Order::Kill, ExitStatus::from_raw(9), false), "killed");
+        assert_eq!(kind(ChildCommand::Run, exit_code(0), false), "normal");
+        assert_eq!(kind(ChildCommand::Run, exit_code(1), true), "failed");
+        assert_eq!(kind(ChildCommand::Stop, exit_code(0), false), "shutdown");
+        assert_eq!(kind(ChildCommand::Stop, exit_code(1), false), "failed");
+        assert_eq!(
+            kind(ChildCommand::Kill, ExitStatus::from_raw(9), false),
+            "killed"
+        );
         for status in terminated {
-            assert_eq!(kind(Order::Run, status, false), "failed");
-            assert_eq!(kind(Order::Run, status, true), "shutdown");
-            assert_eq!(kind(Order::Stop, status, false), "shutdown");
+            assert_eq!(kind(ChildCommand::Run, status, false), "failed");
+            assert_eq!(kind(ChildCommand::Run, status, true), "shutdown");
+            assert_eq!(kind(ChildCommand::Stop, status, false), "shutdown");
         }
     }
 
@@ -233,9 +238,9 @@ mod tests {
     fn killed_members_are_reported_unless_the_leader_crashed() {
         let killed = || Some(vec!["worker (12)".to_owned()]);
         let mut stopped = termination();
-        stopped.handle_order(Order::Stop);
+        stopped.handle_command(ChildCommand::Stop);
         stopped.handle_leader_end(exit_code(0));
-        stopped.handle_order(Order::Kill);
+        stopped.handle_command(ChildCommand::Kill);
         let reason = stopped.reason(killed(), false).to_string();
         assert!(reason.contains("worker (12)"), "{reason}");
 

@@ -4,7 +4,7 @@ use tokio::sync::watch;
 
 /// A command for an incarnation. Later variants override earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Order {
+pub(super) enum ChildCommand {
     Run,
     Stop,
     Kill,
@@ -12,22 +12,22 @@ pub(super) enum Order {
 
 /// The sender of commands to the newest incarnation.
 #[derive(Default)]
-pub(super) struct Orders(Option<watch::Sender<Order>>);
+pub(super) struct CommandSender(Option<watch::Sender<ChildCommand>>);
 
-impl Orders {
+impl CommandSender {
     /// Creates the channel for the next incarnation, set to `Run`, and returns its receiver.
-    pub(super) fn renew(&mut self) -> watch::Receiver<Order> {
-        let (sender, receiver) = watch::channel(Order::Run);
+    pub(super) fn renew(&mut self) -> watch::Receiver<ChildCommand> {
+        let (sender, receiver) = watch::channel(ChildCommand::Run);
         self.0 = Some(sender);
         receiver
     }
 
     /// Sends a command, unless the same or a stronger one was already sent.
-    pub(super) fn give(&self, order: Order) {
+    pub(super) fn send(&self, command: ChildCommand) {
         if let Some(sender) = &self.0 {
             sender.send_if_modified(|current| {
-                let is_news = order > *current;
-                *current = order.max(*current);
+                let is_news = command > *current;
+                *current = command.max(*current);
                 is_news
             });
         }
