@@ -33,12 +33,18 @@ const APPENDED_MAX: usize = 32;
 /// The most keys that are copied at a time.
 const COPIED_MAX: u64 = 64;
 
+/// The sequence numbers of the newest block and of its last key, which locate all other blocks.
+#[derive(Clone, Copy, Default)]
+struct End {
+    block: u64,
+    last_key: u64,
+}
+
 pub(crate) struct KeyIndex {
     keys: Arc<Followed<Keys>>,
     blocks: Arc<Followed<Filter>>,
     opened: OnceCell<()>,
-    /// The sequence numbers of the newest block and of its last key, which locate all other blocks.
-    end: Mutex<(u64, u64)>,
+    end: Mutex<End>,
     /// It is held while blocks are written or deleted.
     writing: tokio::sync::Mutex<()>,
     has_unreadable_block: AtomicBool,
@@ -130,19 +136,22 @@ impl KeyIndex {
         let id = self.blocks.journal.last_sequence();
         let block = self.block(id).await?;
         if let Some(block) = &block {
-            *self.end.locked() = (id, block.last);
+            *self.end.locked() = End {
+                block: id,
+                last_key: block.last,
+            };
         }
         Ok(block.map(|block| (id, block)))
     }
 
     /// Reads or rebuilds a block. Returns `None` if it has expired.
     async fn block(&self, id: u64) -> Result<Option<Block>, Failure> {
-        let (newest, last) = *self.end.locked();
+        let end = *self.end.locked();
         match self.blocks.record(id).await {
-            Err(error) if !is_outage(&error) && id <= newest => {
+            Err(error) if !is_outage(&error) && id <= end.block => {
                 tracing::warn!(target: "treewarden::app", %error, "rebuilding a block of digests from the idempotency keys");
                 self.has_unreadable_block.store(true, Relaxed);
-                self.rebuild(last.saturating_sub((newest - id) * BLOCK_KEYS))
+                self.rebuild(end.last_key.saturating_sub((end.block - id) * BLOCK_KEYS))
                     .await
                     .map(Some)
             }
@@ -345,7 +354,10 @@ impl KeyIndex {
                 .collect();
             match self.blocks.journal.append(Expected::Any, &events).await {
                 Ok(appended) => {
-                    *self.end.locked() = (appended.sequence, last);
+                    *self.end.locked() = End {
+                        block: appended.sequence,
+                        last_key: last,
+                    };
                     self.keys.with(|keys, _| keys.flush(last));
                 }
                 Err(AppendError::Full(_)) => return Ok(next),
@@ -369,7 +381,7 @@ impl KeyIndex {
         if last >= journal.first_sequence() && first_key <= self.keys.journal.last_sequence() {
             // `newest` also updates `end`, which locates all other blocks.
             self.newest().await?;
-            let last_key = self.end.locked().1;
+            let last_key = self.end.locked().last_key;
             let count = (last_key + 1)
                 .saturating_sub(first_key)
                 .div_ceil(BLOCK_KEYS);
@@ -389,7 +401,7 @@ impl KeyIndex {
             // are about to be deleted.
             self.rewritten.store(last + events.len() as u64, Relaxed);
             let appended = journal.append(Expected::Any, &events).await;
-            self.end.locked().0 = appended
+            self.end.locked().block = appended
                 .inspect_err(|_| self.rewritten.store(0, Relaxed))?
                 .sequence;
         }

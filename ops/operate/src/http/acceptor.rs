@@ -46,7 +46,10 @@ impl Acceptor {
         if current.loaded != version {
             // A failure can pass without a new version, for example after a change of permissions.
             match load(&self.files) {
-                Ok(acceptor) => (current.loaded, current.acceptor) = (version, acceptor),
+                Ok(acceptor) => {
+                    current.loaded = version;
+                    current.acceptor = acceptor;
+                }
                 Err(_) if current.reported == version => {}
                 Err(error) => tracing::warn!(error, "the dashboard keeps its previous certificate"),
             }

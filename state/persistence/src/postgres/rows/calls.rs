@@ -158,7 +158,10 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
             }
             -3 => found.reached = position,
             -2 => return Err(right.superseded(sequence.map_or(0, signed))),
-            -1 => (found.header, commits) = (Some(bytes(6)?.into()), sequence.unwrap_or(0)),
+            -1 => {
+                found.header = Some(bytes(6)?.into());
+                commits = sequence.unwrap_or(0);
+            }
             0 => found.journals.push(JournalRow {
                 number: journal,
                 name,
