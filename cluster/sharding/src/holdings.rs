@@ -25,7 +25,7 @@ pub(crate) enum Stage {
 
 /// A command for the driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Order {
+pub(crate) enum RangeCommand {
     /// Request the range from its previous owners, and open it.
     Take { range: Range, token: u64 },
     /// Stop the task that takes the range over, and all its entities.
@@ -67,26 +67,31 @@ impl Holdings {
     }
 
     /// Compares the stages with the assignment and the session, and returns the necessary commands.
-    pub(crate) fn follow(&mut self, table: &Table, me: Option<&Owner>) -> Vec<Order> {
-        let orders = table.places().filter_map(|(range, place)| {
-            let order = self.follow_one(range, place, me)?;
-            self.stages[range.index()] = match order {
-                Order::Take { token, .. } => Stage::Taken(token),
-                Order::Close { .. } => Stage::Closing(self.token(range)),
+    pub(crate) fn follow(&mut self, table: &Table, me: Option<&Owner>) -> Vec<RangeCommand> {
+        let commands = table.places().filter_map(|(range, place)| {
+            let command = self.follow_one(range, place, me)?;
+            self.stages[range.index()] = match command {
+                RangeCommand::Take { token, .. } => Stage::Taken(token),
+                RangeCommand::Close { .. } => Stage::Closing(self.token(range)),
             };
-            Some(order)
+            Some(command)
         });
-        orders.collect()
+        commands.collect()
     }
 
-    fn follow_one(&self, range: Range, place: &Ownership, me: Option<&Owner>) -> Option<Order> {
+    fn follow_one(
+        &self,
+        range: Range,
+        place: &Ownership,
+        me: Option<&Owner>,
+    ) -> Option<RangeCommand> {
         let token = place.token;
         let is_mine =
             me.is_some() && place.owner.as_ref() == me && token > self.asked[range.index()];
-        let close = Some(Order::Close { range });
+        let close = Some(RangeCommand::Close { range });
         match self.stage(range) {
             Stage::Closing(_) => None,
-            Stage::Away => is_mine.then_some(Order::Take { range, token }),
+            Stage::Away => is_mine.then_some(RangeCommand::Take { range, token }),
             Stage::Taken(has) | Stage::Open(has) if is_mine => {
                 if has == token {
                     None
@@ -135,8 +140,8 @@ impl Holdings {
         }
     }
 
-    /// Records that a [taken](Order::Take) range is open. Returns `false` if it is already being
-    /// closed.
+    /// Records that a [taken](RangeCommand::Take) range is open. Returns `false` if it is already
+    /// being closed.
     pub(crate) fn opened(&mut self, range: Range, token: u64) -> bool {
         let is_wanted = self.stage(range) == Stage::Taken(token);
         if is_wanted {
@@ -185,7 +190,7 @@ mod tests {
 
     fn with_open(me: &Owner, token: u64) -> Holdings {
         let mut holdings = Holdings::default();
-        let take = Order::Take { range: R, token };
+        let take = RangeCommand::Take { range: R, token };
         assert_eq!(holdings.follow(&given(me, &[], token), Some(me)), [take]);
         assert!(holdings.opened(R, token));
         holdings
@@ -210,7 +215,7 @@ mod tests {
     fn range_closes_at_once_if_its_owner_is_lost_or_has_no_session() {
         let a = owner("a", 1);
         let b = owner("b", 2);
-        let close = Order::Close { range: R };
+        let close = RangeCommand::Close { range: R };
         let mut holdings = with_open(&a, 10);
         assert_eq!(holdings.follow(&given(&b, &[], 11), Some(&a)), [close]);
         let mut holdings = with_open(&a, 10);
@@ -230,7 +235,7 @@ mod tests {
         assert_eq!(holdings.ask(R, 11), Asked::Close);
         holdings.closed(R);
         assert_eq!(holdings.follow(&given(&a, &[], 10), Some(&a)), []);
-        let take = Order::Take {
+        let take = RangeCommand::Take {
             range: R,
             token: 12,
         };
@@ -245,10 +250,10 @@ mod tests {
         let again = given(&a, &[&owner("b", 2)], 12);
         assert_eq!(
             holdings.follow(&again, Some(&a)),
-            [Order::Close { range: R }]
+            [RangeCommand::Close { range: R }]
         );
         holdings.closed(R);
-        let take = Order::Take {
+        let take = RangeCommand::Take {
             range: R,
             token: 12,
         };

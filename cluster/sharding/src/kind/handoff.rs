@@ -49,17 +49,17 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let mut taking = self.taking.locked();
         let table = self.state.table();
         let session = self.state.session();
-        let orders = self.holdings.locked().follow(&table, session.as_ref());
+        let commands = self.holdings.locked().follow(&table, session.as_ref());
         // This comes first, so that no message follows a handoff request on a cached route.
         self.changed();
-        for order in orders {
+        for command in commands {
             let kind = self.myself();
-            match order {
-                holdings::Order::Take { range, token } => {
+            match command {
+                holdings::RangeCommand::Take { range, token } => {
                     let take = tokio::spawn(erased(async move { kind.take(range, token).await }));
                     taking.insert(range, take);
                 }
-                holdings::Order::Close { range } => {
+                holdings::RangeCommand::Close { range } => {
                     tokio::spawn(erased(async move {
                         kind.close(range).await;
                         kind.closed(range);

@@ -10,7 +10,7 @@ use super::Entities;
 use super::node::{Node, TTL};
 use super::store::{Journals, Store, Time};
 use crate::allocator::{Availability, View};
-use crate::holdings::{Asked, Order, Stage};
+use crate::holdings::{Asked, RangeCommand, Stage};
 use crate::session::machine::{Change, Machine, Next};
 use crate::table::{Owner, Range, Table};
 
@@ -283,16 +283,16 @@ impl<'e> World<'e> {
 
     fn follow(&mut self, to: To) {
         let node = &mut self.nodes[to.0];
-        let orders = node.holdings.follow(&node.table, node.owner.as_ref());
-        for order in orders {
-            match order {
-                Order::Take { range, token } => {
+        let commands = node.holdings.follow(&node.table, node.owner.as_ref());
+        for command in commands {
+            match command {
+                RangeCommand::Take { range, token } => {
                     self.nodes[to.0]
                         .taking
                         .insert((range, token), HashSet::new());
                     self.at(1, Event::Take(to, range, token));
                 }
-                Order::Close { range } => {
+                RangeCommand::Close { range } => {
                     let after = self.delay(20);
                     self.at(after, Event::Closed(to, range));
                 }

@@ -29,16 +29,16 @@ pub struct LogCounts {
     pub dropped: u64,
 }
 
-enum Order {
+enum Command {
     Line(Vec<u8>),
     /// Recompute when the next level change expires.
-    Look,
+    CheckExpiry,
     /// Reply once all earlier lines have been written.
     Flush(Sender<()>),
 }
 
 pub(super) struct Writer {
-    orders: Sender<Order>,
+    commands: Sender<Command>,
     shared: Arc<Shared>,
 }
 
@@ -59,7 +59,7 @@ impl Writer {
         service: Service,
         expire: Expire,
     ) -> std::io::Result<Self> {
-        let (orders, taken) = unbounded();
+        let (commands, taken) = unbounded();
         let shared = Arc::new(Shared {
             queue_bytes_max,
             queued_bytes: AtomicUsize::new(0),
@@ -69,14 +69,16 @@ impl Writer {
         let thread = thread::Builder::new().name("treewarden-logs".to_owned());
         let owned = shared.clone();
         thread.spawn(move || owned.write_all(&taken, &mut *to, &service, &expire))?;
-        Ok(Self { orders, shared })
+        Ok(Self { commands, shared })
     }
 
     pub(super) fn write(&self, line: Vec<u8>) {
         let shared = &self.shared;
         let bytes = line.len();
         let before = shared.queued_bytes.fetch_add(bytes, Ordering::Relaxed);
-        if before + bytes > shared.queue_bytes_max || self.orders.send(Order::Line(line)).is_err() {
+        if before + bytes > shared.queue_bytes_max
+            || self.commands.send(Command::Line(line)).is_err()
+        {
             shared.queued_bytes.fetch_sub(bytes, Ordering::Relaxed);
             shared.dropped.fetch_add(1, Ordering::Relaxed);
         }
@@ -84,12 +86,12 @@ impl Writer {
 
     pub(super) fn look(&self) {
         // The send fails only if the thread has exited, in which case there is nothing to wake.
-        let _ = self.orders.send(Order::Look);
+        let _ = self.commands.send(Command::CheckExpiry);
     }
 
     pub(super) fn flush(&self, at_most: Duration) -> bool {
         let (done, is_done) = bounded(1);
-        self.orders.send(Order::Flush(done)).is_ok() && is_done.recv_timeout(at_most).is_ok()
+        self.commands.send(Command::Flush(done)).is_ok() && is_done.recv_timeout(at_most).is_ok()
     }
 
     pub(super) fn counts(&self) -> LogCounts {
@@ -103,7 +105,7 @@ impl Writer {
 impl Shared {
     fn write_all(
         &self,
-        orders: &Receiver<Order>,
+        commands: &Receiver<Command>,
         to: &mut dyn Write,
         service: &Service,
         expire: &Expire,
@@ -111,22 +113,22 @@ impl Shared {
         let mut reported_drops = 0;
         let mut next_expiry = None;
         loop {
-            let order = match next_expiry {
-                None => orders.recv().map_err(|_| RecvTimeoutError::Disconnected),
-                Some(at) => orders.recv_deadline(at),
+            let command = match next_expiry {
+                None => commands.recv().map_err(|_| RecvTimeoutError::Disconnected),
+                Some(at) => commands.recv_deadline(at),
             };
 
-            match order {
-                Ok(Order::Line(line)) => {
+            match command {
+                Ok(Command::Line(line)) => {
                     self.write(to, &line);
                     self.queued_bytes.fetch_sub(line.len(), Ordering::Relaxed);
                     reported_drops = self.tell_dropped(to, service, reported_drops);
                 }
                 // `expire` ends the level changes that are due, and returns when the next one is.
-                Ok(Order::Look) | Err(RecvTimeoutError::Timeout) => {
+                Ok(Command::CheckExpiry) | Err(RecvTimeoutError::Timeout) => {
                     next_expiry = expire(Instant::now())
                 }
-                Ok(Order::Flush(done)) => {
+                Ok(Command::Flush(done)) => {
                     // The caller may have timed out.
                     let _ = to
                         .flush()
