@@ -12,9 +12,9 @@ use super::{
     frame::{Decoder, FRAME_BYTES_MAX},
     handshake::{self, Call, Greeted},
     links::Shared,
-    patience::Patience,
     peer::Peer,
     pipe::{self, stopped},
+    read_timeouts::ReadTimeouts,
     relay::{
         route::{Route, Via},
         tunnel,
@@ -144,7 +144,7 @@ async fn receive(
     mut decoder: Decoder,
     config: &LinkConfig,
 ) -> Result<Infallible, LinkError> {
-    let mut patience = Patience::new(config, Instant::now());
+    let mut timeouts = ReadTimeouts::new(config, Instant::now());
     let mut alarm = Alarm::default();
     loop {
         let mut has_whole = false;
@@ -154,11 +154,11 @@ async fn receive(
         }
 
         let now = Instant::now();
-        patience.heard(now, has_whole, decoder.has_part());
-        patience.check(now)?;
+        timeouts.record_read(now, has_whole, decoder.has_part());
+        timeouts.check(now)?;
 
         match alarm
-            .before(|| patience.ends_at(), decoder.read_from(half))
+            .before(|| timeouts.ends_at(), decoder.read_from(half))
             .await
         {
             Some(Ok(0)) => {
@@ -166,7 +166,7 @@ async fn receive(
             }
             Some(Ok(_)) => {}
             Some(Err(error)) => return Err(error.into()),
-            None => return Err(patience.end()),
+            None => return Err(timeouts.end()),
         }
     }
 }

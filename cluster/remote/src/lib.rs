@@ -58,10 +58,10 @@ mod message;
 mod monitor;
 mod numbered;
 mod outbox;
-mod patience;
 mod peer;
 mod pipe;
 mod queue;
+mod read_timeouts;
 mod reference;
 mod relay;
 #[doc(hidden)]

@@ -32,8 +32,8 @@ use super::{
     handshake::Greeted,
     large::LargeIn,
     numbered::Numbered,
-    patience::Patience,
     pipe::{self, Pipe, StopReceiver},
+    read_timeouts::ReadTimeouts,
     shared_bytes::decoding,
 };
 use treewarden_membership::swim::NodeId;
@@ -129,7 +129,7 @@ impl InboundLink<'_> {
         mut decoder: Decoder,
         opened_at: Instant,
     ) -> Result<std::convert::Infallible, LinkError> {
-        let mut patience = Patience::new(self.config, opened_at);
+        let mut timeouts = ReadTimeouts::new(self.config, opened_at);
         // Bytes that arrived with the handshake count as a read.
         let mut has_read = Some(0);
         let mut has_whole = false;
@@ -139,7 +139,7 @@ impl InboundLink<'_> {
             // A frame has only the time that remained when it was sent. After a pause of this
             // process, its deadline must not start again.
             let now = Instant::now();
-            patience.check(now)?;
+            timeouts.check(now)?;
 
             // A batch of this size fits a typical mailbox, if the actor runs between batches.
             let is_more = wire::receive(self.answering.clone(), || {
@@ -175,7 +175,7 @@ impl InboundLink<'_> {
 
             let has_whole = std::mem::take(&mut has_whole);
             if let Some(bytes) = has_read.take() {
-                patience.heard(now, has_whole, decoder.has_part());
+                timeouts.record_read(now, has_whole, decoder.has_part());
                 // After a large read, let the receiving actors run before reading more.
                 if bytes >= TURN_BYTES {
                     yield_now().await;
@@ -188,16 +188,16 @@ impl InboundLink<'_> {
             if !pipe.is_drained_to(self.config.queue_bytes_max) {
                 let since = Instant::now();
                 pipe.drained_to(self.config.queue_bytes_max).await;
-                patience.looked_away(since.elapsed());
+                timeouts.extend(since.elapsed());
             }
 
             tokio::select! {
-                read = alarm.before(|| patience.ends_at(), decoder.read_from(half)) => {
+                read = alarm.before(|| timeouts.ends_at(), decoder.read_from(half)) => {
                     match read {
                         Some(Ok(0)) => return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into()),
                         Some(Ok(read)) => has_read = Some(read),
                         Some(Err(error)) => return Err(error.into()),
-                        None => return Err(patience.end()),
+                        None => return Err(timeouts.end()),
                     }
                 }
                 Some(ended) = self.tasks.join_next() => {

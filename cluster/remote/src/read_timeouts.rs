@@ -11,7 +11,7 @@ use super::{config::LinkConfig, error::LinkError};
 
 /// A sans-I/O state machine that computes the read deadline from the times of reads.
 #[derive(Debug)]
-pub(crate) struct Patience {
+pub(crate) struct ReadTimeouts {
     silence_max: Duration,
     frame_timeout: Duration,
     heard_at: Instant,
@@ -19,7 +19,7 @@ pub(crate) struct Patience {
     begun_at: Option<Instant>,
 }
 
-impl Patience {
+impl ReadTimeouts {
     pub(crate) fn new(config: &LinkConfig, now: Instant) -> Self {
         Self {
             silence_max: config.silence_max,
@@ -31,7 +31,7 @@ impl Patience {
 
     /// Records a read. `has_whole` means that it completed a frame, and `has_part` that a partial
     /// frame remains.
-    pub(crate) fn heard(&mut self, now: Instant, has_whole: bool, has_part: bool) {
+    pub(crate) fn record_read(&mut self, now: Instant, has_whole: bool, has_part: bool) {
         self.heard_at = now;
         self.begun_at = match (has_part, self.begun_at) {
             (false, _) => None,
@@ -41,7 +41,7 @@ impl Patience {
     }
 
     /// Extends both timeouts by `length`, during which this node had paused reading.
-    pub(crate) fn looked_away(&mut self, length: Duration) {
+    pub(crate) fn extend(&mut self, length: Duration) {
         self.heard_at += length;
         if let Some(begun_at) = &mut self.begun_at {
             *begun_at += length;
@@ -83,23 +83,23 @@ mod tests {
 
     const SECOND: Duration = Duration::from_secs(1);
 
-    fn patience(now: Instant) -> Patience {
+    fn timeouts(now: Instant) -> ReadTimeouts {
         let config = LinkConfig {
             silence_max: 10 * SECOND,
             frame_timeout: 30 * SECOND,
             ..LinkConfig::default()
         };
-        Patience::new(&config, now)
+        ReadTimeouts::new(&config, now)
     }
 
     /// Simulates one read per second, and returns when and why the link times out.
     fn ends_after(reads: impl Iterator<Item = (bool, bool)>) -> Option<(u32, LinkError)> {
         let began = Instant::now();
-        let mut patience = patience(began);
+        let mut timeouts = timeouts(began);
         for (second, (has_whole, has_part)) in (1..).zip(reads) {
             let now = began + second * SECOND;
-            patience.heard(now, has_whole, has_part);
-            if let Err(why) = patience.check(now) {
+            timeouts.record_read(now, has_whole, has_part);
+            if let Err(why) = timeouts.check(now) {
                 return Some((second, why));
             }
         }
@@ -127,26 +127,26 @@ mod tests {
     #[test]
     fn silence_timeout_applies_during_a_partial_frame() {
         let now = Instant::now();
-        let mut patience = patience(now);
-        assert_eq!(patience.ends_at(), now + 10 * SECOND);
-        patience.heard(now + SECOND, false, true);
-        assert_eq!(patience.ends_at(), now + 11 * SECOND);
-        let silent = patience.check(now + 11 * SECOND);
+        let mut timeouts = timeouts(now);
+        assert_eq!(timeouts.ends_at(), now + 10 * SECOND);
+        timeouts.record_read(now + SECOND, false, true);
+        assert_eq!(timeouts.ends_at(), now + 11 * SECOND);
+        let silent = timeouts.check(now + 11 * SECOND);
         assert!(matches!(silent, Err(LinkError::Silent)));
         for second in [10, 20, 29] {
-            patience.heard(now + second * SECOND, false, true);
+            timeouts.record_read(now + second * SECOND, false, true);
         }
-        assert_eq!(patience.ends_at(), now + 31 * SECOND);
-        assert!(matches!(patience.end(), LinkError::FrameTooSlow));
+        assert_eq!(timeouts.ends_at(), now + 31 * SECOND);
+        assert!(matches!(timeouts.end(), LinkError::FrameTooSlow));
     }
 
     #[test]
     fn pausing_the_reader_extends_the_timeouts() {
         let now = Instant::now();
-        let mut patience = patience(now);
-        patience.heard(now, false, true);
-        patience.looked_away(60 * SECOND);
-        assert!(patience.check(now + 69 * SECOND).is_ok());
-        assert!(patience.check(now + 70 * SECOND).is_err());
+        let mut timeouts = timeouts(now);
+        timeouts.record_read(now, false, true);
+        timeouts.extend(60 * SECOND);
+        assert!(timeouts.check(now + 69 * SECOND).is_ok());
+        assert!(timeouts.check(now + 70 * SECOND).is_err());
     }
 }
