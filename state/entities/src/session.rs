@@ -41,7 +41,7 @@ pub trait Session: Send + Sync + 'static {
 }
 
 /// The session under which an entity has received a message.
-struct Bound {
+struct BoundSession {
     session: Arc<dyn Session>,
     unconfirmed: Option<Box<Unconfirmed>>,
 }
@@ -58,7 +58,7 @@ struct Unconfirmed {
 /// The default guard does nothing. Neither does the guard of a message that leaves this node
 /// unhandled, because the node that handles it has a guard of its own.
 #[derive(Clone, Default)]
-pub struct ReplyGuard(Option<Arc<OnceLock<Bound>>>);
+pub struct ReplyGuard(Option<Arc<OnceLock<BoundSession>>>);
 
 impl ReplyGuard {
     /// Creates a guard for a message that contains replies. Clones share the session.
@@ -83,7 +83,7 @@ impl ReplyGuard {
             let deadline = context.and_then(MessageContext::deadline);
             Box::new(Unconfirmed { started, deadline })
         });
-        bound.get_or_init(|| Bound {
+        bound.get_or_init(|| BoundSession {
             session: session.clone(),
             unconfirmed,
         });

@@ -17,13 +17,13 @@ pub(super) struct Scan {
     /// The log files with their numbers, oldest first.
     pub(super) files: Vec<(u64, FileName)>,
     /// The valid part of the newest file that has one.
-    pub(super) read: Option<Read>,
+    pub(super) read: Option<ValidPrefix>,
     /// The first sign that acknowledged data is missing from `read`.
     damage: Option<OpenError>,
 }
 
 /// The valid part of one file.
-pub(super) struct Read {
+pub(super) struct ValidPrefix {
     pub(super) voter: u64,
     pub(super) kept: DurableState,
     /// The number of the next frame.
@@ -74,7 +74,7 @@ impl Scan {
         &mut self,
         reader: &dyn Reader,
         (number, file): &(u64, FileName),
-    ) -> Result<Option<Read>, OpenError> {
+    ) -> Result<Option<ValidPrefix>, OpenError> {
         let bytes = read_all(reader, file)?;
         let mut note_damage = |offset: usize, why: &dyn fmt::Display| {
             self.damage.get_or_insert(damaged(file, offset as u64, why));
@@ -132,7 +132,7 @@ impl Scan {
             note_damage(offset, &why);
         }
 
-        Ok(Some(Read {
+        Ok(Some(ValidPrefix {
             voter,
             kept,
             next,

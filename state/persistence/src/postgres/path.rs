@@ -1,4 +1,5 @@
-//! [`Path`]: finds out whether the statements of this process get through to a working server.
+//! [`NetworkPath`]: finds out whether the statements of this process get through to a working
+//! server.
 //!
 //! A small check proves little. With a wrong MTU, for example, it passes while every commit is lost.
 
@@ -13,7 +14,7 @@ use super::failure::Failure;
 const ECHO_BYTES: usize = 32 << 10;
 
 #[derive(Default)]
-pub(super) struct Path {
+pub(super) struct NetworkPath {
     /// The number of requests whose last attempt got no response.
     unanswered: AtomicUsize,
     /// Whether a statement was lost since the last successful echo.
@@ -21,9 +22,9 @@ pub(super) struct Path {
 }
 
 /// Counts a request as unanswered until it is dropped.
-pub(super) struct Unanswered<'p>(&'p Path);
+pub(super) struct Unanswered<'p>(&'p NetworkPath);
 
-impl Path {
+impl NetworkPath {
     pub(super) fn count_unanswered(&self) -> Unanswered<'_> {
         self.needs_echo.store(true, Relaxed);
         self.unanswered.fetch_add(1, Relaxed);

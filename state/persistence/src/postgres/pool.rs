@@ -10,7 +10,7 @@ use treewarden_postgres::Address;
 use treewarden_postgres::pool::{self, Purpose};
 
 use super::failure::Failure;
-use super::path::Path;
+use super::path::NetworkPath;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Limits {
@@ -21,7 +21,7 @@ pub(super) struct Limits {
 pub(super) struct Pool {
     pub(super) connections: pool::Pool,
     pub(super) limits: Limits,
-    pub(super) path: Path,
+    pub(super) path: NetworkPath,
     /// Whether an outage was logged, and its end was not.
     is_unavailable: AtomicBool,
 }
@@ -36,7 +36,7 @@ impl Pool {
         Self {
             connections: pool::Pool::new(address, limits.connections, Purpose::Stores),
             limits,
-            path: Path::default(),
+            path: NetworkPath::default(),
             is_unavailable: AtomicBool::new(false),
         }
     }
