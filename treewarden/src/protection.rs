@@ -58,7 +58,7 @@ pub use adjust::{Adjust, Offer, register_adjustable};
 /// The other policies are already shared handles.
 pub fn register(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
     let watched = policy.watch(name);
-    let look = move || Some(picture(watched.name().clone(), watched.status_now()?));
+    let look = move || Some(snapshot(watched.name().clone(), watched.status_now()?));
     system.protections().add(look);
 }
 
@@ -116,7 +116,7 @@ pub fn need(name: impl Into<Arc<str>>, policy: &impl Watch) -> Need {
     })
 }
 
-fn picture(name: Arc<str>, status: Status) -> ProtectionSnapshot {
+fn snapshot(name: Arc<str>, status: Status) -> ProtectionSnapshot {
     let passage = match status.passage {
         status::Passage::Free => Passage::Free,
         status::Passage::Limited => Passage::Limited,

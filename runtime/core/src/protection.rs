@@ -241,7 +241,7 @@ impl Protections {
         let mut seen = self.snapshot();
         let all = seen.len();
         seen.retain(ProtectionSnapshot::is_degraded);
-        let children: Vec<_> = seen.iter().map(picture).collect();
+        let children: Vec<_> = seen.iter().map(tree_snapshot).collect();
         let state = format!("{} of {all} degraded", children.len());
         (!children.is_empty()).then(|| node(PATH.into(), "group", state, children))
     }
@@ -270,7 +270,7 @@ impl fmt::Debug for Protections {
     }
 }
 
-fn picture(seen: &ProtectionSnapshot) -> TreeSnapshot {
+fn tree_snapshot(seen: &ProtectionSnapshot) -> TreeSnapshot {
     // A node is displayed with the last segment of its path, which must be the whole name.
     let path = format!("{PATH}/{}", seen.name.replace('/', ":"));
     node(path.into(), seen.kind, seen.in_words(), Vec::new())

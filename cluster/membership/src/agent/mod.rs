@@ -227,7 +227,7 @@ impl Agent {
             advertised,
             SocketsGuard(sockets),
         );
-        let shell = run::Shell::new(
+        let driver = run::Driver::new(
             transport,
             machine,
             sessions,
@@ -236,7 +236,7 @@ impl Agent {
             handle.view(),
             conduct,
         );
-        tokio::spawn(erased(shell.run(inbox)));
+        tokio::spawn(erased(driver.run(inbox)));
         Ok(handle)
     }
 }

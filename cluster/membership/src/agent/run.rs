@@ -45,7 +45,7 @@ pub(super) struct Conduct {
     pub(super) solitude: Solitude,
 }
 
-pub(super) struct Shell<T> {
+pub(super) struct Driver<T> {
     transport: T,
     machine: Machine,
     sessions: Option<SecureSessions>,
@@ -60,7 +60,7 @@ pub(super) struct Shell<T> {
     buffer: Vec<u8>,
 }
 
-impl<T: DatagramTransport> Shell<T> {
+impl<T: DatagramTransport> Driver<T> {
     pub(super) fn new(
         transport: T,
         machine: Machine,

@@ -90,7 +90,8 @@ impl Core {
         self.send_command(START);
     }
 
-    /// Returns whether the run loop is about to read `commands`, so that a command needs no wake-up.
+    /// Returns whether the run loop is about to read `commands`, so that a command needs no
+    /// wake-up.
     pub(crate) fn attends(&self) -> bool {
         self.commands() & ATTENDS != 0
     }

@@ -28,7 +28,7 @@ pub struct Backlog {
 }
 
 impl Backlog {
-    fn picture(&self, name: &Arc<str>) -> ProtectionSnapshot {
+    fn snapshot(&self, name: &Arc<str>) -> ProtectionSnapshot {
         let (state, passage) = match self {
             Self {
                 is_paused: true, ..
@@ -84,7 +84,7 @@ pub(super) fn register(
                 sum.oldest = sum.oldest.into_iter().chain(backlog.oldest).min();
                 sum.is_paused |= backlog.is_paused;
             }
-            Some(sum.picture(&group.name))
+            Some(sum.snapshot(&group.name))
         });
     })
 }

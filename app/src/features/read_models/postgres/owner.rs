@@ -80,7 +80,7 @@ pub(crate) struct Ownership {
 pub(crate) type Rivals = Arc<Mutex<BTreeMap<String, Rival>>>;
 
 /// The driver of a [`Claimant`].
-struct Keeper {
+struct ClaimDriver {
     object: Arc<dyn Owned>,
     rivals: Rivals,
     store: Store,
@@ -109,7 +109,7 @@ pub(crate) fn keep_claim(wiring: &mut Wiring, rivals: Rivals, object: Arc<dyn Ow
             if ranges.home() != Range(0) {
                 return Ok(());
             }
-            Box::pin(Keeper::run(object, rivals, store)).await
+            Box::pin(ClaimDriver::run(object, rivals, store)).await
         }
     });
 }
@@ -252,7 +252,7 @@ impl Ownership {
     }
 }
 
-impl Keeper {
+impl ClaimDriver {
     async fn run(object: Arc<dyn Owned>, rivals: Rivals, store: Store) -> Result<(), Failure> {
         let ownership = object.ownership();
         let journal = store.journal(Range(0).journal(&ownership.name));
@@ -264,7 +264,7 @@ impl Keeper {
         // A backup is restored into a new store, while a copy keeps the ID of its original.
         let is_restored = own.heartbeat > 0 && !own.site.starts_with(&store.id().to_string());
         own.site = ownership.site(&store);
-        let mut keeper = Self {
+        let mut driver = Self {
             object: object.clone(),
             rivals,
             store,
@@ -273,8 +273,8 @@ impl Keeper {
         };
 
         loop {
-            let Err(error) = keeper.keep(ownership).await;
-            keeper.claimant.interrupt();
+            let Err(error) = driver.keep(ownership).await;
+            driver.claimant.interrupt();
             // An outage does not end a claim.
             if ownership.token().is_none() {
                 let cause = format!("{error:#}");

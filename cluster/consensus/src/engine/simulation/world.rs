@@ -557,7 +557,8 @@ impl Peers for Network {
             }
 
             // A voter that was killed in the meantime sends no response.
-            // `inspect_response` may kill the voter after it has responded, so the flag is read first.
+            // `inspect_response` may kill the voter after it has responded, so the flag is read
+            // first.
             let is_alive = running.is_alive.load(Ordering::Relaxed);
             if is_alive {
                 network.world.inspect_response(to.0, &request, &answer);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::Shell;
+use super::Driver;
 use crate::agent::error::CallError;
 use crate::agent::handle::AgentStats;
 use crate::agent::seeds::Found;
@@ -44,7 +44,7 @@ pub(in crate::agent) enum Command {
     Candidacies(Vec<Candidacy>),
 }
 
-impl<T: DatagramTransport> Shell<T> {
+impl<T: DatagramTransport> Driver<T> {
     pub(super) fn obey(&mut self, command: Command) {
         let now = self.clock.now();
         match command {

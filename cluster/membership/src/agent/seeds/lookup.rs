@@ -113,22 +113,22 @@ impl Lookup {
     }
 
     pub(super) async fn look(&mut self) -> Found {
-        let mut look = Look::default();
+        let mut round = LookupRound::default();
         for seed in self.seeds.clone() {
             match seed {
-                Seed::Addr(addr) => look.take(&[addr]),
-                Seed::Host(host) => self.ask(&host, &mut look).await,
-                Seed::File(path) => self.read(&path, &mut look).await,
+                Seed::Addr(addr) => round.take(&[addr]),
+                Seed::Host(host) => self.ask(&host, &mut round).await,
+                Seed::File(path) => self.read(&path, &mut round).await,
             }
         }
-        self.names = look.names;
-        for failure in &look.failures {
+        self.names = round.names;
+        for failure in &round.failures {
             if !self.told.contains(failure) {
                 tracing::warn!("{failure}");
             }
         }
-        self.told = look.failures;
-        look.found
+        self.told = round.failures;
+        round.found
     }
 
     #[cfg(test)]
@@ -139,23 +139,23 @@ impl Lookup {
             .count()
     }
 
-    async fn ask(&mut self, host: &str, look: &mut Look) {
-        if look.names.contains_key(host) {
+    async fn ask(&mut self, host: &str, round: &mut LookupRound) {
+        if round.names.contains_key(host) {
             return;
         }
         let answer = timeout(ANSWER_TIME_MAX, self.resolver.resolve(host)).await;
         let addrs = match answer.unwrap_or_else(|_| Err(silent())) {
             Ok(addrs) => addrs,
             Err(error) => {
-                look.fail(format_args!("the seed {host} cannot be resolved: {error}"));
+                round.fail(format_args!("the seed {host} cannot be resolved: {error}"));
                 self.names.remove(host).unwrap_or_default()
             }
         };
-        look.take(&addrs);
-        look.names.insert(host.to_owned(), addrs);
+        round.take(&addrs);
+        round.names.insert(host.to_owned(), addrs);
     }
 
-    async fn read(&mut self, path: &Path, look: &mut Look) {
+    async fn read(&mut self, path: &Path, round: &mut LookupRound) {
         let list = self.lists.entry(path.to_owned()).or_insert_with(|| List {
             text: String::new(),
             reading: Arc::new(Semaphore::new(1)),
@@ -163,20 +163,20 @@ impl Lookup {
         let file = path.display();
         match read(path, &list.reading).await {
             Ok(text) => list.text = text,
-            Err(error) => look.fail(format_args!("cannot read the seeds in {file}: {error}")),
+            Err(error) => round.fail(format_args!("cannot read the seeds in {file}: {error}")),
         }
         let text = list.text.clone();
         for (before, line) in text.lines().enumerate() {
             for part in parts_of_line(line) {
                 match part.parse() {
-                    Ok(Seed::Addr(addr)) => look.take(&[addr]),
-                    Ok(Seed::Host(host)) => self.ask(&host, look).await,
-                    Ok(Seed::File(_)) => look.fail(format_args!(
+                    Ok(Seed::Addr(addr)) => round.take(&[addr]),
+                    Ok(Seed::Host(host)) => self.ask(&host, round).await,
+                    Ok(Seed::File(_)) => round.fail(format_args!(
                         "{file}, line {}: a seed file cannot refer to another file",
                         before + 1
                     )),
                     Err(error) => {
-                        look.fail(format_args!("{file}, line {}: {error}", before + 1));
+                        round.fail(format_args!("{file}, line {}: {error}", before + 1));
                     }
                 }
             }
@@ -186,14 +186,14 @@ impl Lookup {
 
 /// The state of a lookup in progress.
 #[derive(Debug, Default)]
-struct Look {
+struct LookupRound {
     found: Found,
     names: HashMap<String, Vec<SocketAddr>>,
     /// The first `TOLD_MAX` distinct failures.
     failures: Vec<String>,
 }
 
-impl Look {
+impl LookupRound {
     fn take(&mut self, addrs: &[SocketAddr]) {
         for addr in addrs {
             if self.found.addrs.contains(addr) {
