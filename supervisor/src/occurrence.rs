@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use treewarden_runtime::plumbing::contain;
-use treewarden_runtime::{ExitReason, Severity, SystemEvent};
+use treewarden_runtime::{ExitReason, Severity, SystemEvent, keys};
 
 use crate::machine::{Exceeded, Report};
 use crate::report::{TreeEvent, escalation};
@@ -16,13 +16,18 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
                 1 => Severity::Debug,
                 _ => Severity::Info,
             };
-            ("child.started", severity, None, *generation)
+            (keys::event::CHILD_STARTED, severity, None, *generation)
         }
-        Report::Ignored { generation, .. } => ("child.ignored", Severity::Debug, None, *generation),
+        Report::Ignored { generation, .. } => (
+            keys::event::CHILD_IGNORED,
+            Severity::Debug,
+            None,
+            *generation,
+        ),
         Report::StartFailed {
             generation, reason, ..
         } => (
-            "child.start_failed",
+            keys::event::CHILD_START_FAILED,
             Severity::Warn,
             Some(reason),
             *generation,
@@ -35,28 +40,55 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
             } else {
                 Severity::Warn
             };
-            ("child.exited", severity, Some(reason), *generation)
+            (
+                keys::event::CHILD_EXITED,
+                severity,
+                Some(reason),
+                *generation,
+            )
         }
-        Report::Restarting { .. } => ("child.restarting", Severity::Info, None, 0),
+        Report::Restarting { .. } => (keys::event::CHILD_RESTARTING, Severity::Info, None, 0),
         Report::Waiting { .. } => ("child.waiting", Severity::Warn, None, 0),
-        Report::WaitOver { .. } => ("child.restarting", Severity::Info, None, 0),
+        Report::WaitOver { .. } => (keys::event::CHILD_RESTARTING, Severity::Info, None, 0),
         Report::Renewing { generation, .. } => {
             ("child.renewing", Severity::Info, None, *generation)
         }
-        Report::Stopped { generation, .. } => ("child.stopped", Severity::Debug, None, *generation),
+        Report::Stopped { generation, .. } => (
+            keys::event::CHILD_STOPPED,
+            Severity::Debug,
+            None,
+            *generation,
+        ),
         Report::StoppedBadly {
             generation, reason, ..
         } => (
-            "child.stopped_badly",
+            keys::event::CHILD_STOPPED_BADLY,
             Severity::Warn,
             Some(reason),
             *generation,
         ),
-        Report::Stalled { generation, .. } => ("child.stalled", Severity::Warn, None, *generation),
-        Report::Hung { generation, .. } => ("child.hung", Severity::Error, None, *generation),
-        Report::Overran { generation, .. } => ("child.overran", Severity::Warn, None, *generation),
+        Report::Stalled { generation, .. } => (
+            keys::event::CHILD_STALLED,
+            Severity::Warn,
+            None,
+            *generation,
+        ),
+        Report::Hung { generation, .. } => {
+            (keys::event::CHILD_HUNG, Severity::Error, None, *generation)
+        }
+        Report::Overran { generation, .. } => (
+            keys::event::CHILD_OVERRAN,
+            Severity::Warn,
+            None,
+            *generation,
+        ),
         Report::LimitExceeded { .. } => return None,
-        Report::Escalated { reason, .. } => ("child.escalated", Severity::Error, Some(reason), 0),
+        Report::Escalated { reason, .. } => (
+            keys::event::CHILD_ESCALATED,
+            Severity::Error,
+            Some(reason),
+            0,
+        ),
         Report::AutoShutdown { .. } => ("child.auto_shutdown", Severity::Info, None, 0),
     };
 
@@ -85,7 +117,7 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
 pub(crate) fn tree_starting(path: &Arc<str>) -> SystemEvent {
     SystemEvent::new(
         path.clone(),
-        "tree.starting",
+        keys::event::TREE_STARTING,
         "its children are being started",
     )
     .severity(Severity::Debug)
@@ -93,13 +125,21 @@ pub(crate) fn tree_starting(path: &Arc<str>) -> SystemEvent {
 
 /// All children of a tree have started.
 pub(crate) fn tree_started(path: &Arc<str>) -> SystemEvent {
-    SystemEvent::new(path.clone(), "tree.started", "all its children run")
+    SystemEvent::new(
+        path.clone(),
+        keys::event::TREE_STARTED,
+        "all its children run",
+    )
 }
 
 /// A tree was asked to shut down.
 pub(crate) fn tree_stopping(path: &Arc<str>) -> SystemEvent {
-    SystemEvent::new(path.clone(), "tree.stopping", "the tree is shutting down")
-        .severity(Severity::Debug)
+    SystemEvent::new(
+        path.clone(),
+        keys::event::TREE_STOPPING,
+        "the tree is shutting down",
+    )
+    .severity(Severity::Debug)
 }
 
 /// A tree has ended.
@@ -110,7 +150,7 @@ pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> SystemEvent {
         Severity::Error
     };
     let text = in_words(|| format!("the tree has ended: {reason}"));
-    SystemEvent::new(path.clone(), "tree.ended", text)
+    SystemEvent::new(path.clone(), keys::event::TREE_ENDED, text)
         .severity(severity)
         .reason(reason.kind())
 }

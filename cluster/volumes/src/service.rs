@@ -27,7 +27,7 @@ use treewarden_consensus::{Change, ConsensusError, raft};
 use treewarden_leases::hold;
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
-use treewarden_runtime::{Failure, Severity, SystemEvent};
+use treewarden_runtime::{Failure, Severity, SystemEvent, keys};
 
 use crate::config::VolumesConfig;
 use crate::group::pool::Pool;
@@ -168,7 +168,7 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
     );
     tracing::error!("{text}");
     shared.totals.damaged_logs.fetch_add(1, Ordering::Relaxed);
-    let event = SystemEvent::new(shared.path(), "volume.log_damaged", text);
+    let event = SystemEvent::new(shared.path(), keys::event::VOLUME_LOG_DAMAGED, text);
     let system = shared.node.system();
     system.emit_event(|| event.severity(Severity::Warn));
     Ok(())

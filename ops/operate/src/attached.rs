@@ -14,7 +14,7 @@ use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_runtime::{
-    EventSink, Severity, System, SystemEvent,
+    EventSink, Severity, System, SystemEvent, keys,
     protection::{Passage, ProtectionSnapshot},
 };
 
@@ -403,7 +403,10 @@ impl Shared {
     fn record(&self, occurrence: SystemEvent) {
         #[cfg(unix)]
         if let Some(systemd) = self.systemd.get()
-            && matches!(occurrence.kind, "tree.stopping" | "tree.ended")
+            && matches!(
+                occurrence.kind,
+                keys::event::TREE_STOPPING | keys::event::TREE_ENDED
+            )
             && self.readiness.locked().is_last_tree(&occurrence.path)
         {
             systemd.stop();
@@ -418,22 +421,25 @@ impl Shared {
     fn change_of(&self, occurrence: &SystemEvent) -> Option<Change> {
         let path = &occurrence.path;
         match occurrence.kind {
-            "tree.starting" => Some(Change::TreeStarts(path.clone())),
-            "tree.started" => Some(Change::TreeStarted(path.clone())),
-            "tree.ended" => Some(Change::TreeEnded {
+            keys::event::TREE_STARTING => Some(Change::TreeStarts(path.clone())),
+            keys::event::TREE_STARTED => Some(Change::TreeStarted(path.clone())),
+            keys::event::TREE_ENDED => Some(Change::TreeEnded {
                 path: path.clone(),
-                orderly: matches!(occurrence.reason, "normal" | "shutdown"),
+                orderly: matches!(
+                    occurrence.reason,
+                    keys::exit_reason::NORMAL | keys::exit_reason::SHUTDOWN
+                ),
             }),
-            "node.cordoned" => Some(Change::Cordoned(true)),
-            "node.uncordoned" => Some(Change::Cordoned(false)),
-            "node.retires" => Some(Change::Retires),
+            keys::event::NODE_CORDONED => Some(Change::Cordoned(true)),
+            keys::event::NODE_UNCORDONED => Some(Change::Cordoned(false)),
+            keys::event::NODE_RETIRES => Some(Change::Retires),
             kind if self.has_core.load(Ordering::Relaxed) => match kind {
-                "child.started" => Some(Change::ChildStarted(path.clone())),
-                "child.exited"
-                | "child.start_failed"
-                | "child.stopped"
-                | "child.stopped_badly"
-                | "child.ignored" => Some(Change::ChildEnded(path.clone())),
+                keys::event::CHILD_STARTED => Some(Change::ChildStarted(path.clone())),
+                keys::event::CHILD_EXITED
+                | keys::event::CHILD_START_FAILED
+                | keys::event::CHILD_STOPPED
+                | keys::event::CHILD_STOPPED_BADLY
+                | keys::event::CHILD_IGNORED => Some(Change::ChildEnded(path.clone())),
                 _ => None,
             },
             _ => None,

@@ -3,7 +3,7 @@
 
 use std::{backtrace::Backtrace, fmt, sync::Arc};
 
-use crate::{envelope::MessageContext, failure::Failure};
+use crate::{envelope::MessageContext, failure::Failure, keys};
 
 /// Why an incarnation of a child ended.
 ///
@@ -51,13 +51,13 @@ impl ExitReason {
     /// `hung`, `escalated`, `node_down`, `unreachable`.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Normal => "normal",
-            Self::Shutdown => "shutdown",
+            Self::Normal => keys::exit_reason::NORMAL,
+            Self::Shutdown => keys::exit_reason::SHUTDOWN,
             Self::Failed(_) => "failed",
             Self::Panicked(_) => "panicked",
             Self::Killed => "killed",
             Self::Hung => "hung",
-            Self::Escalated(_) => "escalated",
+            Self::Escalated(_) => keys::exit_reason::ESCALATED,
             Self::NodeDown => "node_down",
             Self::Unreachable => "unreachable",
         }

@@ -1,12 +1,13 @@
-//! Internal API: the names under which components report to audits and health checks.
+//! Internal API: the names under which components report to audits, health checks, alerts and the
+//! dashboard.
 //!
 //! A lookup of an unknown name finds nothing, so a misspelled literal would silently disable a
 //! check. Writers and readers both use these constants, which makes it a compiler error instead.
 //!
 //! Each kind of [`Setup`](crate::Setup) has a module with its `KIND` and its settings. The comment
-//! on a setting starts with its variant of [`Setting`](crate::Setting). Each metric that a check
-//! reads has a module too. Applications use the same names as strings, so the values must not
-//! change.
+//! on a setting starts with its variant of [`Setting`](crate::Setting). The other modules have the
+//! metrics, labels and kinds of events that one crate reports and another reads. Applications use
+//! the same names as strings, so the values must not change.
 
 /// A child of a tree, or several children with the same specification.
 pub mod child {
@@ -169,4 +170,49 @@ pub mod ranges_unowned {
     pub const METRIC: &str = "sharding_ranges_unowned";
     /// The label that names the sharding.
     pub const SHARDING: &str = "sharding";
+}
+
+/// The kinds of [`SystemEvent`](crate::SystemEvent) that health checks match.
+pub mod event {
+    pub const CHILD_STARTED: &str = "child.started";
+    pub const CHILD_IGNORED: &str = "child.ignored";
+    pub const CHILD_START_FAILED: &str = "child.start_failed";
+    pub const CHILD_EXITED: &str = "child.exited";
+    pub const CHILD_RESTARTING: &str = "child.restarting";
+    pub const CHILD_STOPPED: &str = "child.stopped";
+    pub const CHILD_STOPPED_BADLY: &str = "child.stopped_badly";
+    pub const CHILD_STALLED: &str = "child.stalled";
+    pub const CHILD_HUNG: &str = "child.hung";
+    pub const CHILD_OVERRAN: &str = "child.overran";
+    pub const CHILD_ESCALATED: &str = "child.escalated";
+
+    pub const TREE_STARTING: &str = "tree.starting";
+    pub const TREE_STARTED: &str = "tree.started";
+    pub const TREE_STOPPING: &str = "tree.stopping";
+    pub const TREE_ENDED: &str = "tree.ended";
+
+    pub const MEMBER_UNREACHABLE: &str = "member.unreachable";
+    pub const MEMBER_DOWN: &str = "member.down";
+    pub const SELF_DOWN: &str = "self.down";
+    pub const PARTITION_UNDECIDED: &str = "partition.undecided";
+    pub const NODE_CORDONED: &str = "node.cordoned";
+    pub const NODE_UNCORDONED: &str = "node.uncordoned";
+    pub const NODE_RETIRES: &str = "node.retires";
+
+    pub const VOLUME_LOG_DAMAGED: &str = "volume.log_damaged";
+}
+
+/// The values of [`ExitReason::kind`](crate::ExitReason::kind) that health checks match in events.
+pub mod exit_reason {
+    pub const NORMAL: &str = "normal";
+    pub const SHUTDOWN: &str = "shutdown";
+    pub const ESCALATED: &str = "escalated";
+}
+
+/// The states of a member, in snapshots and in the metric of members.
+pub mod member_state {
+    pub const ALIVE: &str = "alive";
+    pub const SUSPECT: &str = "suspect";
+    pub const UNREACHABLE: &str = "unreachable";
+    pub const DOWN: &str = "down";
 }

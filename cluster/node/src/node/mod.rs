@@ -34,7 +34,9 @@ use tokio::{sync::mpsc, time::timeout};
 use treewarden_base::env::net::{TcpListener, UdpSocket};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::task;
-use treewarden_runtime::{ActorRef, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot};
+use treewarden_runtime::{
+    ActorRef, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot, keys,
+};
 
 use self::bridge::{Members, look_at_suspects, tell_links};
 use crate::{
@@ -618,10 +620,10 @@ impl Inspect for Inner {
 /// Returns a one-word label for a member's state.
 fn state_kind(state: State) -> &'static str {
     match state {
-        State::Alive => "alive",
-        State::Suspect => "suspect",
-        State::Unreachable => "unreachable",
-        State::Down(_) => "down",
+        State::Alive => keys::member_state::ALIVE,
+        State::Suspect => keys::member_state::SUSPECT,
+        State::Unreachable => keys::member_state::UNREACHABLE,
+        State::Down(_) => keys::member_state::DOWN,
     }
 }
 

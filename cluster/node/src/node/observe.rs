@@ -117,7 +117,12 @@ fn members(node: &Inner) -> MetricFamily {
         "members",
         "Other members of the cluster, as this node sees them.",
     );
-    for state in ["alive", "suspect", "unreachable", "down"] {
+    for state in [
+        keys::member_state::ALIVE,
+        keys::member_state::SUSPECT,
+        keys::member_state::UNREACHABLE,
+        keys::member_state::DOWN,
+    ] {
         let count = members
             .iter()
             .filter(|member| state_kind(member.state) == state);
@@ -296,7 +301,7 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
             let text = format!(
                 "is unreachable: {accuser} found that it responds to no probes; it may still return"
             );
-            member(&id.name, "member.unreachable", text).severity(Severity::Error)
+            member(&id.name, keys::event::MEMBER_UNREACHABLE, text).severity(Severity::Error)
         }
         Event::MemberReachable { id } => member(&id.name, "member.reachable", "is back".into()),
         Event::MemberDown {
@@ -309,7 +314,7 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
                 DownReason::Left => "has left".into(),
                 _ => format!("was declared down by {decider}; its work moves to other nodes"),
             };
-            member(&id.name, "member.down", text)
+            member(&id.name, keys::event::MEMBER_DOWN, text)
                 .severity(severity)
                 .reason(word)
         }
@@ -321,7 +326,9 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
                     "this node was declared down by {decider}; the cluster continues without it"
                 ),
             };
-            node("self.down", text).severity(severity).reason(word)
+            node(keys::event::SELF_DOWN, text)
+                .severity(severity)
+                .reason(word)
         }
         Event::Rejoined { .. } => node(
             "self.rejoined",
@@ -336,7 +343,7 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
             let text = format!(
                 "the partition policy cannot decide about the unreachable members, so an operator must decide: {reason:?}"
             );
-            node("partition.undecided", text).severity(Severity::Error)
+            node(keys::event::PARTITION_UNDECIDED, text).severity(Severity::Error)
         }
         _ => return None,
     })

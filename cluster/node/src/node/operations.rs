@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tokio::time::sleep;
-use treewarden_runtime::SystemEvent;
+use treewarden_runtime::{SystemEvent, keys};
 
 use super::{Inner, Node};
 use crate::{
@@ -87,7 +87,7 @@ impl Inner {
         let told = || {
             SystemEvent::new(
                 "node",
-                "node.cordoned",
+                keys::event::NODE_CORDONED,
                 format!("taken out of service: {note}"),
             )
         };
@@ -106,8 +106,9 @@ impl Inner {
             }
         };
         self.agent.change_metadata(uncordon).await?;
-        self.system
-            .emit_event(|| SystemEvent::new("node", "node.uncordoned", "back in service"));
+        self.system.emit_event(|| {
+            SystemEvent::new("node", keys::event::NODE_UNCORDONED, "back in service")
+        });
         Ok(())
     }
 
@@ -121,7 +122,7 @@ impl Inner {
         self.system.emit_event(|| {
             SystemEvent::new(
                 "node",
-                "node.retires",
+                keys::event::NODE_RETIRES,
                 "this node stops when its pending asks are done",
             )
         });

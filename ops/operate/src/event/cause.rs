@@ -1,5 +1,7 @@
 //! Infers from their paths which event caused another.
 
+use treewarden_runtime::keys;
+
 use super::Event;
 
 /// The maximum number of earlier events that are searched.
@@ -14,13 +16,16 @@ pub(super) fn cause_of<'e>(
     let path = &*event.path;
     let led_to_it = |earlier: &&Event| match event.kind {
         // If a supervisor escalated, the cause is the child that exceeded the restart intensity.
-        "child.exited" | "child.start_failed" | "tree.ended" if event.reason == "escalated" => {
-            earlier.kind == "child.escalated" && is_below(&earlier.path, path)
+        keys::event::CHILD_EXITED | keys::event::CHILD_START_FAILED | keys::event::TREE_ENDED
+            if event.reason == keys::exit_reason::ESCALATED =>
+        {
+            earlier.kind == keys::event::CHILD_ESCALATED && is_below(&earlier.path, path)
         }
-        "child.restarting" | "child.escalated" | "child.hung" | "child.stopped_badly" => {
-            *earlier.path == *path
-        }
-        "child.started" if event.incarnation > 1 => {
+        keys::event::CHILD_RESTARTING
+        | keys::event::CHILD_ESCALATED
+        | keys::event::CHILD_HUNG
+        | keys::event::CHILD_STOPPED_BADLY => *earlier.path == *path,
+        keys::event::CHILD_STARTED if event.incarnation > 1 => {
             *earlier.path == *path || is_below(path, &earlier.path)
         }
         _ => false,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use treewarden_runtime::keys;
 
 use super::{
     ROWS_MAX, count,
@@ -82,7 +83,7 @@ impl Map {
         for (name, state) in reading.nodes.iter().flat_map(|node| &node.members) {
             // The earlier boot of a restarted node stays listed as down for a while.
             let known = &mut nodes.get(name).state;
-            if known == "absent" || state != "down" {
+            if known == "absent" || state != keys::member_state::DOWN {
                 known.clone_from(state);
             }
         }
@@ -114,7 +115,8 @@ impl Map {
         let has_voters = nodes.0.values().any(|node| node.role.is_some());
         if has_ranges && !has_voters {
             nodes.0.retain(|_, node| {
-                let is_gone = !node.is_local && matches!(&*node.state, "down" | "left");
+                let is_gone =
+                    !node.is_local && matches!(&*node.state, keys::member_state::DOWN | "left");
                 !is_gone || node.ranges > 0 || node.replicas > 0
             });
         }

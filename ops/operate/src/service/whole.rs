@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use treewarden_runtime::keys;
 
 use super::{
     ROWS_MAX, Service,
@@ -90,7 +91,7 @@ impl Whole {
                 (Ok(Some(PeerReply::Unserved)), _) => (UNSERVED.into(), has_ranges),
                 (Ok(Some(PeerReply::Failed(error))), _) => (error.clone(), true),
                 (_, "left" | "absent") => ("it is not a member".into(), has_ranges),
-                (_, "down") => ("it is down".into(), has_ranges),
+                (_, keys::member_state::DOWN) => ("it is down".into(), has_ranges),
                 (Ok(None), _) => ("it is unreachable".into(), true),
                 (Err(error), _) => (format!("this node failed to ask it: {error:#}"), true),
             };

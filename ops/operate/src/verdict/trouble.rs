@@ -9,7 +9,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::Severity;
+use treewarden_runtime::{Severity, keys};
 
 use super::Finding;
 use crate::{Event, Reading};
@@ -33,13 +33,15 @@ struct Course<'e> {
 impl<'e> Course<'e> {
     fn note(&mut self, event: &'e Event) {
         match event.kind {
-            "child.started" | "tree.started" => self.is_down = false,
+            keys::event::CHILD_STARTED | keys::event::TREE_STARTED => self.is_down = false,
             kind if is_recovery(kind) => *self = Self::default(),
             // A health check reports this for exactly as long as it lasts.
-            "volume.log_damaged" => {}
+            keys::event::VOLUME_LOG_DAMAGED => {}
             // It was stopped or had finished.
-            "child.stopped" | "child.ignored" => *self = Self::default(),
-            "child.exited" | "tree.ended" | "member.down" if !event.is_trouble() => {
+            keys::event::CHILD_STOPPED | keys::event::CHILD_IGNORED => *self = Self::default(),
+            keys::event::CHILD_EXITED | keys::event::TREE_ENDED | keys::event::MEMBER_DOWN
+                if !event.is_trouble() =>
+            {
                 *self = Self::default();
             }
             _ if event.is_trouble() => self.note_trouble(event),
@@ -57,12 +59,15 @@ impl<'e> Course<'e> {
         };
         self.trouble = Some((first, event));
         match event.kind {
-            "child.exited" | "child.start_failed" => {
+            keys::event::CHILD_EXITED | keys::event::CHILD_START_FAILED => {
                 self.crashes += event.count;
                 self.is_down = true;
             }
-            "child.escalated" | "child.hung" | "tree.ended" | "member.unreachable"
-            | "self.down" => {
+            keys::event::CHILD_ESCALATED
+            | keys::event::CHILD_HUNG
+            | keys::event::TREE_ENDED
+            | keys::event::MEMBER_UNREACHABLE
+            | keys::event::SELF_DOWN => {
                 self.is_down = true;
             }
             _ => {}
@@ -85,7 +90,7 @@ impl<'e> Course<'e> {
         let path = &*latest.path;
         let members = || reading.nodes.iter().flat_map(|node| &node.members);
         let is_over = match latest.kind {
-            "member.unreachable" | "member.down" => {
+            keys::event::MEMBER_UNREACHABLE | keys::event::MEMBER_DOWN => {
                 let name = path.strip_prefix("member/").unwrap_or(path);
                 let states = || {
                     members()
@@ -94,10 +99,17 @@ impl<'e> Course<'e> {
                 };
                 // The cluster eventually forgets a member that does not come back.
                 self.is_down = states().next().is_some();
-                states().any(|state| state == "alive" || state == "suspect")
+                states().any(|state| {
+                    state == keys::member_state::ALIVE || state == keys::member_state::SUSPECT
+                })
             }
-            "partition.undecided" => !members().any(|(_, state)| state == "unreachable"),
-            "self.down" => !reading.nodes.iter().any(|node| node.state == "down"),
+            keys::event::PARTITION_UNDECIDED => {
+                !members().any(|(_, state)| state == keys::member_state::UNREACHABLE)
+            }
+            keys::event::SELF_DOWN => !reading
+                .nodes
+                .iter()
+                .any(|node| node.state == keys::member_state::DOWN),
             _ if path.starts_with('/') => {
                 let tree = path[1..].find('/').map_or(path, |end| &path[..=end]);
                 // The failure that ended a tree remains its explanation.
@@ -121,7 +133,10 @@ impl<'e> Course<'e> {
         // These errors are over once the child runs again. Nothing marks the end of other errors.
         let ends_with_restart = matches!(
             latest.kind,
-            "child.escalated" | "child.exited" | "child.start_failed" | "tree.ended"
+            keys::event::CHILD_ESCALATED
+                | keys::event::CHILD_EXITED
+                | keys::event::CHILD_START_FAILED
+                | keys::event::TREE_ENDED
         );
         let lingers = self.crashes >= CRASHES_MIN
             || (latest.severity == Severity::Error && !ends_with_restart);
@@ -233,32 +248,32 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
     };
 
     match latest.kind {
-        "tree.ended" if course.is_down => (
+        keys::event::TREE_ENDED if course.is_down => (
             "has stopped, and nothing restarts it".into(),
             "Fix the cause in the first event, then restart this process.",
         ),
-        "child.escalated" if course.is_down => (
+        keys::event::CHILD_ESCALATED if course.is_down => (
             format!("{crashes}, and its supervisor has given up"),
             "Fix the cause in the error. The parent supervisor restarts the subtree, unless it has given up too.",
         ),
-        "child.hung" | "child.overran" => (
+        keys::event::CHILD_HUNG | keys::event::CHILD_OVERRAN => (
             "has a handler that blocks its thread or takes too long".into(),
             "The error names the message. Restart this process if the handler does not return.",
         ),
-        "child.stalled" | "child.stopped_badly" => (
+        keys::event::CHILD_STALLED | keys::event::CHILD_STOPPED_BADLY => (
             "did not start or stop within its timeout".into(),
             "Find out what it waits for, or raise the timeout.",
         ),
 
-        "member.unreachable" => (
+        keys::event::MEMBER_UNREACHABLE => (
             "is unreachable".into(),
             "Check its process, host and network. It rejoins automatically if it is still running.",
         ),
-        "member.down" => (
+        keys::event::MEMBER_DOWN => (
             "is down, and other nodes have taken over its work".into(),
             "Start it again, unless it was replaced or removed on purpose.",
         ),
-        "self.down" => (
+        keys::event::SELF_DOWN => (
             "was declared down by the cluster".into(),
             "It rejoins automatically unless that is disabled; see docs/concepts/partitions.md.",
         ),
