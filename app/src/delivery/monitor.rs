@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::now_ms;
-use treewarden_runtime::{HealthProblem, MetricFamily};
+use treewarden_runtime::{HealthProblem, MetricFamily, keys};
 
 use crate::base::{add_check, add_metrics};
 use crate::entity::Functions;
@@ -121,23 +121,26 @@ fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
 fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<MetricFamily> {
     let mut families = vec![
         MetricFamily::gauge(
-            "app_queue_pending",
+            keys::app_queue::PENDING,
             "Undelivered messages, or pending timers.",
         ),
         MetricFamily::gauge(
-            "app_queue_oldest_seconds",
+            keys::app_queue::OLDEST_SECONDS,
             "The age of the oldest undelivered message, or the delay of the most overdue timer.",
         ),
-        MetricFamily::gauge("app_queue_stuck", "Messages or timers that keep failing."),
         MetricFamily::gauge(
-            "app_queue_dead_letters",
+            keys::app_queue::STUCK,
+            "Messages or timers that keep failing.",
+        ),
+        MetricFamily::gauge(
+            keys::app_queue::DEAD_LETTERS,
             "Dead letters that wait for an operator.",
         ),
     ];
 
     let of_activities = functions.metrics(app);
     let of_schedules = messaging.declared.schedules.metrics(app);
-    let app = ("app", app.to_owned().into());
+    let app = (keys::app_queue::APP, app.to_owned().into());
     let now_ms = now_ms();
 
     // The values are in the order of `families`.
@@ -148,7 +151,13 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
         let [pending, stuck, dead] = [totals.pending, totals.stuck, totals.dead].map(|n| n as f64);
         let values = [pending, age_ms as f64 / 1000.0, stuck, dead];
         for (family, value) in families.iter_mut().zip(values) {
-            family.push([Clone::clone(&app), ("queue", queue.clone().into())], value);
+            family.push(
+                [
+                    Clone::clone(&app),
+                    (keys::app_queue::QUEUE, queue.clone().into()),
+                ],
+                value,
+            );
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily};
+use treewarden_runtime::{HealthProblem, MetricFamily, keys};
 use treewarden_supervisor::Child;
 
 use super::calls::{ABANDONED_AFTER, OUTCOMES, Outcome};
@@ -112,26 +112,26 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
         "Attempts that were postponed because the retry budget was spent.",
     );
     let mut failed = MetricFamily::counter(
-        "app_handlers_failed_total",
+        keys::app_entities::HANDLERS_FAILED,
         "Handlers that have failed or panicked.",
     );
     let mut hung = MetricFamily::gauge(
-        "app_handlers_hung",
+        keys::app_entities::HANDLERS_HUNG,
         "Handlers that are running for too long.",
     );
     let mut unreadable = MetricFamily::gauge(
-        "app_entities_unreadable",
+        keys::app_entities::UNREADABLE,
         "Entities whose stored data has recently failed to recover.",
     );
     let mut transients = MetricFamily::gauge(
-        "app_transient_states",
+        keys::app_entities::TRANSIENT_STATES,
         "Active entities that have transient state.",
     );
 
     let app = || ("app", shared.name.clone().into());
     let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
     for (&name, entity_type) in &supervision.types {
-        let kind = || ("kind", name.into());
+        let kind = || (keys::entities::TYPE, name.into());
         for (outcome, count) in OUTCOMES.into_iter().zip(entity_type.calls.counts()) {
             calls.push([app(), kind(), ("outcome", outcome.into())], count as f64);
         }

@@ -79,7 +79,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         )
         .sample([sharding()], f64::from(u8::from(report.has_session)));
         let stuck = MetricFamily::gauge(
-            "sharding_ranges_stuck",
+            keys::ranges_stuck::METRIC,
             "Ranges that have been moving or without an owner for too long, as this node sees them.",
         )
         .sample([sharding()], shared.findings.locked().stuck.len() as f64);

@@ -216,3 +216,73 @@ pub mod member_state {
     pub const UNREACHABLE: &str = "unreachable";
     pub const DOWN: &str = "down";
 }
+
+/// The metrics of an entity type.
+pub mod entities {
+    pub const AWAKE: &str = "entities_awake";
+    pub const QUEUED_MESSAGES: &str = "entities_queued_messages";
+    pub const DOWN: &str = "entities_down";
+    pub const HANDLED: &str = "entities_handled_total";
+    pub const FAILED: &str = "entities_failed_total";
+    pub const ASK_MEDIAN_SECONDS: &str = "entities_ask_median_seconds";
+    pub const ASK_P99_SECONDS: &str = "entities_ask_p99_seconds";
+    pub const REMINDERS: &str = "entities_reminders";
+    pub const REMINDERS_DEAD: &str = "entities_reminders_dead";
+    /// The label that names the entity type.
+    pub const TYPE: &str = "kind";
+}
+
+/// The metrics that an app adds for an entity type.
+///
+/// They have the label [`entities::TYPE`].
+pub mod app_entities {
+    pub const HANDLERS_FAILED: &str = "app_handlers_failed_total";
+    pub const HANDLERS_HUNG: &str = "app_handlers_hung";
+    pub const UNREADABLE: &str = "app_entities_unreadable";
+    pub const TRANSIENT_STATES: &str = "app_transient_states";
+    pub const SUBSCRIPTIONS: &str = "app_subscriptions";
+    pub const SUBSCRIPTIONS_INTERRUPTED: &str = "app_subscriptions_interrupted";
+}
+
+/// The metrics of an app's queues of messages, timers and activities.
+pub mod app_queue {
+    pub const PENDING: &str = "app_queue_pending";
+    pub const OLDEST_SECONDS: &str = "app_queue_oldest_seconds";
+    pub const STUCK: &str = "app_queue_stuck";
+    pub const DEAD_LETTERS: &str = "app_queue_dead_letters";
+    pub const ACTIVITY_RUNNING: &str = "app_activity_running";
+    pub const ACTIVITY_OUTCOMES: &str = "app_activity_outcomes_total";
+    /// The label that names the app.
+    pub const APP: &str = "app";
+    /// The label that names the queue.
+    pub const QUEUE: &str = "queue";
+    /// The label for the outcome of an activity.
+    pub const OUTCOME: &str = "outcome";
+}
+
+/// The metric of queries to the indexes of views.
+pub mod index_queries {
+    pub const METRIC: &str = "app_index_queries_total";
+    /// The label that names the view.
+    pub const VIEW: &str = "view";
+    /// The label that names the index.
+    pub const INDEX: &str = "index";
+}
+
+/// The [`ProtectionSnapshot`](crate::protection::ProtectionSnapshot) of a read model.
+pub mod projection {
+    pub const KIND: &str = "projection";
+    /// Gauge: the existing events that it has not processed.
+    pub const EXISTING: &str = "existing";
+    /// Gauge: the appends that it has not processed.
+    pub const APPENDS: &str = "appends";
+    /// Gauge: the age of the oldest event that it is processing.
+    pub const AGE_SECONDS: &str = "age_s";
+}
+
+/// The metric of shard ranges that have been moving or without an owner for too long.
+///
+/// It has the label [`ranges_unowned::SHARDING`].
+pub mod ranges_stuck {
+    pub const METRIC: &str = "sharding_ranges_stuck";
+}

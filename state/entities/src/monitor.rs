@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
 use treewarden_base::plural::counted;
-use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
+use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System, keys};
 
 use crate::handle::{Entities, Inner};
 use crate::key::{Key, SHARDS, ShardId, abbreviated};
@@ -93,7 +93,7 @@ fn shards_here(inner: &dyn Monitored) -> usize {
 }
 
 fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
-    let kind = || ("kind", Cow::from(inner.kind().to_string()));
+    let kind = || (keys::entities::TYPE, Cow::from(inner.kind().to_string()));
     let sum = |of: fn(&HostMetrics) -> u64| inner.sum(&of) as f64;
     let gauge = |name: &'static str, help, of: fn(&HostMetrics) -> u64| {
         MetricFamily::gauge(name, help).sample([kind()], sum(of))
@@ -115,19 +115,19 @@ fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
     };
 
     vec![
-        gauge("entities_awake", "Active entities.", |f| f.awake.get()),
+        gauge(keys::entities::AWAKE, "Active entities.", |f| f.awake.get()),
         gauge(
             "entities_waiting",
             "Entities whose handler is waiting.",
             |f| f.waiting.get(),
         ),
         gauge(
-            "entities_queued_messages",
+            keys::entities::QUEUED_MESSAGES,
             "Messages in the queues of entities.",
             |f| f.queued.get(),
         ),
         gauge(
-            "entities_down",
+            keys::entities::DOWN,
             "Entities that reject messages because they failed too often.",
             |f| f.down.get(),
         ),
@@ -139,14 +139,14 @@ fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
         MetricFamily::gauge("entities_shards", "Shards in this process.")
             .sample([kind()], shards_here(inner) as f64),
         counter(
-            "entities_handled_total",
+            keys::entities::HANDLED,
             "Messages that entities have handled.",
             |f| f.handled.get(),
         ),
         counter("entities_started_total", "Activations of entities.", |f| {
             f.started.get()
         }),
-        counter("entities_failed_total", "Failures of entities.", |f| {
+        counter(keys::entities::FAILED, "Failures of entities.", |f| {
             f.failed.get()
         }),
         counter(
@@ -156,12 +156,12 @@ fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
         ),
         ended,
         latency(
-            "entities_ask_median_seconds",
+            keys::entities::ASK_MEDIAN_SECONDS,
             "Median latency of the recent asks from this process, or 0 if there were none.",
             0.5,
         ),
         latency(
-            "entities_ask_p99_seconds",
+            keys::entities::ASK_P99_SECONDS,
             "99th percentile latency of the recent asks from this process, or 0 if there were none.",
             0.99,
         ),

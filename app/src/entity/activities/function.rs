@@ -17,7 +17,7 @@ use tokio::sync::{Semaphore, watch};
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::SenderOptions;
 use treewarden_persistence::outbox::plumbing::Rules;
-use treewarden_runtime::{Failure, MetricFamily};
+use treewarden_runtime::{Failure, MetricFamily, keys};
 
 use super::{ActivityContext, ActivityOptions, CONCURRENCY, FormatMismatch};
 use crate::base::{AppError, Gauge, check_name};
@@ -305,7 +305,7 @@ impl Functions {
 
     pub(crate) fn metrics(&self, app: &str) -> [MetricFamily; 3] {
         let mut running = MetricFamily::gauge(
-            "app_activity_running",
+            keys::app_queue::ACTIVITY_RUNNING,
             "Attempts of activities that are running.",
         );
         let mut failures = MetricFamily::counter(
@@ -313,19 +313,19 @@ impl Functions {
             "Attempts of activities that have failed, panicked or timed out.",
         );
         let mut outcomes = MetricFamily::counter(
-            "app_activity_outcomes_total",
+            keys::app_queue::ACTIVITY_OUTCOMES,
             "Outcomes of activities that their entities have handled.",
         );
         let label = |(label, value): (&'static str, &str)| (label, value.to_owned().into());
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
         for function in self.0.values() {
-            let app = ("app", app);
-            let queue = ("queue", &*function.queue);
+            let app = (keys::app_queue::APP, app);
+            let queue = (keys::app_queue::QUEUE, &*function.queue);
             running.push([app, queue].map(label), function.running.get() as f64);
             failures.push([app, queue].map(label), read(&function.failures));
             for (outcome, count) in ActivityStage::OUTCOMES.iter().zip(&function.outcomes) {
                 outcomes.push(
-                    [app, queue, ("outcome", outcome.name())].map(label),
+                    [app, queue, (keys::app_queue::OUTCOME, outcome.name())].map(label),
                     read(count),
                 );
             }

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily};
+use treewarden_runtime::{HealthProblem, MetricFamily, keys};
 
 use super::Hub;
 use super::link::Link;
@@ -90,13 +90,16 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
 /// Returns the gauges, each with one sample for each entity type.
 fn gauges(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
     let mut families = vec![
-        MetricFamily::gauge("app_subscriptions", "Open subscriptions in this process."),
+        MetricFamily::gauge(
+            keys::app_entities::SUBSCRIPTIONS,
+            "Open subscriptions in this process.",
+        ),
         MetricFamily::gauge(
             "app_subscription_streams",
             "Entities whose changes this process receives for its subscriptions.",
         ),
         MetricFamily::gauge(
-            "app_subscriptions_interrupted",
+            keys::app_entities::SUBSCRIPTIONS_INTERRUPTED,
             "Subscriptions that cannot reach the owner of their entity.",
         ),
     ];
@@ -125,7 +128,7 @@ fn gauges(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
     let app = || ("app", shared.name.clone().into());
     for (name, values) in values {
         for (family, value) in families.iter_mut().zip(values) {
-            family.push([app(), ("kind", name.into())], value as f64);
+            family.push([app(), (keys::entities::TYPE, name.into())], value as f64);
         }
     }
     families

@@ -154,7 +154,11 @@ impl Sharding {
         Self {
             name: name.to_owned(),
             unowned: owners.iter().filter(|owner| owner.is_none()).count(),
-            stuck: count(reading, "sharding_ranges_stuck", &[("sharding", name)]),
+            stuck: count(
+                reading,
+                keys::ranges_stuck::METRIC,
+                &[(keys::ranges_unowned::SHARDING, name)],
+            ),
             moves: moves.take(ROWS_MAX).collect(),
             owners,
             moving,

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::{Action, Failure};
+use treewarden_runtime::{Action, Failure, keys};
 
 use super::{
     ROWS_MAX, count, label,
@@ -98,19 +98,20 @@ pub(super) fn types(
     overviews: &Overviews,
     before: Option<(Duration, &[EntityType])>,
 ) -> Vec<EntityType> {
-    let names = samples(reading, "entities_awake").map(|sample| label(sample, "kind"));
+    let names =
+        samples(reading, keys::entities::AWAKE).map(|sample| label(sample, keys::entities::TYPE));
     let names: BTreeSet<_> = names.filter(|name| !name.starts_with('$')).collect();
     let before = before.filter(|(elapsed, _)| !elapsed.is_zero() && *elapsed < RATE_AGE_MAX);
 
     let entity_type = |name: &str| {
-        let labels = [("kind", name)];
+        let labels = [(keys::entities::TYPE, name)];
         let count = |metric| count(reading, metric, &labels);
         let seconds = |metric| {
             let measured = values(reading, metric, &labels).filter(|seconds| *seconds > 0.0);
             measured.reduce(f64::max)
         };
 
-        let handled = count("entities_handled_total");
+        let handled = count(keys::entities::HANDLED);
         let rate = before.and_then(|(elapsed, types)| {
             let earlier = types.iter().find(|other| other.name == name)?;
             let rate = handled.saturating_sub(earlier.handled) as f64 / elapsed.as_secs_f64();
@@ -127,18 +128,18 @@ pub(super) fn types(
 
         EntityType {
             name: name.to_owned(),
-            active: count("entities_awake"),
-            queued: count("entities_queued_messages"),
+            active: count(keys::entities::AWAKE),
+            queued: count(keys::entities::QUEUED_MESSAGES),
             handled,
             // An app's entity survives the failure of its handler, so its host counts none.
-            failed: count("entities_failed_total") + count("app_handlers_failed_total"),
-            down: count("entities_down"),
-            subscriptions: count("app_subscriptions"),
-            interrupted: count("app_subscriptions_interrupted"),
-            transient: count("app_transient_states"),
+            failed: count(keys::entities::FAILED) + count(keys::app_entities::HANDLERS_FAILED),
+            down: count(keys::entities::DOWN),
+            subscriptions: count(keys::app_entities::SUBSCRIPTIONS),
+            interrupted: count(keys::app_entities::SUBSCRIPTIONS_INTERRUPTED),
+            transient: count(keys::app_entities::TRANSIENT_STATES),
             rate,
-            median: seconds("entities_ask_median_seconds"),
-            p99: seconds("entities_ask_p99_seconds"),
+            median: seconds(keys::entities::ASK_MEDIAN_SECONDS),
+            p99: seconds(keys::entities::ASK_P99_SECONDS),
             hot_keys: hot_keys.collect(),
         }
     };

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
+use treewarden_runtime::{
+    keys,
+    protection::{MetricValue, Passage, ProtectionSnapshot},
+};
 
 use super::{
     ROWS_MAX, count, label, samples, values,
@@ -75,35 +78,49 @@ impl Row for ReadModel {
 }
 
 pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
-    let of_apps = samples(reading, "app_queue_pending");
+    let of_apps = samples(reading, keys::app_queue::PENDING);
     let of_apps: BTreeSet<_> = of_apps
-        .map(|sample| (label(sample, "app"), label(sample, "queue")))
+        .map(|sample| {
+            (
+                label(sample, keys::app_queue::APP),
+                label(sample, keys::app_queue::QUEUE),
+            )
+        })
         .collect();
     let of_apps = of_apps.into_iter().map(|(app, name)| {
-        let labels = [("app", app), ("queue", name)];
+        let labels = [(keys::app_queue::APP, app), (keys::app_queue::QUEUE, name)];
         Queue {
             name: name.to_owned(),
             path: format!("app/{app}/{name}"),
-            pending: count(reading, "app_queue_pending", &labels),
-            running: count(reading, "app_activity_running", &labels),
-            lag: values(reading, "app_queue_oldest_seconds", &labels).reduce(f64::max),
-            failing: count(reading, "app_queue_stuck", &labels),
-            dead_letters: count(reading, "app_queue_dead_letters", &labels),
+            pending: count(reading, keys::app_queue::PENDING, &labels),
+            running: count(reading, keys::app_queue::ACTIVITY_RUNNING, &labels),
+            lag: values(reading, keys::app_queue::OLDEST_SECONDS, &labels).reduce(f64::max),
+            failing: count(reading, keys::app_queue::STUCK, &labels),
+            dead_letters: count(reading, keys::app_queue::DEAD_LETTERS, &labels),
         }
     });
 
-    let types = samples(reading, "entities_reminders").map(|sample| label(sample, "kind"));
+    let types = samples(reading, keys::entities::REMINDERS)
+        .map(|sample| label(sample, keys::entities::TYPE));
     let reminders = types
         .collect::<BTreeSet<_>>()
         .into_iter()
         .map(|name| Queue {
             name: format!("reminders/{name}"),
             path: format!("reminders/{name}"),
-            pending: count(reading, "entities_reminders", &[("kind", name)]),
+            pending: count(
+                reading,
+                keys::entities::REMINDERS,
+                &[(keys::entities::TYPE, name)],
+            ),
             running: 0,
             lag: None,
             failing: 0,
-            dead_letters: count(reading, "entities_reminders_dead", &[("kind", name)]),
+            dead_letters: count(
+                reading,
+                keys::entities::REMINDERS_DEAD,
+                &[(keys::entities::TYPE, name)],
+            ),
         });
 
     of_apps.chain(reminders).take(ROWS_MAX).collect()
@@ -111,14 +128,16 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
 
 pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
     let projections = reading.protections.iter();
-    let projections = projections
-        .filter(|projection| projection.kind == "projection" && !projection.name.starts_with('$'));
+    let projections = projections.filter(|projection| {
+        projection.kind == keys::projection::KIND && !projection.name.starts_with('$')
+    });
     let read_model = |projection: &ProtectionSnapshot| ReadModel {
         name: projection.name.to_string(),
         state: projection.state.to_string(),
         is_failing: projection.passage == Passage::Blocked,
-        backlog: gauge(projection, "existing") + gauge(projection, "appends"),
-        lag: Some(gauge(projection, "age_s"))
+        backlog: gauge(projection, keys::projection::EXISTING)
+            + gauge(projection, keys::projection::APPENDS),
+        lag: Some(gauge(projection, keys::projection::AGE_SECONDS))
             .filter(|age| *age > 0 || projection.passage != Passage::Blocked),
         indexes: indexes(reading, &projection.name),
     };
@@ -129,10 +148,10 @@ pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
 }
 
 fn indexes(reading: &Reading, view: &str) -> BTreeMap<String, u64> {
-    const QUERIES: &str = "app_index_queries_total";
-    let own = samples(reading, QUERIES).filter(|sample| label(sample, "view") == view);
-    let queries = |index| count(reading, QUERIES, &[("view", view), ("index", index)]);
-    let names = own.map(|sample| label(sample, "index"));
+    use keys::index_queries::{INDEX, METRIC, VIEW};
+    let own = samples(reading, METRIC).filter(|sample| label(sample, VIEW) == view);
+    let queries = |index| count(reading, METRIC, &[(VIEW, view), (INDEX, index)]);
+    let names = own.map(|sample| label(sample, INDEX));
     names.map(|index| (index.into(), queries(index))).collect()
 }
 

@@ -6,7 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Action, ActorRef, Failure, HealthProblem, MetricFamily, Reply, System};
+use treewarden_runtime::{
+    Action, ActorRef, Failure, HealthProblem, MetricFamily, Reply, System, keys,
+};
 
 use super::machine::Outcome;
 use super::scheduler::Command;
@@ -84,9 +86,9 @@ impl Monitor {
 
     fn metrics(&self) -> Vec<MetricFamily> {
         let families = [
-            MetricFamily::gauge("entities_reminders", "Reminders that are pending."),
+            MetricFamily::gauge(keys::entities::REMINDERS, "Reminders that are pending."),
             MetricFamily::gauge(
-                "entities_reminders_dead",
+                keys::entities::REMINDERS_DEAD,
                 "Reminders that failed too often and wait for an operator.",
             ),
             MetricFamily::counter(
@@ -100,7 +102,7 @@ impl Monitor {
         ];
         let values = [&self.pending, &self.dead, &self.handled, &self.failed];
         let sample = |(family, value): (MetricFamily, &AtomicU64)| {
-            let labels = [("kind", self.kind.to_string().into())];
+            let labels = [(keys::entities::TYPE, self.kind.to_string().into())];
             family.sample(labels, value.load(Ordering::Relaxed) as f64)
         };
         families.into_iter().zip(values).map(sample).collect()

@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::Stored;
-use treewarden_runtime::MetricFamily;
+use treewarden_runtime::{MetricFamily, keys};
 
 use super::query::IndexQuery;
 use super::{Indexes, View};
@@ -86,7 +86,7 @@ pub(super) struct Untyped {
 impl Untyped {
     fn metrics(&self) -> Vec<MetricFamily> {
         let families = [
-            MetricFamily::counter("app_index_queries_total", "Queries from this process."),
+            MetricFamily::counter(keys::index_queries::METRIC, "Queries from this process."),
             MetricFamily::counter("app_index_failures_total", "Queries that have failed."),
             MetricFamily::counter("app_index_rows_read_total", "Rows that queries have read."),
         ];
@@ -94,8 +94,14 @@ impl Untyped {
         let sampled = families.into_iter().zip(counts).map(|(family, count)| {
             let labels = [
                 ("app", self.view.shared.name.clone().into()),
-                ("view", self.view.name().to_owned().into()),
-                ("index", self.definition.name.clone().into()),
+                (
+                    keys::index_queries::VIEW,
+                    self.view.name().to_owned().into(),
+                ),
+                (
+                    keys::index_queries::INDEX,
+                    self.definition.name.clone().into(),
+                ),
             ];
             family.sample(labels, count.load(Relaxed) as f64)
         });

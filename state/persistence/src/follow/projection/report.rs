@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
-use treewarden_runtime::{Action, ActionOrder, Failure, HealthProblem, System};
+use treewarden_runtime::{Action, ActionOrder, Failure, HealthProblem, System, keys};
 
 use super::handle::Request;
 use super::status::Status;
@@ -76,12 +76,22 @@ fn snapshot(group: &Group<Status>) -> Option<ProtectionSnapshot> {
         Lag { appends: 0, .. } if lag.age.is_zero() => ("up to date", Passage::Free),
         _ => ("reading", Passage::Free),
     };
-    let snapshot = ProtectionSnapshot::new(group.name.clone(), "projection", state, passage)
-        .metric("existing", MetricValue::Gauge(lag.existing as f64))
-        .metric("appends", MetricValue::Gauge(lag.appends as f64))
-        .metric("age_s", MetricValue::Gauge(lag.age.as_secs() as f64))
-        .metric("failing", MetricValue::Gauge(failing.into()))
-        .metric("skipped", MetricValue::Count(skipped));
+    let snapshot =
+        ProtectionSnapshot::new(group.name.clone(), keys::projection::KIND, state, passage)
+            .metric(
+                keys::projection::EXISTING,
+                MetricValue::Gauge(lag.existing as f64),
+            )
+            .metric(
+                keys::projection::APPENDS,
+                MetricValue::Gauge(lag.appends as f64),
+            )
+            .metric(
+                keys::projection::AGE_SECONDS,
+                MetricValue::Gauge(lag.age.as_secs() as f64),
+            )
+            .metric("failing", MetricValue::Gauge(failing.into()))
+            .metric("skipped", MetricValue::Count(skipped));
     Some(snapshot)
 }
 
