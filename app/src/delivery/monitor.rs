@@ -178,7 +178,7 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
         ),
         (
             MetricFamily::gauge(
-                "app_quarantined",
+                keys::app_quarantined::METRIC,
                 "Work that kept killing its process, and no longer runs.",
             ),
             held.quarantined.len(),

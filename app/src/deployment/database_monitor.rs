@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, System};
+use treewarden_runtime::{HealthProblem, MetricFamily, System, keys};
 use treewarden_supervisor::Child;
 
 use super::database::Database;
@@ -199,17 +199,17 @@ impl DatabaseMonitor {
         };
         vec![
             gauge(
-                "app_database_available",
+                keys::app_database::AVAILABLE,
                 "Whether this process can use its PostgreSQL schema.",
                 !findings.is_unavailable() && !is_delayed,
             ),
             gauge(
-                "app_database_replaced",
+                keys::app_database::REPLACED,
                 "Whether PostgreSQL has failed over or was restored within the last hour.",
                 findings.replacements.has_increased(),
             ),
             gauge(
-                "app_database_rolled_back",
+                keys::app_database::ROLLED_BACK,
                 "Whether PostgreSQL has lost commits of this process within the last hour.",
                 findings.rollbacks.has_increased(),
             ),

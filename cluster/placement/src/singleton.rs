@@ -252,8 +252,8 @@ impl Held {
         system.metrics().add(move || {
             let is_held = weak.upgrade()?.load(Ordering::Relaxed);
             let help = "Whether this node runs a singleton.";
-            let labels = [("name", name.clone().into())];
-            let family = MetricFamily::gauge("singleton_held", help);
+            let labels = [(keys::singleton_held::NAME, name.clone().into())];
+            let family = MetricFamily::gauge(keys::singleton_held::METRIC, help);
             Some(vec![family.sample(labels, is_held.into())])
         });
         Self(held)

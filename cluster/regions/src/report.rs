@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use tokio::time::Instant;
 use treewarden_base::clock;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Action, Failure, MetricFamily, System};
+use treewarden_runtime::{Action, Failure, MetricFamily, System, keys};
 
 use crate::regions::Shared;
 
@@ -194,7 +194,7 @@ fn register_metrics(system: &System, shared: &Arc<Shared>) {
     system.metrics().add(move || {
         let mut families = [
             MetricFamily::gauge(
-                "regions_lag_seconds",
+                keys::regions_lag::METRIC,
                 "Age of the oldest state that another region has not acknowledged.",
             ),
             MetricFamily::counter(

@@ -54,7 +54,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
                 changing,
             ),
             gauge(
-                "volumes_blocks_awaiting_repair",
+                keys::volume_damage::BLOCKS_AWAITING_REPAIR,
                 "Damaged blocks in the replicas of this node that have not been repaired yet.",
                 counts.damaged_blocks,
             ),
@@ -64,7 +64,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
                 counts.unconfirmed_blocks,
             ),
             counter(
-                "volumes_blocks_damaged_total",
+                keys::volume_damage::BLOCKS_DAMAGED,
                 "Blocks in the replicas of this node that were found corrupt or missing.",
                 &totals.damaged_blocks,
             ),
@@ -74,7 +74,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
                 &totals.repaired_blocks,
             ),
             counter(
-                "volumes_logs_damaged_total",
+                keys::volume_damage::LOGS_DAMAGED,
                 "Times that this node set its replicas aside because their Raft log was damaged.",
                 &totals.damaged_logs,
             ),

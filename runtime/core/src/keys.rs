@@ -149,11 +149,17 @@ pub mod router_workers {
     pub const METRIC: &str = "router_workers";
     /// The label that names the router.
     pub const ROUTER: &str = "router";
+    /// The label for the state of the workers.
+    pub const STATE: &str = "state";
+    /// The state of workers that receive messages.
+    pub const READY: &str = "ready";
 }
 
 /// The metric of events on links to other nodes.
 pub mod link_events {
     pub const METRIC: &str = "link_events_total";
+    /// The label that names the event.
+    pub const EVENT: &str = "kind";
     /// The label value for messages that have no recipient on this node.
     pub const MISDIRECTED: &str = "messages_misdirected";
 }
@@ -285,4 +291,71 @@ pub mod projection {
 /// It has the label [`ranges_unowned::SHARDING`].
 pub mod ranges_stuck {
     pub const METRIC: &str = "sharding_ranges_stuck";
+}
+
+/// The metric of the other members of the cluster.
+pub mod members {
+    pub const METRIC: &str = "members";
+    /// The label whose values are in [`member_state`](super::member_state).
+    pub const STATE: &str = "state";
+}
+
+/// The metric of whether this node runs a singleton.
+pub mod singleton_held {
+    pub const METRIC: &str = "singleton_held";
+    /// The label that names the singleton.
+    pub const NAME: &str = "name";
+}
+
+/// The metric of when this node's certificate expires.
+pub mod certificate_expiry {
+    pub const METRIC: &str = "certificate_not_after_seconds";
+}
+
+/// The metrics of this node's voter in the Raft store.
+pub mod consensus {
+    pub const VOTING: &str = "consensus_voting";
+    pub const DAMAGED: &str = "consensus_damaged";
+}
+
+/// The metrics of damage to this node's replicas of volumes.
+pub mod volume_damage {
+    pub const BLOCKS_AWAITING_REPAIR: &str = "volumes_blocks_awaiting_repair";
+    pub const BLOCKS_DAMAGED: &str = "volumes_blocks_damaged_total";
+    pub const LOGS_DAMAGED: &str = "volumes_logs_damaged_total";
+}
+
+/// The metric of the replication lag to other regions.
+pub mod regions_lag {
+    pub const METRIC: &str = "regions_lag_seconds";
+}
+
+/// The metrics of a store.
+pub mod store {
+    pub const WRITABLE: &str = "store_writable";
+    pub const DAMAGED_FILES: &str = "store_damaged_files";
+}
+
+/// The metric of whether a backup is overdue.
+pub mod backup_overdue {
+    pub const METRIC: &str = "backup_overdue";
+}
+
+/// The metrics of the disk of an app's data directory.
+pub mod disk {
+    pub const WRITABLE: &str = "disk_writable";
+    pub const FREE_BYTES: &str = "disk_free_bytes";
+    pub const SIZE_BYTES: &str = "disk_size_bytes";
+}
+
+/// The metrics of an app's PostgreSQL database.
+pub mod app_database {
+    pub const AVAILABLE: &str = "app_database_available";
+    pub const REPLACED: &str = "app_database_replaced";
+    pub const ROLLED_BACK: &str = "app_database_rolled_back";
+}
+
+/// The metric of work that an app has quarantined.
+pub mod app_quarantined {
+    pub const METRIC: &str = "app_quarantined";
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent};
+use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent, keys};
 
 use super::space::MIB;
 use super::{Disk, Fault, HANGS_AFTER};
@@ -103,7 +103,7 @@ fn metrics(disk: &Disk) -> Vec<MetricFamily> {
     };
 
     let mut families = vec![gauge(
-        "disk_writable",
+        keys::disk::WRITABLE,
         "0 if the disk of the data directory is full, hangs or returns errors.",
         found.fault(env::now()).is_none().into(),
     )];
@@ -112,12 +112,12 @@ fn metrics(disk: &Disk) -> Vec<MetricFamily> {
     if let Some(space) = found.space {
         families.extend([
             gauge(
-                "disk_free_bytes",
+                keys::disk::FREE_BYTES,
                 "Free space on the disk of the data directory.",
                 space.free,
             ),
             gauge(
-                "disk_size_bytes",
+                keys::disk::SIZE_BYTES,
                 "Size of the disk of the data directory.",
                 space.total,
             ),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::MetricFamily;
+use treewarden_runtime::{MetricFamily, keys};
 
 use super::handle::Consensus;
 use crate::engine::Role;
@@ -35,7 +35,7 @@ pub(super) fn register(consensus: &Consensus) {
         };
         Some(vec![
             gauge(
-                "consensus_voting",
+                keys::consensus::VOTING,
                 "1 while this voter is part of a majority that has a leader.",
                 matches!(role, Some(Role::Leader | Role::Follower)),
             ),
@@ -50,7 +50,7 @@ pub(super) fn register(consensus: &Consensus) {
                 is_recovering,
             ),
             gauge(
-                "consensus_damaged",
+                keys::consensus::DAMAGED,
                 "1 while this node is replacing its damaged voter, and for an hour afterwards.",
                 is_recovering || was_damaged,
             ),

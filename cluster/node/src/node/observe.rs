@@ -114,7 +114,7 @@ fn relayed(node: &Inner) -> Option<HealthProblem> {
 fn members(node: &Inner) -> MetricFamily {
     let members = node.agent.members();
     let mut family = MetricFamily::gauge(
-        "members",
+        keys::members::METRIC,
         "Other members of the cluster, as this node sees them.",
     );
     for state in [
@@ -126,21 +126,24 @@ fn members(node: &Inner) -> MetricFamily {
         let count = members
             .iter()
             .filter(|member| state_kind(member.state) == state);
-        family.push([("state", state.into())], count.count() as f64);
+        family.push([(keys::members::STATE, state.into())], count.count() as f64);
     }
     family
 }
 
 fn certificate(ends: Duration) -> MetricFamily {
     let help = "When the certificate of this node expires, in seconds since 1970. New links are refused after that.";
-    MetricFamily::gauge("certificate_not_after_seconds", help).sample([], ends.as_secs_f64())
+    MetricFamily::gauge(keys::certificate_expiry::METRIC, help).sample([], ends.as_secs_f64())
 }
 
 fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
     let mut events =
         MetricFamily::counter(keys::link_events::METRIC, "Events on links to other nodes.");
     for what in LinkCount::ALL {
-        events.push([("kind", what.kind().into())], counters.count(what) as f64);
+        events.push(
+            [(keys::link_events::EVENT, what.kind().into())],
+            counters.count(what) as f64,
+        );
     }
 
     let mut refused = MetricFamily::counter(

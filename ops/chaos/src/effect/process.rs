@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use treewarden_runtime::System;
+use treewarden_runtime::{System, keys};
 
 use super::{Effect, Plan};
 use crate::order::Order;
@@ -94,10 +94,15 @@ fn check(system: &System, order: &Order) -> Result<(), String> {
 /// Returns the number of other members that this node considers alive.
 fn others_alive(system: &System) -> u64 {
     let figures = system.metrics().read();
-    let members = figures.iter().filter(|family| family.name == "members");
-    let alive = members
-        .flat_map(|family| &family.samples)
-        .filter(|sample| sample.labels.iter().any(|(_, value)| value == "alive"));
+    let members = figures
+        .iter()
+        .filter(|family| family.name == keys::members::METRIC);
+    let alive = members.flat_map(|family| &family.samples).filter(|sample| {
+        sample
+            .labels
+            .iter()
+            .any(|(_, value)| value == keys::member_state::ALIVE)
+    });
     alive.map(|sample| sample.value as u64).sum()
 }
 

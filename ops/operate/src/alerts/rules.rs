@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use treewarden_runtime::keys;
+
 use super::{Expr, Fold, Operator, expr::series};
 
 /// The urgency of an alert.
@@ -114,6 +116,7 @@ impl Rule {
 pub fn rules() -> Vec<Rule> {
     use Severity::{Page, Ticket};
     let is = |name, label, value| series(name).with(label, &[value]).last();
+    let members = |state| is(keys::members::METRIC, keys::members::STATE, state);
     let request_rate = series("requests_total")
         .rate(MINUTE)
         .by(Fold::Sum, &["service"]);
@@ -224,7 +227,7 @@ pub fn rules() -> Vec<Rule> {
             "Unreachable",
             Page,
             2 * MINUTE,
-            is("members", "state", "unreachable")
+            members(keys::member_state::UNREACHABLE)
                 .by(Fold::Max, &[])
                 .above(0.0),
             "A cluster member is unreachable.",
@@ -233,9 +236,9 @@ pub fn rules() -> Vec<Rule> {
             "ViewsDiffer",
             Page,
             2 * MINUTE,
-            is("members", "state", "alive").by(Fold::Max, &[]).pair(
+            members(keys::member_state::ALIVE).by(Fold::Max, &[]).pair(
                 Operator::Differs,
-                is("members", "state", "alive").by(Fold::Min, &[]),
+                members(keys::member_state::ALIVE).by(Fold::Min, &[]),
             ),
             "Nodes disagree on the number of live members; the cluster may be partitioned.",
         )
@@ -244,8 +247,8 @@ pub fn rules() -> Vec<Rule> {
             "MessagesMisdirected",
             Page,
             5 * MINUTE,
-            series("link_events_total")
-                .with("kind", &["messages_misdirected"])
+            series(keys::link_events::METRIC)
+                .with(keys::link_events::EVENT, &[keys::link_events::MISDIRECTED])
                 .rate(MINUTE)
                 .above(2.0),
             "A node keeps receiving messages for which it has no recipient.",
@@ -254,16 +257,21 @@ pub fn rules() -> Vec<Rule> {
             "RouterEmpty",
             Page,
             2 * MINUTE,
-            is("router_workers", "state", "ready").pair(Operator::Equals, 0.0),
+            is(
+                keys::router_workers::METRIC,
+                keys::router_workers::STATE,
+                keys::router_workers::READY,
+            )
+            .pair(Operator::Equals, 0.0),
             "A router has no ready workers and is returning messages to their senders.",
         ),
         rule(
             "SingletonCount",
             Page,
             2 * MINUTE,
-            series("singleton_held")
+            series(keys::singleton_held::METRIC)
                 .last()
-                .by(Fold::Sum, &["name"])
+                .by(Fold::Sum, &[keys::singleton_held::NAME])
                 .pair(Operator::Differs, 1.0),
             "A cluster singleton is running on no node or on more than one.",
         )
@@ -272,7 +280,7 @@ pub fn rules() -> Vec<Rule> {
             "NotVoting",
             Page,
             2 * MINUTE,
-            series("consensus_voting")
+            series(keys::consensus::VOTING)
                 .last()
                 .pair(Operator::Equals, 0.0),
             "A Raft voter has no quorum or cannot participate.",
@@ -281,16 +289,16 @@ pub fn rules() -> Vec<Rule> {
             "VoterDamaged",
             Ticket,
             MINUTE,
-            series("consensus_damaged").last().above(0.0),
+            series(keys::consensus::DAMAGED).last().above(0.0),
             "A Raft voter found damaged files and is being replaced, or was within the last hour.",
         ),
         rule(
             "DiskSpaceLow",
             Ticket,
             5 * MINUTE,
-            series("disk_free_bytes")
+            series(keys::disk::FREE_BYTES)
                 .last()
-                .pair(Operator::DividedBy, series("disk_size_bytes").last())
+                .pair(Operator::DividedBy, series(keys::disk::SIZE_BYTES).last())
                 .below(0.15),
             "The disk of a data directory has less than 15% free space.",
         ),
@@ -298,28 +306,32 @@ pub fn rules() -> Vec<Rule> {
             "DiskNotWriting",
             Page,
             MINUTE,
-            series("disk_writable").last().pair(Operator::Equals, 0.0),
+            series(keys::disk::WRITABLE)
+                .last()
+                .pair(Operator::Equals, 0.0),
             "The disk of a data directory is full, hangs or returns errors.",
         ),
         rule(
             "StoreNotWriting",
             Page,
             MINUTE,
-            series("store_writable").last().pair(Operator::Equals, 0.0),
+            series(keys::store::WRITABLE)
+                .last()
+                .pair(Operator::Equals, 0.0),
             "A store rejects all appends: its disk is full or failed, or another process opened it.",
         ),
         rule(
             "StoreDamaged",
             Page,
             MINUTE,
-            series("store_damaged_files").last().above(0.0),
+            series(keys::store::DAMAGED_FILES).last().above(0.0),
             "A store has a corrupt file.",
         ),
         rule(
             "DatabaseUnavailable",
             Page,
             MINUTE,
-            series("app_database_available")
+            series(keys::app_database::AVAILABLE)
                 .last()
                 .pair(Operator::Equals, 0.0),
             "An app cannot use its PostgreSQL schema.",
@@ -328,28 +340,28 @@ pub fn rules() -> Vec<Rule> {
             "DatabaseRolledBack",
             Page,
             MINUTE,
-            series("app_database_rolled_back").last().above(0.0),
+            series(keys::app_database::ROLLED_BACK).last().above(0.0),
             "PostgreSQL has lost acknowledged commits of an app within the last hour.",
         ),
         rule(
             "DatabaseReplaced",
             Ticket,
             MINUTE,
-            series("app_database_replaced").last().above(0.0),
+            series(keys::app_database::REPLACED).last().above(0.0),
             "The database of an app has failed over or was restored within the last hour.",
         ),
         rule(
             "BackupOverdue",
             Ticket,
             15 * MINUTE,
-            series("backup_overdue").last().above(0.0),
+            series(keys::backup_overdue::METRIC).last().above(0.0),
             "A service has no recent backup.",
         ),
         rule(
             "RangesStuck",
             Page,
             2 * MINUTE,
-            series("sharding_ranges_stuck").last().above(0.0),
+            series(keys::ranges_stuck::METRIC).last().above(0.0),
             "Shard ranges are stuck, so the entities in them are unavailable.",
         ),
         rule(
@@ -370,36 +382,36 @@ pub fn rules() -> Vec<Rule> {
             "HandlerHung",
             Ticket,
             MINUTE,
-            series("app_handlers_hung").last().above(0.0),
+            series(keys::app_entities::HANDLERS_HUNG).last().above(0.0),
             "The handler of a durable entity has not returned, and blocks its key.",
         ),
         rule(
             "EntitiesUnreadable",
             Ticket,
             MINUTE,
-            series("app_entities_unreadable").last().above(0.0),
+            series(keys::app_entities::UNREADABLE).last().above(0.0),
             "Durable entities refuse their commands because their stored data cannot be read.",
         ),
         rule(
             "DeliveriesLate",
             Page,
             5 * MINUTE,
-            series("app_queue_oldest_seconds").last().above(300.0),
+            series(keys::app_queue::OLDEST_SECONDS).last().above(300.0),
             "A durable message, timer or outbox message is more than five minutes late.",
         ),
         rule(
             "DeliveriesFailing",
             Ticket,
             MINUTE,
-            series("app_queue_stuck").last().above(0.0),
+            series(keys::app_queue::STUCK).last().above(0.0),
             "Durable messages, timers or outbox messages keep failing.",
         ),
         rule(
             "ActivitiesFailed",
             Ticket,
             Duration::ZERO,
-            series("app_activity_outcomes_total")
-                .with("outcome", &["failed", "timed_out"])
+            series(keys::app_queue::ACTIVITY_OUTCOMES)
+                .with(keys::app_queue::OUTCOME, &["failed", "timed_out"])
                 .increase(10 * MINUTE)
                 .above(0.0),
             "Activities have given up, and their entities have received a failure or a timeout.",
@@ -408,14 +420,14 @@ pub fn rules() -> Vec<Rule> {
             "WorkQuarantined",
             Page,
             MINUTE,
-            series("app_quarantined").last().above(0.0),
+            series(keys::app_quarantined::METRIC).last().above(0.0),
             "Work that kept killing its process is quarantined, and waits for an operator.",
         ),
         rule(
             "OutboxDeadLetters",
             Ticket,
             MINUTE,
-            series("app_queue_dead_letters").last().above(0.0),
+            series(keys::app_queue::DEAD_LETTERS).last().above(0.0),
             "An outbox has given up on messages, which wait for an operator.",
         ),
         rule(
@@ -429,14 +441,16 @@ pub fn rules() -> Vec<Rule> {
             "CopyMissing",
             Page,
             10 * MINUTE,
-            series("volumes_degraded").last().above(0.0),
+            series(keys::volumes_degraded::METRIC).last().above(0.0),
             "A volume is under-replicated and has not been repaired automatically.",
         ),
         rule(
             "ReplicaNotRepaired",
             Page,
             10 * MINUTE,
-            series("volumes_blocks_awaiting_repair").last().above(0.0),
+            series(keys::volume_damage::BLOCKS_AWAITING_REPAIR)
+                .last()
+                .above(0.0),
             "A volume replica has damaged blocks that have not been repaired automatically.",
         ),
         // Not an increase: damage that is found at start-up is counted before the first scrape.
@@ -444,21 +458,23 @@ pub fn rules() -> Vec<Rule> {
             "ReplicaDamaged",
             Ticket,
             MINUTE,
-            series("volumes_blocks_damaged_total").last().above(0.0),
+            series(keys::volume_damage::BLOCKS_DAMAGED)
+                .last()
+                .above(0.0),
             "A node has found corrupt or missing blocks in its volume replicas.",
         ),
         rule(
             "VolumeLogDamaged",
             Ticket,
             MINUTE,
-            series("volumes_logs_damaged_total").last().above(0.0),
+            series(keys::volume_damage::LOGS_DAMAGED).last().above(0.0),
             "A node has discarded its volume replicas because their Raft log was damaged.",
         ),
         rule(
             "RegionBehind",
             Page,
             5 * MINUTE,
-            series("regions_lag_seconds").last().above(60.0),
+            series(keys::regions_lag::METRIC).last().above(60.0),
             "Replication to another region is more than a minute behind.",
         ),
         rule(
@@ -497,7 +513,7 @@ pub fn rules() -> Vec<Rule> {
             "CertificateEnds",
             Ticket,
             HOUR,
-            series("certificate_not_after_seconds")
+            series(keys::certificate_expiry::METRIC)
                 .last()
                 .pair(Operator::Minus, Expr::Time)
                 .below(14.0 * DAY.as_secs_f64()),

@@ -8,13 +8,13 @@ use std::{
     collections::{HashMap, hash_map::Entry},
 };
 
-use treewarden_runtime::{MetricFamily, MetricKind};
+use treewarden_runtime::{MetricFamily, MetricKind, keys};
 
 /// Gauges whose lowest value is the worst.
 const LOWEST_WINS: [&str; 3] = [
-    "certificate_not_after_seconds",
-    "consensus_voting",
-    "store_writable",
+    keys::certificate_expiry::METRIC,
+    keys::consensus::VOTING,
+    keys::store::WRITABLE,
 ];
 /// Suffixes of gauges whose highest value is the worst.
 const HIGHEST_WINS: [&str; 4] = ["_ratio", "_s", "_seconds", "_state"];

@@ -42,10 +42,14 @@ fn family<M: Send + 'static>(name: &str, balancer: &Balancer, router: &Router<M>
         }
     }
     let mut family = MetricFamily::gauge(keys::router_workers::METRIC, "Workers behind a router.");
-    for (state, count) in [("ready", ready), ("ejected", ejected), ("away", away)] {
+    for (state, count) in [
+        (keys::router_workers::READY, ready),
+        ("ejected", ejected),
+        ("away", away),
+    ] {
         let labels = [
             (keys::router_workers::ROUTER, name.to_owned().into()),
-            ("state", state.into()),
+            (keys::router_workers::STATE, state.into()),
         ];
         family.push(labels, f64::from(count));
     }

@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, System};
+use treewarden_runtime::{HealthProblem, MetricFamily, System, keys};
 
 use super::writer::Counters;
 use super::{Inner, Stats, Store};
@@ -80,12 +80,12 @@ impl Store {
         };
         [
             gauge(
-                "store_writable",
+                keys::store::WRITABLE,
                 "0 if the storage has failed or is full, or another writer has fenced the store.",
                 f64::from(is_writable),
             ),
             gauge(
-                "store_damaged_files",
+                keys::store::DAMAGED_FILES,
                 "Files that are known to be damaged.",
                 damaged_files as f64,
             ),

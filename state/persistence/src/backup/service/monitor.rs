@@ -58,7 +58,7 @@ fn metrics(inner: &Inner) -> Vec<MetricFamily> {
         "The age of the newest finished backup. It is absent if there is none.",
     );
     let overdue = MetricFamily::gauge(
-        "backup_overdue",
+        keys::backup_overdue::METRIC,
         "1 if there is no backup, or the newest is older than twice the interval.",
     );
     let failures = MetricFamily::counter(
