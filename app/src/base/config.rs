@@ -43,6 +43,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
 /// | `index_cache_kib` | an eighth of the memory limit, up to 128 MiB | the memory for the index of the stored keys |
+/// | `format_level` | 3 | the [format level](Self::format_level) of a new or restored service |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | no limit | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
@@ -92,6 +93,7 @@ pub(crate) struct Settings {
     pub(crate) replicas: Option<usize>,
     pub(crate) volumes: Option<u16>,
     pub(crate) session: Option<Time>,
+    #[serde(deserialize_with = "super::config_values::switch")]
     pub(crate) fast_failover: bool,
     #[serde(with = "config::time")]
     pub(crate) call_timeout: Duration,

@@ -60,6 +60,24 @@ fn effective_settings_are_printed_without_secrets() {
 }
 
 #[test]
+fn every_switch_accepts_the_documented_spellings() {
+    let (_, defaults) = check(&[], "");
+    let switches: Vec<_> = defaults
+        .lines()
+        .filter_map(|line| line.strip_suffix(" = false"))
+        .collect();
+    assert!(switches.contains(&"fast_failover"), "{defaults}");
+
+    for switch in switches {
+        let variable = format!("TREEWARDEN__{}", switch.to_uppercase());
+        for spelling in ["off", "no", "0"] {
+            let (code, text) = check(&[(&variable, spelling)], "");
+            assert_eq!(code, Some(0), "{variable}={spelling}: {text}");
+        }
+    }
+}
+
+#[test]
 fn check_names_the_setting_that_a_start_would_refuse() {
     let node_file = "cluster = 'shop'\nnode = 'a'\n[consensus]\nvoters = ['a']";
     for (name, value, expected) in [
