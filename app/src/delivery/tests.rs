@@ -1,25 +1,28 @@
 //! Seeded histories of the sans-I/O state machines.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use treewarden_base::lease::Token;
 use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, numbers};
 use treewarden_persistence::storage::SimulatedDisk;
-use treewarden_runtime::System;
+use treewarden_runtime::{Failure, System};
 use treewarden_test_support::seeds::{Random, for_seeds};
 
 use super::kinds::work_of;
 use super::worker::Worker;
 use crate::base::{AppConfig, Now, Range, Ranges};
 use crate::deployment::alone::{Alone, PROFILE};
-use crate::node::Shared;
+use crate::node::{Agreement, Shared};
 use crate::protocol::{
-    Attempted, Cause, Envelope, Lineage, Message, Progress, QueueKind, RETURNED, Record, Subject,
-    Tag, TimerEnded, TimerSet, envelope,
+    Attempted, Cause, Envelope, Lineage, Message, Progress, QueueKind, RETURNED, Record,
+    StoredHolds, Subject, Suspect, Tag, TimerEnded, TimerSet, envelope,
 };
 use crate::scheduler::{
     AHEAD_MAX, Backlog, Blocked, Next, QueueEvent, Round, Scheduler, Sending, Suspicion,
@@ -687,8 +690,12 @@ fn young_retry_is_not_starved_by_older_ones() {
 }
 
 async fn messaging() -> (Arc<Messaging>, Store) {
+    messaging_with(Arc::new(Alone)).await
+}
+
+async fn messaging_with(agreement: Arc<dyn Agreement>) -> (Arc<Messaging>, Store) {
     let config = AppConfig::new("test");
-    let shared = Shared::new(&System::new("test"), &config, PROFILE, Arc::new(Alone));
+    let shared = Shared::new(&System::new("test"), &config, PROFILE, agreement);
     let policy_of = |kind| work_of(kind).policy();
     let messaging = Messaging::new(&shared, &config.settings, Default::default(), policy_of);
     let store = Store::open(SimulatedDisk::seeded(1).storage()).await;
@@ -709,6 +716,74 @@ async fn trial_that_starts_before_the_worker_of_its_range_is_not_a_crash() {
     state.holds.load().await.unwrap();
     assert_eq!(state.holds.read(|holds| holds.stored.suspects.len()), 1);
     assert_eq!(state.holds.read(|holds| holds.suspects().count()), 0);
+}
+
+#[tokio::test]
+async fn identical_work_shares_a_trial_only_once_it_is_durable() {
+    let (messaging, store) = messaging().await;
+    let holds = messaging.range(Range(0), &store).holds.clone();
+    holds.load().await.unwrap();
+    let journal = store.journal(Range(0).journal(StoredHolds::NAME));
+
+    let admit = async || {
+        let subject = || Subject::recovery("probes/a");
+        let trial = holds.admit(subject, Suspicion::Interrupted).await;
+        assert_eq!(journal.last_sequence(), 1, "a crash would not be counted");
+        trial
+    };
+    let (first, second) = tokio::join!(admit(), admit());
+    assert!(first.is_ok() && second.is_ok());
+}
+
+/// Grants each turn after one yield, and counts the leases that are not yet released.
+#[derive(Default)]
+struct CountedTurns {
+    leased: AtomicUsize,
+}
+
+impl Agreement for CountedTurns {
+    fn owner(&self, range: Range) -> String {
+        Alone.owner(range)
+    }
+
+    fn upgrade_formats<'a>(
+        &'a self,
+        shared: &'a Shared,
+        ignored: &'a [&str],
+    ) -> BoxFuture<'a, Result<Option<String>, Failure>> {
+        Alone.upgrade_formats(shared, ignored)
+    }
+
+    fn take_turn(&self) -> BoxFuture<'_, Result<Option<Token>, String>> {
+        Box::pin(async {
+            self.leased.fetch_add(1, Ordering::Relaxed);
+            tokio::task::yield_now().await;
+            Ok(Some(Token(1)))
+        })
+    }
+
+    fn end_turn(&self, _: Token) -> BoxFuture<'_, ()> {
+        self.leased.fetch_sub(1, Ordering::Relaxed);
+        Box::pin(async {})
+    }
+}
+
+#[tokio::test]
+async fn suspect_that_does_not_start_releases_the_turn_of_the_cluster() {
+    let turns = Arc::new(CountedTurns::default());
+    let (messaging, store) = messaging_with(turns.clone()).await;
+    let holds = messaging.range(Range(0), &store).holds.clone();
+    holds.load().await.unwrap();
+
+    let subject = Subject::recovery("probes/a");
+    let mut admitting = pin!(holds.admit(|| subject.clone(), Suspicion::Crashed));
+    assert!(futures_util::poll!(&mut admitting).is_pending());
+    assert_eq!(turns.leased.load(Ordering::Relaxed), 1);
+
+    let newer = Suspect::after(&subject, None, 0);
+    holds.change(|state| state.stored.suspects.push(newer));
+    assert!(admitting.await.is_err());
+    assert_eq!(turns.leased.load(Ordering::Relaxed), 0);
 }
 
 #[tokio::test]

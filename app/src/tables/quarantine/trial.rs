@@ -153,8 +153,11 @@ impl Holds {
             let has_waited = state.waiting.contains_key(&subject);
             (before, running, has_waited)
         });
-        // A request and its handler both ask for admission, and share one trial.
+        // A request and its handler both ask for admission, and share one trial. So do identical
+        // messages, and one of those can ask before the record is durable. If that write fails, the
+        // caller that began the trial gets the error.
         if let Some(running) = running {
+            let _ = self.save().await;
             return Ok(Trial(running.upgrade()));
         }
 
@@ -219,20 +222,28 @@ impl Holds {
 
         let busy = self.quarantine.drain.recording();
         if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
+            // The lease of an aborting node must last until its peers have noticed its end.
+            if !self.quarantine.is_aborting() {
+                Turn::end(turn).await;
+            }
             return Err("the node is stopping".into());
         }
 
         // `before` was read before the wait for the turn, so it may be stale.
         let (trial, ended) = mpsc::channel(2);
-        self.change(|state| {
+        let is_recorded = self.change(|state| {
             if state.suspect(subject) != before.as_ref() {
-                return Err("another attempt has started");
+                return false;
             }
             state.forget(|other| other == subject);
             state.stored.suspects.push(record.clone());
             state.on_trial.insert(subject.clone(), trial.downgrade());
-            Ok(())
-        })?;
+            true
+        });
+        if !is_recorded {
+            Turn::end(turn).await;
+            return Err("another attempt has started".into());
+        }
 
         // The task starts before the save, so it also withdraws the record if the save fails or is
         // cancelled. The work starts after the save, so that a crash is counted.
