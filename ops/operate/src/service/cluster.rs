@@ -115,8 +115,7 @@ impl Map {
         let has_voters = nodes.0.values().any(|node| node.role.is_some());
         if has_ranges && !has_voters {
             nodes.0.retain(|_, node| {
-                let is_gone =
-                    !node.is_local && matches!(&*node.state, keys::member_state::DOWN | "left");
+                let is_gone = !node.is_local && node.state == keys::member_state::DOWN;
                 !is_gone || node.ranges > 0 || node.replicas > 0
             });
         }

@@ -90,7 +90,7 @@ impl Whole {
                 },
                 (Ok(Some(PeerReply::Unserved)), _) => (UNSERVED.into(), has_ranges),
                 (Ok(Some(PeerReply::Failed(error))), _) => (error.clone(), true),
-                (_, "left" | "absent") => ("it is not a member".into(), has_ranges),
+                (_, "absent") => ("it is not a member".into(), has_ranges),
                 (_, keys::member_state::DOWN) => ("it is down".into(), has_ranges),
                 (Ok(None), _) => ("it is unreachable".into(), true),
                 (Err(error), _) => (format!("this node failed to ask it: {error:#}"), true),
@@ -235,7 +235,7 @@ mod tests {
             ("alive", 0, Err(Failure::msg("blocked")), true),
             ("unreachable", 0, Ok([].into()), true),
             ("down", 1, Ok([].into()), true),
-            ("left", 0, Ok([].into()), false),
+            ("absent", 0, Ok([].into()), false),
         ];
         for (state, ranges, replies, is_problem) in cases {
             let whole = whole(&[("b", state, ranges)], &replies);
