@@ -46,6 +46,8 @@
 //! The first node has no seeds only because this program never restarts it. In a deployment, give all
 //! nodes the same [seeds](NodeConfig::seeds).
 //!
+//! # Tasks
+//!
 //! | To | Use |
 //! |---|---|
 //! | Start a node | `Node::from_env`, or [`Node::start`] |
@@ -53,6 +55,8 @@
 //! | Balance load over nodes | [`join`](groups::ClusterGroups::join), [`router`](groups::ClusterGroups::router) |
 //! | Run an actor on one node at a time | `treewarden::singleton::Singleton` |
 //! | Notice failed actors and nodes | [`ActorHandle::monitor`], [`Node::events`] |
+//!
+//! # Modules
 //!
 //! | Module | Contents |
 //! |---|---|

@@ -208,6 +208,26 @@ impl ClusterGroups {
     /// # Errors
     ///
     /// See [`GroupError`].
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let node = Node::start(&System::new("a"), config("a")).await?;
+    /// let groups = node.groups();
+    /// let counter = node.system().spawn(Counter(0));
+    /// groups.join("counters", &counter)?;
+    /// assert_eq!(groups.members::<Msg>("counters").len(), 1);
+    ///
+    /// // An actor that is gone leaves its groups.
+    /// counter.stop();
+    /// counter.closed().await;
+    /// assert!(groups.members::<Msg>("counters").is_empty());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn join<M: RemoteMessage>(
         &self,
         group: &str,
@@ -236,6 +256,23 @@ impl ClusterGroups {
     /// # Errors
     ///
     /// See [`GroupError`]. A name whose node is unreachable stays taken until that node is down.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let node = Node::start(&System::new("a"), config("a")).await?;
+    /// let groups = node.groups();
+    /// groups.register("counter", &node.system().spawn(Counter(1)))?;
+    ///
+    /// // The name is taken, so the first actor keeps it.
+    /// assert!(groups.register("counter", &node.system().spawn(Counter(2))).is_err());
+    /// assert_eq!(groups.named("counter").ask(Msg::Total).await?, 1);
+    /// # Ok(())
+    /// # }
+    /// ```
     #[doc(alias = "register_name")]
     pub fn register<M: RemoteMessage>(
         &self,
@@ -278,6 +315,27 @@ impl ClusterGroups {
     ///
     /// A local member whose message type is not `M` is omitted. The type of a remote member is
     /// checked only when a message is sent.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// a.groups().join("counters", &a.system().spawn(Counter(1)))?;
+    /// b.groups().join("counters", &b.system().spawn(Counter(2)))?;
+    ///
+    /// # until_group_has(&a, "counters", 2).await;
+    /// // Once the update from `b` has reached `a`:
+    /// let mut sum = 0;
+    /// for counter in a.groups().members("counters") {
+    ///     sum += counter.request(Msg::Total).await?;
+    /// }
+    /// assert_eq!(sum, 3);
+    /// # Ok(())
+    /// # }
+    /// ```
     #[must_use]
     pub fn members<M: RemoteMessage>(&self, group: &str) -> Vec<ClusterRef<M>> {
         let found = self.addresses(group);
@@ -314,6 +372,26 @@ impl ClusterGroups {
 
     /// Subscribes to future changes. A subscriber that falls behind misses the oldest changes, and
     /// does not delay other subscribers.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// # use treewarden_cluster::groups::Change;
+    /// let mut changes = a.groups().changes();
+    ///
+    /// // On another node:
+    /// let counter = b.system().spawn(Counter(0));
+    /// b.groups().join("counters", &counter)?;
+    ///
+    /// let member = b.groups().address(&counter);
+    /// assert_eq!(changes.next().await, Some(Change::Joined { group: "counters".into(), member }));
+    /// # Ok(())
+    /// # }
+    /// ```
     #[must_use]
     pub fn changes(&self) -> Changes {
         let receiver = match &self.directory.locked().changes {

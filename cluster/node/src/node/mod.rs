@@ -154,6 +154,26 @@ impl Node {
     /// # Panics
     ///
     /// Panics outside a tokio runtime.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let key = Key::generate()?;
+    /// let config = |name| {
+    ///     NodeConfig::new("demo", name).key(key.clone()).plaintext_links_on_loopback()
+    /// };
+    /// let a = Node::start(&System::new("a"), config("a")).await?;
+    /// let b = Node::start(&System::new("b"), config("b").seeds([a.local_addr()])).await?;
+    ///
+    /// # until_joined(&b).await;
+    /// // Once `b` has joined:
+    /// assert_eq!(b.member("a").map(|member| member.id), Some(a.id()));
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn start(system: &System, config: NodeConfig) -> Result<Self, NodeError> {
         Self::start_boxed(system, config).await
     }
@@ -315,6 +335,20 @@ impl Node {
 
     /// Returns a copy of the current view of the other members, including those that are down but
     /// not yet forgotten. Use [`member`](Self::member) to look up only one.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// // The cluster consists of the nodes `a` and `b`.
+    /// let others: Vec<_> = a.members().into_iter().map(|member| member.id).collect();
+    /// assert_eq!(others, [b.id()]);
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn members(&self) -> Vec<MemberInfo> {
         self.inner.agent.members()
     }
@@ -348,6 +382,27 @@ impl Node {
 
     /// Subscribes to future membership events. A subscriber that falls behind misses the oldest
     /// events, and can query how many.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # use treewarden_cluster::membership::Event;
+    /// # let a = Node::start(&System::new("a"), config("a")).await?;
+    /// let mut events = a.events();
+    /// let b = Node::start(&System::new("b"), config("b").seeds([a.local_addr()])).await?;
+    ///
+    /// while let Some(event) = events.next().await {
+    ///     if let Event::MemberJoined(member) = event {
+    ///         assert_eq!(member.id, b.id());
+    ///         break;
+    ///     }
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn events(&self) -> Events {
         self.inner.agent.subscribe()
     }
@@ -368,6 +423,24 @@ impl Node {
     /// # Errors
     ///
     /// See [`ExposeError`].
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// let counter = a.system().spawn(Counter(0));
+    /// a.expose("counter", &counter)?;
+    ///
+    /// // On another node:
+    /// let remote = b.remote::<Msg>(&a.id(), "counter");
+    /// remote.tell(Msg::Add(2)).await?;
+    /// assert_eq!(remote.ask(Msg::Total).await?, 2);
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn expose<M: RemoteMessage>(
         &self,
         name: &str,

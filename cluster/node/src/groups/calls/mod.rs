@@ -101,6 +101,23 @@ impl ClusterGroups {
     /// [`is_safe_to_retry`](crate::remote::RemoteAskError::is_safe_to_retry) is false for its error.
     ///
     /// To make that second attempt possible, an ask is encoded even if the holder is on this node.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// // The handle can be created before the name has a holder.
+    /// let counter = b.groups().named("counter");
+    /// a.groups().register("counter", &a.system().spawn(Counter(0)))?;
+    ///
+    /// counter.tell(Msg::Add(2)).await?; // waits until `b` knows the holder
+    /// assert_eq!(counter.ask(Msg::Total).await?, 2);
+    /// # Ok(())
+    /// # }
+    /// ```
     #[doc(alias = "whereis_name")]
     #[must_use]
     pub fn named<M: RemoteMessage>(&self, name: &str) -> ActorHandle<M> {

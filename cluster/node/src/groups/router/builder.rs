@@ -64,6 +64,27 @@ impl GroupRouterBuilder {
 
 impl ClusterGroups {
     /// Creates a router with the default options. It tracks the members of `group`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// # use treewarden_runtime::Routing;
+    /// a.groups().join("counters", &a.system().spawn(Counter(1)))?;
+    /// b.groups().join("counters", &b.system().spawn(Counter(2)))?;
+    /// let router = a.groups().router("counters", Routing::RoundRobin);
+    ///
+    /// # until_group_has(&a, "counters", 2).await;
+    /// // Once the update from `b` has reached `a`, the two members take turns.
+    /// let first = router.request(Msg::Total).await?;
+    /// let second = router.request(Msg::Total).await?;
+    /// assert_eq!(first + second, 3);
+    /// # Ok(())
+    /// # }
+    /// ```
     #[must_use]
     pub fn router<M: RemoteMessage>(&self, group: &str, routing: Routing) -> GroupRouter<M> {
         self.router_builder(group, routing).build()
