@@ -100,16 +100,18 @@ impl<A: Actor> Context<A> {
     /// in the stash, and its receipt is settled only when it is finally handled.
     ///
     /// ```
-    /// use treewarden_runtime::{Actor, Context, Failure};
+    /// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
     ///
-    /// /// Writes when it is connected, and keeps what it is to write until then.
+    /// /// Defers writes until it is connected.
     /// struct Writer {
     ///     is_connected: bool,
+    ///     written: String,
     /// }
     ///
     /// enum WriterMsg {
     ///     Connected,
     ///     Write(String),
+    ///     Written(Reply<String>),
     /// }
     ///
     /// impl Actor for Writer {
@@ -123,11 +125,24 @@ impl<A: Actor> Context<A> {
     ///                 cx.unstash();
     ///             }
     ///             early @ WriterMsg::Write(_) if !self.is_connected => cx.stash(early)?,
-    ///             WriterMsg::Write(text) => println!("{text}"),
+    ///             WriterMsg::Write(text) => self.written += &text,
+    ///             WriterMsg::Written(reply) => reply.send(self.written.clone()),
     ///         }
     ///         Ok(())
     ///     }
     /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let writer = system.spawn(Writer { is_connected: false, written: String::new() });
+    /// writer.tell(WriterMsg::Write("hello".into())).await?;
+    /// assert_eq!(writer.ask(WriterMsg::Written).await?, "");
+    ///
+    /// writer.tell(WriterMsg::Connected).await?;
+    /// assert_eq!(writer.ask(WriterMsg::Written).await?, "hello");
+    /// # Ok(())
+    /// # }
     /// ```
     ///
     /// # Errors

@@ -36,11 +36,11 @@ impl<A: Actor> Context<A> {
     /// ended.
     ///
     /// ```
-    /// # use treewarden_runtime::{Actor, Context, Failure, of_receiver};
-    /// use tokio::sync::mpsc;
+    /// # use treewarden_runtime::{Actor, Context, Failure, System, of_receiver};
+    /// use tokio::sync::{mpsc, watch};
     ///
     /// struct Adder {
-    ///     total: u64,
+    ///     total: watch::Sender<u64>,
     ///     input: Option<mpsc::Receiver<u64>>,
     /// }
     ///
@@ -62,12 +62,27 @@ impl<A: Actor> Context<A> {
     ///
     ///     async fn handle(&mut self, msg: AdderMsg, cx: &mut Context<Self>) -> Result<(), Failure> {
     ///         match msg {
-    ///             AdderMsg::Number(n) => self.total += n,
+    ///             AdderMsg::Number(n) => self.total.send_modify(|total| *total += n),
     ///             AdderMsg::End => cx.stop(),
     ///         }
     ///         Ok(())
     ///     }
     /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let (numbers, input) = mpsc::channel(8);
+    /// let (total, sum) = watch::channel(0);
+    /// let adder = system.spawn(Adder { total, input: Some(input) });
+    ///
+    /// numbers.send(2).await?;
+    /// numbers.send(3).await?;
+    /// drop(numbers); // ends the stream
+    /// adder.closed().await;
+    /// assert_eq!(*sum.borrow(), 5);
+    /// # Ok(())
+    /// # }
     /// ```
     pub fn attach<S>(
         &mut self,

@@ -63,8 +63,12 @@ impl<A: Actor> Context<A> {
     ///
     /// ```
     /// # use std::time::Duration;
-    /// # use treewarden_runtime::{Actor, Context, Failure, Reply};
-    /// # async fn look_up(_: String) -> Option<u64> { None }
+    /// # use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+    /// # use tokio::time::{Instant, sleep};
+    /// # async fn look_up(name: String) -> Option<u64> {
+    /// #     sleep(Duration::from_secs(1)).await;
+    /// #     (name == "tea").then_some(3)
+    /// # }
     /// struct Prices;
     ///
     /// enum Msg {
@@ -86,6 +90,19 @@ impl<A: Actor> Context<A> {
     ///         Ok(())
     ///     }
     /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let prices = system.spawn(Prices);
+    /// let price = |name: &'static str| prices.ask(move |reply| Msg::Price(name.into(), reply));
+    ///
+    /// // Each lookup takes a second, and the two run concurrently.
+    /// let start = Instant::now();
+    /// assert_eq!(tokio::try_join!(price("tea"), price("gold"))?, (Some(3), None));
+    /// assert_eq!(start.elapsed().as_secs(), 1);
+    /// # Ok(())
+    /// # }
     /// ```
     #[doc(alias = "pipeToSelf")]
     pub async fn pipe<F>(

@@ -17,12 +17,25 @@ type KeyFn<M> = Arc<dyn Fn(&M, &mut DefaultHasher) + Send + Sync>;
 /// Capacity and overflow policy of an actor's mailbox.
 ///
 /// ```
-/// use treewarden_runtime::{Mailbox, Overflow};
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+/// # async fn main() -> Result<(), Failure> {
+/// # let system = System::new("demo");
+/// use treewarden_runtime::{Mailbox, Overflow, SpawnOptions};
 ///
 /// let backpressure = Mailbox::bounded(1024); // senders wait when 1024 messages are queued
-/// let latest = Mailbox::bounded(16).overflow(Overflow::DropOldest);
 /// let bytes = Mailbox::bounded(1024).weigh(1 << 20, |message: &Vec<u8>| message.len());
-/// # let _ = (backpressure, latest, bytes);
+/// let latest = Mailbox::bounded(2).overflow(Overflow::DropOldest);
+///
+/// let counter = system.spawn_with(SpawnOptions::new().mailbox(latest), Counter(0))?;
+/// counter.try_tell(Msg::Add(1))?;
+/// counter.try_tell(Msg::Add(10))?;
+///
+/// // The actor has not run yet, so the ask displaces the oldest message.
+/// assert_eq!(counter.ask(Msg::Total).await?, 10);
+/// # let _ = (backpressure, bytes);
+/// # Ok(())
+/// # }
 /// ```
 #[derive(Clone)]
 pub struct Mailbox {

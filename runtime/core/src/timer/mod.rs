@@ -89,7 +89,7 @@ impl<A: Actor> Context<A> {
     ///
     /// ```
     /// # use std::time::Duration;
-    /// use treewarden_runtime::{Actor, Context, Failure};
+    /// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
     ///
     /// struct Lamp {
     ///     is_on: bool,
@@ -98,6 +98,7 @@ impl<A: Actor> Context<A> {
     /// enum LampMsg {
     ///     Press,
     ///     TimeIsUp,
+    ///     IsOn(Reply<bool>),
     /// }
     ///
     /// impl Actor for Lamp {
@@ -111,10 +112,23 @@ impl<A: Actor> Context<A> {
     ///                 cx.send_after(Duration::from_secs(60), LampMsg::TimeIsUp);
     ///             }
     ///             LampMsg::TimeIsUp => self.is_on = false,
+    ///             LampMsg::IsOn(reply) => reply.send(self.is_on),
     ///         }
     ///         Ok(())
     ///     }
     /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let lamp = system.spawn(Lamp { is_on: false });
+    /// lamp.tell(LampMsg::Press).await?;
+    /// assert!(lamp.ask(LampMsg::IsOn).await?);
+    ///
+    /// tokio::time::sleep(Duration::from_secs(61)).await;
+    /// assert!(!lamp.ask(LampMsg::IsOn).await?);
+    /// # Ok(())
+    /// # }
     /// ```
     ///
     /// # Panics

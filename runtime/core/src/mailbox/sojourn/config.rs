@@ -9,12 +9,34 @@ use std::time::Duration;
 /// compares the policies.
 ///
 /// ```
-/// use std::time::Duration;
+/// # use std::time::Duration;
+/// # use futures_util::future::join_all;
+/// # use treewarden_runtime::{Actor, AskError, Context, Failure, Reply, SpawnOptions, System};
 /// use treewarden_runtime::{Mailbox, Shedding};
+/// # struct Server;
+/// # struct Request(Reply<()>);
+/// # impl Actor for Server {
+/// #     type Msg = Request;
+/// #     type Error = Failure;
+/// #     async fn handle(&mut self, Request(reply): Request, _: &mut Context<Self>) -> Result<(), Failure> {
+/// #         tokio::time::sleep(Duration::from_millis(10)).await;
+/// #         reply.send(());
+/// #         Ok(())
+/// #     }
+/// # }
+/// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+/// # async fn main() -> Result<(), Failure> {
+/// # let system = System::new("demo");
 ///
-/// let front_door = Mailbox::bounded(4096).shed(Shedding::adaptive());
-/// let patient = Mailbox::bounded(4096).shed(Shedding::adaptive().interval(Duration::from_millis(500)));
-/// # let _ = (front_door, patient);
+/// let mailbox = Mailbox::bounded(4096).shed(Shedding::adaptive());
+/// let server = system.spawn_with(SpawnOptions::new().mailbox(mailbox), Server)?;
+///
+/// // Each request takes 10 ms. The burst fits into the mailbox, but most of it waits too long.
+/// let replies = join_all((0..100).map(|_| server.ask(Request))).await;
+/// assert!(replies[0].is_ok());
+/// assert!(matches!(replies[50], Err(AskError::Shed)));
+/// # Ok(())
+/// # }
 /// ```
 ///
 #[doc = include_str!("../../../docs/shedding.md")]
