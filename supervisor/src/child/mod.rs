@@ -92,13 +92,28 @@ where
 /// and become dead letters if it is restarted because a sibling failed.
 ///
 /// ```
+/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+/// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+/// # async fn main() -> Result<(), Failure> {
+/// # let system = System::new("demo");
 /// use std::time::Duration;
-/// use treewarden_supervisor::{Backoff, Child, Restart, Shutdown};
+/// use treewarden_supervisor::{Backoff, Child, Restart, Shutdown, Supervisor};
 ///
-/// let child = Child::future("poll", || async { /* ... */ })
+/// let child = Child::actor("counter", |_| async { Ok(Counter(0)) })
 ///     .restart(Restart::Transient)
 ///     .shutdown(Shutdown::Timeout(Duration::from_secs(1)))
 ///     .backoff(Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10)));
+/// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+///
+/// let counter = tree.actor::<Msg>("counter")?;
+/// counter.tell(Msg::Add(5)).await?;
+/// assert_eq!(counter.ask(Msg::Total).await?, 5);
+///
+/// // The supervisor restarts the child with fresh state, and the reference stays valid.
+/// counter.kill();
+/// assert_eq!(counter.ask(Msg::Total).await?, 0);
+/// # Ok(())
+/// # }
 /// ```
 ///
 #[doc = include_str!("../../docs/children.md")]
@@ -326,17 +341,25 @@ impl Child {
     ///
     /// ```
     /// use crossbeam_channel::bounded;
-    /// use treewarden_runtime::Failure;
-    /// use treewarden_supervisor::Child;
+    /// use tokio::sync::mpsc;
+    /// use treewarden_runtime::{Failure, System};
+    /// use treewarden_supervisor::{Child, Supervisor};
     ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
     /// let (jobs, waiting) = bounded::<String>(64); // when full, senders wait or fail
-    /// let child = Child::blocking("digest", move |cx| {
-    ///     cx.each(&waiting, |job| {
-    ///         println!("{} bytes", job.len());
-    ///         Ok::<(), Failure>(())
-    ///     })
+    /// let (done, mut lengths) = mpsc::channel(64);
+    /// let child = Child::blocking("measure", move |cx| {
+    ///     cx.each(&waiting, |job| done.blocking_send(job.len()))
     /// });
-    /// # drop((jobs, child));
+    /// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
+    ///
+    /// jobs.try_send("hello".into())?;
+    /// assert_eq!(lengths.recv().await, Some(5));
+    /// # tree.shutdown().await;
+    /// # Ok(())
+    /// # }
     /// ```
     #[track_caller]
     pub fn blocking<F, E>(id: impl Into<Arc<str>>, function: F) -> Self
@@ -536,13 +559,29 @@ impl Child {
     /// not stopped when one becomes unavailable.
     ///
     /// ```
-    /// use treewarden_supervisor::{Child, Supervisor};
-    ///
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use std::time::Duration;
+    /// # use treewarden_supervisor::{Child, Supervisor};
     /// # let connect = std::future::pending::<()>;
-    /// # let import = std::future::pending::<()>;
-    /// let app = Supervisor::one_for_one("app")
+    /// let tree = Supervisor::one_for_one("app")
     ///     .child(Child::future("database", connect))
-    ///     .child(Child::future("importer", import).waits_for("database"));
+    ///     .child(Child::actor("counter", |_| async { Ok(Counter(0)) }).waits_for("database"))
+    ///     .start(&system)
+    ///     .await?;
+    /// let counter = tree.actor::<Msg>("counter")?;
+    ///
+    /// // The counter is not restarted while the database is stopped.
+    /// tree.terminate_child("database").await?;
+    /// counter.kill();
+    /// assert!(counter.ask(Msg::Total).timeout(Duration::from_secs(60)).await.is_err());
+    ///
+    /// tree.restart_child("database").await?;
+    /// assert_eq!(counter.ask(Msg::Total).await?, 0);
+    /// # Ok(())
+    /// # }
     /// ```
     pub fn waits_for(mut self, need: impl Into<Need>) -> Self {
         self.spec.extras_mut().needs.push(need.into());

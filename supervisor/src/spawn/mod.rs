@@ -134,19 +134,31 @@ impl Tree {
     /// creates a new future for each restart.
     ///
     /// ```
-    /// # use std::{io, time::Duration};
-    /// # use treewarden_runtime::System;
+    /// # use std::io;
+    /// # use std::sync::{Arc, atomic::{AtomicU32, Ordering}};
+    /// # use treewarden_runtime::{Failure, System};
     /// # use treewarden_supervisor::{Shutdown, Supervisor};
-    /// # #[derive(Clone)]
-    /// # struct Pool;
-    /// # async fn sweep(_: Pool) -> io::Result<()> { Ok(()) }
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let pool = Pool;
-    /// let tree = Supervisor::dynamic("app").start(&System::new("shop")).await?;
+    /// async fn sweep(attempts: Arc<AtomicU32>) -> io::Result<()> {
+    ///     match attempts.fetch_add(1, Ordering::SeqCst) {
+    ///         0 | 1 => Err(io::Error::other("the database is unavailable")),
+    ///         _ => Ok(()),
+    ///     }
+    /// }
     ///
-    /// // before: tokio::spawn(sweep(pool.clone()));
-    /// tree.spawn("sweeper", move || sweep(pool.clone())).shutdown(Shutdown::BrutalKill);
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let tree = Supervisor::dynamic("app").start(&System::new("shop")).await?;
+    /// let attempts = Arc::new(AtomicU32::new(0));
+    /// let shared = attempts.clone();
+    ///
+    /// // before: tokio::spawn(sweep(shared.clone()));
+    /// let sweeper = tree
+    ///     .spawn("sweeper", move || sweep(shared.clone()))
+    ///     .shutdown(Shutdown::BrutalKill);
+    ///
+    /// // The future is restarted after each of its two failures.
+    /// assert!(sweeper.await.is_orderly());
+    /// assert_eq!(attempts.load(Ordering::SeqCst), 3);
     /// # tree.shutdown().await;
     /// # Ok(())
     /// # }
