@@ -1,5 +1,6 @@
 //! A service before and after its background loops became children of a supervision tree.
-//! `docs/guides/embedding.md` explains each step.
+//! [Embedding in a tokio application](https://github.com/treewarden/treewarden/blob/main/docs/guides/embedding.md)
+//! explains each step.
 //!
 //! ```sh
 //! cargo run -p treewarden-examples --example adopting            # with a tree

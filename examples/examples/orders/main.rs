@@ -1,7 +1,8 @@
 //! An order service: durable orders, a saga with compensation, an expiry timer and a read model.
 //!
 //! The same program runs alone, on PostgreSQL, and under `treewarden dev`.
-//! `docs/guides/sagas.md` explains it. Start reading at `order.rs`.
+//! [Sagas](https://github.com/treewarden/treewarden/blob/main/docs/guides/sagas.md) explains it.
+//! Start reading at `order.rs`.
 
 mod http;
 mod order;
