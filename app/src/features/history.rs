@@ -93,6 +93,9 @@ fn forward<'a>(
     })
 }
 
+/// Returns the last `limit` events before a sequence number, and the argument for the page with the
+/// older ones, if there are any.
+///
 /// A journal is read forward, so a page that grows too large drops its oldest events.
 fn backward<'a>(
     shared: &'a Shared,
@@ -111,6 +114,8 @@ fn backward<'a>(
         let head = shared
             .query_range::<Page>(Range::of(&key.into()), READ, &request)
             .await;
+
+        // `end` is the reason why the journal cannot be read, and not a position.
         let head = head.and_then(|head| match head.end {
             Some(end) => Err(SubscriptionError::from(end).into()),
             None => Ok(head.position),
@@ -118,6 +123,8 @@ fn backward<'a>(
         let last = head
             .map_err(|error| unavailable("read a history", &error))?
             .sequence;
+
+        // The page covers `start..end`. Sequence numbers start at 1.
         let end = before.unwrap_or(u64::MAX).min(last + 1);
         let start = end.saturating_sub(limit as u64).max(1);
 
@@ -130,8 +137,13 @@ fn backward<'a>(
                 inspect::events(shared, entity_type, key.into(), from, (end - from) as usize)
                     .await?;
             for event in page.events.into_iter().filter(|event| event.sequence < end) {
+                // If the event at `start` is missing, it was deleted after a snapshot, and so were
+                // all older ones.
                 has_older |= event.sequence == start && start > 1;
                 bytes += event.payload.len();
+
+                // The new event is added afterwards, so it stays even if it exceeds the limit
+                // alone.
                 while bytes > PAGE_BYTES
                     && let Some(StoredEvent { payload, .. }) = events.pop_front()
                 {

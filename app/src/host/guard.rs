@@ -72,12 +72,19 @@ impl Guard {
     }
 
     /// Passes a request to the actor, unless a hold (a pause or a quarantine) refuses it.
+    ///
+    /// A *delivery* is a message or a timer, as opposed to a call. A *pipelined* message was sent
+    /// before its predecessor had a response. If it is declined, it is sent again once it is the
+    /// oldest.
     async fn check_and_handle(
         &mut self,
         request: Request,
         mut actor: Actor<'_>,
     ) -> Result<(), Failure> {
         let is_delivery = request.is_delivery();
+
+        // The recovery is held, so the predecessor was refused, and this message must not overtake
+        // it.
         if !self.has_started && request.is_pipelined() {
             return refuse(request, Refusal::declined());
         }
@@ -110,6 +117,8 @@ impl Guard {
                 actor.handle(request).await
             };
         }
+
+        // A pause holds only deliveries, which their queues keep. Calls are still served.
         if is_delivery
             && holds.read(|holds| holds.is_paused(&self.entity))
             && !only_sets_timers(&request)

@@ -125,16 +125,20 @@ pub(super) fn entry_of(
             operator: Some(operator),
             ..
         }) => (EntryOrigin::Operator, Some(&**operator)),
+        // A message that completes a request is shown as the outcome of that request.
         Some(Origin::Message(_) | Origin::Pipelined(..)) => {
             match request.and_then(ActivityTimer::parse) {
                 Some(request) => (EntryOrigin::Request, Some(request.name)),
                 None => (EntryOrigin::Message, None),
             }
         }
+        // A schedule of the app is shown by its declared name, without the prefix of its timer.
         Some(Origin::Tick(tick)) => (
             EntryOrigin::Schedule,
             declared_name(&tick.name).or(Some(&tick.name)),
         ),
+        // The outcomes of activities and requests arrive as timers with structured names. Any other
+        // name is that of the program's own timer.
         Some(Origin::Timer {
             name, is_result, ..
         }) => match ActivityTimer::parse(name) {

@@ -77,6 +77,9 @@ fn decode<E: DurableEntity>(
 }
 
 /// Runs the handler under supervision, and returns the trace for its effects.
+///
+/// The handler leaves its events and effects in `cx`, and nothing is stored yet. `decoded` is
+/// `None` for a deletion. Supervision keeps `encoded`, to name a running or failed command.
 async fn dispatch<E: DurableEntity>(
     entity: &Arc<Identity<E>>,
     state: &E,
@@ -100,14 +103,23 @@ async fn dispatch<E: DurableEntity>(
                 // A deletion is not one of the entity's commands, so it has no decoded value.
                 None => cx.delete(),
             }
+
+            // The trace comes from the context of the handler that is being polled, so it is taken
+            // within this future. It is needed only if an effect, an answer or an entry of the
+            // history carries it.
             if !cx.draft.effects.is_empty() || cx.draft.needs_trace {
                 trace = Trace::of_handler(origin.and_then(Origin::trace));
             }
             Ok(())
         });
+
+        // The start is refused if the app is stopping. The run ends with a refusal if the handler
+        // fails or is cancelled.
         Running::start(&entity.shared, command, handler)?.await?;
     }
 
+    // `Draft::finish` rolls back everything else. The events are typed, so they are not in the
+    // draft.
     if cx.draft.rolls_back {
         cx.events.clear();
     }
@@ -128,6 +140,10 @@ impl<E: DurableEntity> Hosted<E> {
     }
 
     /// Takes a request through its steps, and returns its reply.
+    ///
+    /// The writes are only added to `effects`, which commits them afterwards. The *origin* of a
+    /// request identifies it for deduplication, and the *asker* is an entity that awaits the reply
+    /// as a message.
     async fn respond(
         &mut self,
         mut request: Incoming,
@@ -157,6 +173,8 @@ impl<E: DurableEntity> Hosted<E> {
             match admitting.await? {
                 Admission::New => {}
                 Admission::Repeated(reply) => return Ok(reply),
+                // No handler runs for such a request, for example the report of an activity. It
+                // gets an entry in the history only if an operator has ended the activity.
                 Admission::Recorded(writes) => {
                     let mut entry = steps
                         .history
@@ -175,6 +193,8 @@ impl<E: DurableEntity> Hosted<E> {
                 }
             }
         }
+
+        // An activity that has ended must no longer change entities, so its calls are refused.
         if let Some((activity, _)) = caller {
             let checking = steps.check_caller(entity, &|| store_of(effects), activity);
             checking.await?;
@@ -205,10 +225,16 @@ impl<E: DurableEntity> Hosted<E> {
         if entity.key.is_none() && *command != DELETE {
             return Err(invalid_key(entity).into());
         }
+
+        // This refuses a command for an unreadable entity, and an attempt that has joined a failed
+        // one.
         steps.check_failure(&request)?;
         let (decoded, names) = decode::<E>(to_run, origin.as_ref())?;
 
         let mut cx = Context::new(self.identity.clone());
+
+        // The answer and the entry of the history are added after the handler, and also carry its
+        // trace.
         cx.draft.needs_trace = asker.is_some() || steps.history.is_some();
         steps.prepare(entity, &mut cx.draft, origin.as_ref(), to_run);
         let handling = dispatch(
@@ -229,17 +255,21 @@ impl<E: DurableEntity> Hosted<E> {
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };
 
-        let writes =
+        // A plain call that changes nothing can safely run again, so it needs no write. Any other
+        // origin is recorded even then, so that a repeat cannot take effect later.
+        let must_write =
             origin.as_ref().is_some_and(Origin::is_always_recorded) || !cx.events.is_empty();
-        let reply = match steps.finish(entity, &mut cx.draft, writes) {
+        let reply = match steps.finish(entity, &mut cx.draft, must_write) {
             Ok(reply) => reply,
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };
 
         // Only a command that commits anyway gets an entry in the history.
         let has_effects = !cx.events.is_empty() || !cx.draft.effects.is_empty();
+
+        // A deletion gets none, because it deletes the history too.
         let mut entry = None;
-        if steps.history.is_some() && (writes || has_effects) && !cx.draft.deletes {
+        if steps.history.is_some() && (must_write || has_effects) && !cx.draft.deletes {
             let request = concluded.as_ref().map(|ended| &*ended.timer);
             entry = Some(Box::new(HistoryEntry {
                 trace,
@@ -275,7 +305,7 @@ impl<E: DurableEntity> Hosted<E> {
 
         // The origin, the effects and the events share one transaction, so a repeated request finds
         // all of them or none.
-        if (writes && origin.is_some()) || !cx.draft.effects.is_empty() {
+        if (must_write && origin.is_some()) || !cx.draft.effects.is_empty() {
             let handled = Handled {
                 command,
                 names: &names,
@@ -388,13 +418,16 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
             has_joined,
         };
 
+        // A refusal concerns only this request. A failed store fails the entity, because only its
+        // next incarnation gets the reopened store.
         let response = match self.respond(request, state, effects).await {
             Ok(reply) => Ok(reply),
             Err(Abort::Refuse(refusal)) => Err(refusal),
             Err(Abort::StoreFailed) => return Err(Failure::msg("the store has failed")),
         };
 
-        // The failure ends this incarnation, so the response cannot wait in `effects`.
+        // An entity that has been unreadable for a while recovers again, in case its data was
+        // repaired. The error ends this incarnation, so the response cannot wait in `effects`.
         let failure = self.incarnation.failure.as_deref();
         if failure.is_some_and(LastFailure::is_outdated) {
             reply.send(response);

@@ -170,6 +170,9 @@ impl Incarnation {
 
     /// Returns the only effect of a message that needs no handler: any other answer, or the command of
     /// a bulk operation for an entity that is no longer selected.
+    ///
+    /// The handler runs if there is no future, or if the future returns `None`. A skipped command
+    /// takes `asker`, which gets the answer that it was skipped.
     pub(super) fn bypass<'a>(
         &self,
         entity: &'a dyn AnyEntity,
@@ -193,6 +196,9 @@ impl Incarnation {
                 .load()
                 .await
                 .map_err(|error| Refusal::overload(error.to_string()))?;
+
+            // The journal does not show pending writes yet, so a write or a deletion by this
+            // incarnation takes precedence.
             let mut is_selected = exists.unwrap_or(last > 0);
 
             let within = asker.as_mut().and_then(|asker| asker.within.take());
@@ -276,6 +282,8 @@ impl Incarnation {
 
     /// Reads what an entry of the history needs: the end of its journal, and the error of a failed
     /// activity. Most commands need neither.
+    ///
+    /// Returns `None` if there is nothing to read, so that such a command allocates no future.
     pub(super) fn prepare_entry<'a>(
         &'a mut self,
         entity: &'a dyn AnyEntity,
@@ -285,20 +293,22 @@ impl Incarnation {
     ) -> Option<BoxFuture<'a, Result<(), Abort>>> {
         let entry = entry?;
         let history = self.history.as_mut()?;
-        let failed = match origin {
+
+        // The timer that delivers the failure of an activity also stores its error.
+        let failure_timer = match origin {
             Some(Origin::Timer { name, .. }) => ActivityTimer::parse(name)
                 .is_some_and(|timer| timer.stage == ActivityStage::Failed)
                 .then_some(name),
             _ => None,
         };
-        if history.is_loaded() && failed.is_none() {
+        if history.is_loaded() && failure_timer.is_none() {
             return None;
         }
 
         let store = store();
         let recorder = self.recorder.as_mut();
         Some(Box::pin(async move {
-            if let Some((name, recorder)) = failed.zip(recorder) {
+            if let Some((name, recorder)) = failure_timer.zip(recorder) {
                 let timer = recorder.timer(&entity.address(), name).await;
                 let timer = timer.map_err(|refusal| abort(recorder, refusal))?;
                 entry.error = timer.and_then(|timer| timer.outcome_error());
@@ -308,6 +318,8 @@ impl Incarnation {
             }
             match history.load(entity, &store).await {
                 Ok(()) => Ok(()),
+                // Only a new incarnation gets the reopened store. Any other error refuses just this
+                // command, which can be retried.
                 Err(_) if store.has_failed() => Err(Abort::StoreFailed),
                 Err(error) => Err(Refusal::overload(error.to_string()).into()),
             }

@@ -95,6 +95,9 @@ impl TryFrom<Cron> for Schedule {
 }
 
 /// Abbreviates the names of weekdays, and turns each range that wraps around into a list.
+///
+/// Returns `None` if the expression has only one field. Invalid parts are left for the parser to
+/// reject.
 fn with_plain_weekdays(expression: &str) -> Option<String> {
     const DAYS: [&str; 7] = [
         "SUNDAY",
@@ -106,11 +109,13 @@ fn with_plain_weekdays(expression: &str) -> Option<String> {
         "SATURDAY",
     ];
 
+    // The weekdays are the last field, with or without a field for seconds.
     let (others, days) = expression.trim_end().rsplit_once(char::is_whitespace)?;
     let days = DAYS.iter().fold(days.to_ascii_uppercase(), |days, name| {
         days.replace(name, &name[..3])
     });
 
+    // Cron accepts both 0 and 7 for Sunday.
     let number = |day: &str| {
         DAYS.iter()
             .position(|name| name[..3] == *day)
@@ -124,6 +129,8 @@ fn with_plain_weekdays(expression: &str) -> Option<String> {
         let (first, last) = number(first)
             .zip(number(last))
             .filter(|(first, last)| first > last)?;
+
+        // The range ends in the next week. `step_by` would panic for a step of 0.
         let days = (first..=last + 7).step_by(step.parse().ok().filter(|step| *step > 0)?);
         Some(
             days.map(|day| &DAYS[day % 7][..3])

@@ -14,11 +14,13 @@ const PROBES: [&str; 2] = [r#""$probe""#, r#"{"$probe": 0}"#];
 /// Decodes JSON as some type, and returns its CBOR.
 pub(crate) type Convert = fn(&str) -> Result<Vec<u8>, CodecError>;
 
+/// Converts `json` to CBOR, and fails if the type ignores one of its fields, at any depth.
+///
 /// It takes quadratic time, which the size limit of an action's request bounds.
 pub(crate) fn convert_entered(json: &str, convert: Convert) -> Result<Vec<u8>, CodecError> {
     let converted = convert(json).map_err(without_position)?;
 
-    // A `HashMap` has another order each time.
+    // A `HashMap` has another order each time, so the results are compared by their sorted bytes.
     let sorted = |mut bytes: Vec<u8>| {
         bytes.sort_unstable();
         bytes
@@ -27,6 +29,8 @@ pub(crate) fn convert_entered(json: &str, convert: Convert) -> Result<Vec<u8>, C
 
     let mut values = vec![json];
     while let Some(value) = values.pop() {
+        // A value is an array, an object or neither. A parse as the wrong type fails, and then adds
+        // nothing.
         let items: Vec<&RawValue> = serde_json::from_str(value).unwrap_or_default();
         values.extend(items.into_iter().map(RawValue::get));
 
@@ -37,6 +41,8 @@ pub(crate) fn convert_entered(json: &str, convert: Convert) -> Result<Vec<u8>, C
             let end = start + field.get().len();
             let changes_nothing = |probe| {
                 let probed = convert(&[&json[..start], probe, &json[end..]].concat());
+
+                // An error also shows that the type reads the field.
                 probed.is_ok_and(|bytes| sorted(bytes) == expected)
             };
             if PROBES.into_iter().all(changes_nothing) {

@@ -168,6 +168,9 @@ impl Lanes {
     }
 
     /// Counts a timer that the scheduler would fire at `deadline`, and returns its lane.
+    ///
+    /// Returns `None` if the timer must stay in memory, because it is due too soon or no lane is
+    /// free.
     pub(crate) fn add(
         &mut self,
         timer: &TimerSet,
@@ -176,10 +179,15 @@ impl Lanes {
         now: Now,
     ) -> Option<u8> {
         let left_ms = deadline.saturating_duration_since(now.instant).as_millis() as u64;
+
+        // This is the lane that the timer would have alone. Its anchor makes the lane's clock reach
+        // `due_ms` at `deadline`.
         let own = Lane {
             is_absolute: timer.is_absolute,
             count: 0,
             first_ms: due_ms,
+            // For a delay, this is the time at which it was set. A fixed time is valid on any
+            // clock.
             valid_from_ms: match &timer.schedule {
                 Some(schedule) => schedule.valid_from_ms(),
                 None => timer

@@ -43,6 +43,8 @@ impl Timer {
     }
 
     /// Returns the payload of its `queued` event. `is_compact` needs format level 3.
+    ///
+    /// `replaces` is whether the entity had a timer of this name, which may be on disk.
     pub(crate) fn queued(
         mut self,
         entity: String,
@@ -51,7 +53,8 @@ impl Timer {
         now_ms: u64,
         is_compact: bool,
     ) -> Vec<u8> {
-        // The clock is rounded down, and a timer must not fire early.
+        // The clock is rounded down, and a timer must not fire early. So a delay gets one more
+        // millisecond, unless the timer is to fire at once.
         let is_due = self.delay.is_zero() && self.period.is_none();
         let delay_ms = millis(self.delay) + u64::from(!is_due);
 
@@ -78,6 +81,8 @@ impl Timer {
         };
 
         let due_ms = self.at_ms.unwrap_or(now_ms + delay_ms);
+
+        // Only the timer of an activity can have the compact form. Any other gets the long one.
         let compact = is_compact.then(|| set.compact(due_ms)).flatten();
         compact.unwrap_or_else(|| set.queued("", due_ms))
     }

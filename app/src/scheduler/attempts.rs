@@ -42,6 +42,9 @@ impl Scheduler {
         random: u64,
         is_paused: impl FnOnce(&str) -> bool,
     ) -> Next {
+        // Records that are due at a wall-clock time move when that clock is set. Nothing announces
+        // that, so a check is planned while there are any. An earlier plan is kept, because
+        // frequent calls would otherwise postpone it.
         let follows_clock = self.policy.follow_clock(&mut self.pending, now);
         let now = now.instant;
         let planned = self.check_clock_at.filter(|at| *at > now);
@@ -49,6 +52,9 @@ impl Scheduler {
 
         while let Some(begin) = self.begin_fairly(now, random) {
             let id = begin.id;
+
+            // The policy schedules a refused record again, such as a timer whose entity is still
+            // handling another one.
             if !self.policy.admit(&mut self.pending, id, now) {
                 continue;
             }
@@ -59,6 +65,7 @@ impl Scheduler {
                 continue;
             }
             if self.entity(id).is_some_and(|entity| is_paused(entity)) {
+                // `is_paused` can be called only once, so the dispatcher calls `next` again.
                 self.park(id, now);
                 return Next::Parked;
             }

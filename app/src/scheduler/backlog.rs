@@ -128,6 +128,8 @@ impl Backlog {
     }
 
     /// Admits a message, or returns the distance of its refusal.
+    ///
+    /// A *flow* is all messages with the same entity type and command name.
     pub(crate) fn admit(&self, sending: Sending<'_>, now: Instant) -> Result<(), u8> {
         let mut counts = self.counts.locked();
         let left = self.capacity.saturating_sub(counts.total);
@@ -144,27 +146,30 @@ impl Backlog {
             relays,
         } = sending;
         let get = |account| counts.accounts.get(&account);
-        let least = self.capacity / SIGNIFICANT;
+        let significant = self.capacity / SIGNIFICANT;
         // `relays` is set if the sending command is itself a message. Only then can a full account
         // admit the new message.
         let is_own_flow = relays == Some(flow);
+
+        // The limits go from narrow to wide. A wider account has a higher multiple, so it fills
+        // later.
         let limits = [
             Limit {
                 balance: counts.by_receiver.get(receiver),
                 multiple: 1,
-                blocks_above: least,
+                blocks_above: significant,
                 is_own: sender == receiver,
             },
             Limit {
                 balance: get(Account::BlockedSender(flow, sender_id(sender))),
                 multiple: 1,
-                blocks_above: least,
+                blocks_above: significant,
                 is_own: false,
             },
             Limit {
                 balance: get(Account::BlockedFlow(flow)),
                 multiple: 2,
-                blocks_above: least,
+                blocks_above: significant,
                 is_own: is_own_flow,
             },
             Limit {
@@ -185,6 +190,10 @@ impl Backlog {
                 balance.count > limit.blocks_above && !limit.is_own && distance <= DISTANCE_MAX;
             (relays.is_none() || blocks).then_some(distance)
         });
+
+        // Without any capacity left, a command that is not a message is refused even if it has no
+        // full account, as for a new receiver. A message is then still admitted, so that the
+        // backlog can drain.
         let Some(distance) = full.min().or((left == 0 && relays.is_none()).then_some(1)) else {
             return Ok(());
         };

@@ -79,6 +79,8 @@ impl Scheduler {
                 decision.store = Some(ToStore::Done { may_wait: false });
             }
             Attempted::Delivered => {
+                // The receiver recognizes a repeat, so the next record does not wait for the `done`
+                // event. A timer needs no such event, because its entity stores the end.
                 self.end(id, now);
                 let done = ToStore::Done { may_wait: true };
                 decision.store = (!terms.is_ended_by_receiver).then_some(done);
@@ -113,6 +115,8 @@ impl Scheduler {
                 if let Cause::Blocked(distance) = cause {
                     self.blocked(id, sender, distance, now);
                 }
+
+                // An outage makes many records stuck at once, so only the first few are logged.
                 if has_become_stuck && self.stuck <= LOGGED_MAX {
                     decision.stuck = Some((self.target(id), error.clone()));
                 }
@@ -125,6 +129,12 @@ impl Scheduler {
     }
 
     /// Records a failed attempt of a record that has not ended.
+    ///
+    /// It schedules the retry unless the record is given up, and decides whether the record is
+    /// *stuck*, which reports it to the operator. `retry_after` is a delay that the receiver has
+    /// requested.
+    ///
+    /// `terms.is_external` marks a queue of outside calls, and `terms.is_long` one of activities.
     fn record_failure(
         &mut self,
         id: u64,
@@ -139,6 +149,8 @@ impl Scheduler {
             cause,
             Cause::Waiting | Cause::Quarantined | Cause::Unsupported
         );
+
+        // An ordinary retry is not expected to change these failures.
         let is_certain = matches!(
             cause,
             Cause::Certain | Cause::Quarantined | Cause::Looping | Cause::Unsupported
@@ -164,6 +176,9 @@ impl Scheduler {
         {
             tried.is_in_flight = false;
             tried.was_quarantined = cause == Cause::Quarantined;
+
+            // Such a record only waits for other deliveries or for the cluster, so a discard of all
+            // stuck records spares it.
             tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_) | Cause::Looping);
 
             // A record is suspect if its last run may have ended with its process. An unavailable
@@ -188,6 +203,8 @@ impl Scheduler {
                 self.pending.stuck += usize::from(has_become_stuck);
             }
 
+            // Only the failures of outside calls are stored, so that the next owner continues from
+            // them.
             if terms.is_external && !is_held {
                 let stuck = tried.stuck.clone();
                 let retry = &mut self.change_retry(id).stored;
@@ -196,6 +213,8 @@ impl Scheduler {
                 retry.is_timeout = terms.is_long.then_some(cause == Cause::Interrupted);
             }
 
+            // These replace the usual backoff. A held record has no retry time yet. An outside
+            // system keeps its backoff, as does a failure that is certain to repeat.
             if cause == Cause::Unsupported {
                 self.records.retry_at(id, now + UNSUPPORTED_RETRY);
             } else if is_held

@@ -133,6 +133,7 @@ pub(crate) fn install(wiring: &mut Wiring) {
         let formats = formats.clone();
         let dir = dir.clone();
         async move {
+            // Every release can read the oldest level, so only a higher one is recorded.
             let mut level = OLDEST;
             while level < NEWEST {
                 level = formats.above(level).await;

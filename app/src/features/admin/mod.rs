@@ -49,6 +49,9 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: entity::EntityTypes) {
     let admin = Arc::new(Admin::of(wiring));
     let names: Vec<_> = entity_types.keys().copied().collect();
     let weak = Arc::downgrade(&admin);
+
+    // The system keeps this source of actions until it returns `None`. With a strong reference, the
+    // system would keep the app alive after its stop.
     admin.shared.system.actions().add(move || {
         let path = format!("app/{}", weak.upgrade()?.shared.name);
         let mut actions = vec![purge_action(&weak, &path)];

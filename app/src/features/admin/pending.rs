@@ -48,6 +48,8 @@ pub(super) fn install(wiring: &mut Wiring) {
 }
 
 /// Checks the ranges of a store, and repeats that for each until it has no unsupported work.
+///
+/// `logged` has the groups of work that this node has already warned about, in any of its stores.
 async fn check(
     shared: Arc<Shared>,
     logged: Arc<Mutex<BTreeSet<WorkGroup>>>,
@@ -57,6 +59,8 @@ async fn check(
     let mut remaining: Vec<Range> = ranges.iter().collect();
     let mut took = Duration::ZERO;
     while !remaining.is_empty() {
+        // The pause grows with the duration of the previous pass, which limits the load that a
+        // large store causes.
         sleep(DELAY + REST_FACTOR * took).await;
 
         // The lock also makes the stores of a node take turns.
@@ -66,6 +70,9 @@ async fn check(
             let state = shared.get::<Messaging>().range(range, &store);
             // The store reports its own outages and damage.
             let counted = Box::pin(census::take(&shared, &state, PACE)).await;
+
+            // The census stores its findings in the range, where the health check also reads them.
+            // After an error, these are the findings of the previous pass.
             let unsupported = state.unsupported.locked().clone();
             if counted.is_err() || !unsupported.0.is_empty() {
                 remaining.push(range);

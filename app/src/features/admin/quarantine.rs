@@ -107,6 +107,8 @@ async fn release(admin: Arc<Admin>, id: String, forgets: bool) -> Result<String,
     }
 }
 
+/// Adds the services that list the suspects of a range, and that release or forget one of them. The
+/// latter responds with whether the range has a suspect with the ID.
 pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(wiring, SUSPECTS, |_, state, (): ()| async move {
         Ok(state.holds.read(|holds| {
@@ -125,7 +127,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
         wiring,
         RELEASE,
         |_, state, (id, forgets): (String, bool)| async move {
-            let found = state.holds.change(|holds| {
+            let changed = state.holds.change(|holds| {
                 let suspect = holds
                     .suspects()
                     .find(|suspect| suspect.subject.id(state.range) == id)?;
@@ -139,8 +141,10 @@ pub(super) fn serve(wiring: &mut Wiring) {
                 Some(())
             });
 
+            // The save also runs without a match, because an earlier request may have forgotten the
+            // suspect in memory and then failed to write that.
             state.holds.save().await?;
-            Ok(found.is_some())
+            Ok(changed.is_some())
         },
     );
 }

@@ -111,14 +111,15 @@ struct QueueActions {
 }
 
 impl QueueActions {
+    /// Returns the actions of this queue. The queue of an activity also has one that completes it.
     fn actions(self) -> impl Iterator<Item = Action> {
         let is_activity = QueueKind::Activity.has(&self.name);
         let complete =
             is_activity.then(|| complete::action(self.shared.clone(), self.name.clone()));
 
         let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
-        let listed = self.clone();
-        let retried = self.clone();
+        let for_list = self.clone();
+        let for_retry = self.clone();
         let lists = if is_activity {
             "Lists the failing and the oldest activities on all nodes. Changes nothing."
         } else {
@@ -128,13 +129,15 @@ impl QueueActions {
         let discards = "Permanently deletes deliveries, on any node. The ones behind them \
                         continue. A running attempt is interrupted, but may still take effect.";
         let retries_one = "Retries one delivery or dead letter now, and interrupts its attempt.";
-        let one = self.clone();
-        let retry_one = move |order: ActionOrder| one.clone().retry_one(order.value);
+        let for_retry_one = self.clone();
+        let retry_one = move |order: ActionOrder| for_retry_one.clone().retry_one(order.value);
         let discard = move |order: ActionOrder| self.clone().discard(order);
         [
-            Action::new(path.clone(), "list", lists, move |_| listed.clone().list()),
+            Action::new(path.clone(), "list", lists, move |_| {
+                for_list.clone().list()
+            }),
             Action::new(path.clone(), "retry", retries, move |_| {
-                retried.clone().retry()
+                for_retry.clone().retry()
             }),
             Action::new(path.clone(), "retry-one", retries_one, retry_one)
                 .input("an ID from the list", ""),
@@ -147,23 +150,25 @@ impl QueueActions {
         .chain(complete)
     }
 
-    /// Asks all ranges. Also returns a line about those that have failed, or an empty text. Only a
-    /// discard records the operator `by`.
+    /// Runs an operation in all ranges, or only in the range that its ID names. Returns the sum of
+    /// the results, and a line about the ranges that have failed, or an empty text.
+    ///
+    /// Only a discard records the operator `by`, so the other operations pass an empty text.
     async fn ask(&self, operation: QueueOperation, by: &str) -> (Found, String) {
-        let limit = match operation {
+        let timeout = match operation {
             QueueOperation::List => LIST_TIMEOUT,
             _ => CHANGE_TIMEOUT,
         };
         let shared = &self.shared;
         let request = &(&self.name, &operation, by);
-        let former = &(&self.name, &operation);
+        let request_without_operator = &(&self.name, &operation);
         let ask = |range| async move {
-            let asking = shared.call_range_within::<Found>(range, OPERATE_BY, request, limit);
+            let asking = shared.call_range_within::<Found>(range, OPERATE_BY, request, timeout);
             match asking.await {
                 // The owner runs release 0.1.5 or an earlier one, which takes no operator.
                 Err(error) if RangeErrorKind::UnknownService.matches(&error) => {
                     shared
-                        .call_range_within(range, OPERATE, former, limit)
+                        .call_range_within(range, OPERATE, request_without_operator, timeout)
                         .await
                 }
                 response => response,
@@ -183,6 +188,7 @@ impl QueueActions {
         for response in join_all(ranges.map(ask)).await {
             match response {
                 Ok((count, lines)) => {
+                    // The count covers everything, but all ranges share one page of lines.
                     found.0 += count;
                     found.1.extend(lines.into_iter().take(PAGE - found.1.len()));
                 }
@@ -225,6 +231,8 @@ impl QueueActions {
         )))
     }
 
+    /// Discards what the operator's input selects, and returns the text of the response. A *loop*
+    /// is a set of messages whose handlers keep sending further ones.
     async fn discard(self, order: ActionOrder) -> Result<String, Failure> {
         // A key may end with a space, and is then another entity than the key without it.
         let wanted = order.value.trim_start();
@@ -249,6 +257,8 @@ impl QueueActions {
             sleep(LOOP_PAUSE).await;
         };
 
+        // `all` may find nothing. Any other input names something that the operator expects to
+        // exist.
         if count == 0 && wanted != ALL {
             return Err(Failure::msg(format!(
                 "failed to discard {wanted:?}: no delivery matches; enter an ID from the action \
@@ -293,6 +303,8 @@ impl Part {
         })
     }
 
+    /// Returns the number of stuck records and dead letters, and lines for the first of them. A
+    /// record is *stuck* if its failure has lasted, or is certain to repeat.
     async fn list(&self) -> Result<Found, Failure> {
         let (mut total, stuck) = self.queue.with(|queue, _| {
             let line = |(id, error)| {
@@ -310,13 +322,16 @@ impl Part {
 
         // The details get half of the caller's timeout, so that a slow store still yields a list.
         let mut lines = Vec::new();
+        let has_content = true;
         let deadline = Instant::now() + LIST_TIMEOUT / 2;
         for (id, line) in stuck {
-            let described = timeout_at(deadline, self.state.describe(&self.queue, id, true)).await;
+            let described =
+                timeout_at(deadline, self.state.describe(&self.queue, id, has_content)).await;
             match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
                 Ok(Some(it)) => {
                     lines.push(line + &details(it.from, &it.content.unwrap_or_default()))
                 }
+                // The record has ended in the meantime.
                 Ok(None) => {}
                 // The operator needs its ID to discard it.
                 Err(error) => lines.push(format!("{line}, unreadable: {:?}", error.to_string())),
@@ -328,12 +343,16 @@ impl Part {
             let attempts = dead.attempts;
             let (sender, error) = Sender::of_reason(&dead.reason);
             let from = sender_name(sender.as_ref(), dead.order.as_deref().unwrap_or_default());
+
+            // `details` abbreviates the content, so it needs no limit here.
             let details = details(from, &content(&dead.payload, usize::MAX));
             lines.push(format!(
                 "{key} dead letter, attempts: {attempts}: {error:?}{details}"
             ));
         }
 
+        // Distant timers are on disk instead of in the queue, so an unreadable one is not among the
+        // stuck records.
         if Arc::ptr_eq(&self.queue, &self.state.timers) {
             let range = self.state.range;
             let unreadable = self.state.disk_timers.unreadable();
@@ -467,6 +486,7 @@ impl Part {
             let pending = queue.records.ids();
             let stuck = queue.stuck().map(|(id, _)| id);
             if let Some(looping) = looping {
+                // The ban keeps the running handlers from multiplying the loop again.
                 shared
                     .get::<Messaging>()
                     .backlog
@@ -481,7 +501,8 @@ impl Part {
                     Some(sender) => sender.from == name,
                     None => queue.entity(id).is_some_and(|owner| **owner == *entity),
                 };
-                // An activity ends without an outcome if its timer is discarded.
+                // An activity ends without an outcome if its timer is discarded, so only an input
+                // with the prefix `pending:` selects such a timer.
                 let spares_activities =
                     queue.kind == QueueKind::Timers && !wanted.starts_with(PENDING);
                 pending
@@ -518,6 +539,8 @@ impl Part {
         })
     }
 
+    /// Discards the records and dead letters that `wanted` selects, and returns their number. `by`
+    /// is the operator. Timers on disk are left to [`discard`](Self::discard).
     async fn discard_records(
         &self,
         shared: &Shared,
@@ -526,6 +549,8 @@ impl Part {
     ) -> Result<usize, Failure> {
         let range = self.state.range;
         let mut ids = self.select_for_discard(shared, wanted);
+
+        // A timer whose handler hangs may not be stuck yet, so the selection can lack it.
         if wanted == ALL && Arc::ptr_eq(&self.queue, &self.state.timers) {
             ids.extend(self.hung(shared).await);
         }
@@ -542,6 +567,9 @@ impl Part {
             .queue
             .with(|queue, _| (work_of(queue.kind), queue.name.clone()));
         let mut refusal = None;
+
+        // A cancellation runs before the discard, for example to inform an entity that waits for
+        // the record. `ids` is filled again with the records whose cancellation has succeeded.
         for page in std::mem::take(&mut ids).chunks(PAGE) {
             let entities: Vec<_> = page.iter().map(|&id| self.entity_of(id)).collect();
             let cancelling = page
@@ -574,6 +602,8 @@ impl Part {
             self.queue.wake();
         }
         if !ids.is_empty() {
+            // The queue removes the records when it reads their `done` events. That precedes the
+            // interruptions, so that an interrupted record is not attempted again.
             self.queue.catch_up().await?;
         }
 
@@ -596,9 +626,10 @@ impl Part {
                  and ends its activities without outcomes"
             )));
         }
+        let resend = false;
         let dead = match wanted {
-            ALL => self.take_all_dead(false).await?,
-            _ => self.take_one_dead(false, wanted).await?,
+            ALL => self.take_all_dead(resend).await?,
+            _ => self.take_one_dead(resend, wanted).await?,
         };
         Ok(ids.len() + dead)
     }

@@ -51,6 +51,8 @@ impl Listing {
             let (keys, next) = match &bulk.selected {
                 Selected::Index(range) => keys_in_range(shared, range, self.after.take()).await?,
                 Selected::Prefix(prefix) => {
+                    // A listing starts after a key, and the prefix itself can be a key. So the
+                    // first page starts just below the prefix, and can have keys that do not match.
                     let after = self.after.take().or_else(|| inspect::just_below(prefix));
                     let mut page = inspect::keys(
                         shared,

@@ -50,7 +50,8 @@ impl Marks {
             return Ok(keys);
         }
 
-        // Only the store of an entity knows the number of its journal.
+        // Only the store of an entity knows the number of its journal. A *home* is the range that
+        // stands for a store in requests.
         let layout = shared.profile.layout;
         let homes: Vec<Range> = keys.iter().map(|key| layout.home(Range::of(key))).collect();
         let mut asks = Vec::new();
@@ -64,10 +65,11 @@ impl Marks {
         }
 
         let mut newer = BTreeSet::new();
-        for found in try_join_all(asks).await? {
-            match found {
+        for response in try_join_all(asks).await? {
+            match response {
                 Some(keys) => newer.extend(keys),
-                // The mark is no longer valid, so the next page checks all marks again.
+                // The mark is no longer valid, so the next page checks all marks again. The store's
+                // keys of this page are all kept.
                 None => self.checked.clear(),
             }
         }

@@ -77,6 +77,8 @@ impl Limits {
     }
 }
 
+/// Adds the activity that runs the bulk operations with this name. `per_second` is the most
+/// commands that it sends in a second, within `scope`.
 pub(crate) fn add(
     functions: &mut Functions,
     name: &str,
@@ -113,6 +115,8 @@ pub(crate) fn add(
     functions.insert(name, None, options, Box::new(call))
 }
 
+/// Runs one attempt of a bulk operation, until each selected entity has answered or the operation
+/// is cancelled. It continues from the progress that the operation's entity has stored.
 async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCounts, Failure> {
     let mut listing = Listing::default();
     let mut marks = Marks::default();
@@ -137,13 +141,16 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
         }
         stalls = if progress == known { stalls + 1 } else { 0 };
         known = progress;
+
+        // A later attempt adopts the stored marks, so that it omits the same new entities.
         if marks.horizon.is_none() {
             marks.horizon.clone_from(&known.horizon);
         }
 
         // The wait for a slot does not count toward the pause that enforces the rate.
-        let free = BULK_WINDOW.saturating_sub(known.unanswered.len());
-        if slot.is_none() && free > 0 && !listing.has_ended() {
+        let window_left = BULK_WINDOW.saturating_sub(known.unanswered.len());
+        if slot.is_none() && window_left > 0 && !listing.has_ended() {
+            // The 1 requests the slot as a first attempt, which needs no slot for retries.
             slot = Some(limits.slots.take(reporter.share, 1).await);
             begun = Instant::now();
         }
@@ -154,8 +161,9 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
             return Ok(known.counts);
         }
 
+        // `cost` is the time that the batch uses up at the configured rate.
         let batch_max = limits.per_second.div_ceil(BATCHES_PER_SECOND);
-        let count = batch_max.min(free.min(listing.keys.len()) as u32);
+        let count = batch_max.min(window_left.min(listing.keys.len()) as u32);
         let cost = Duration::from_secs(count.into()) / limits.per_second;
         if count > 0 {
             limits.admit(reporter.share, cost).await;
@@ -174,6 +182,9 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
         if listing.has_ended() || stalls >= STALLS_MAX {
             slot = None;
         }
+
+        // The first pause slows the polls of an operation without progress. The second enforces the
+        // rate.
         sleep(grown(POLL_MIN, POLL_MAX, 2.0, stalls + 1)).await;
         sleep_until(begun + cost).await;
     }

@@ -151,8 +151,13 @@ impl<E: DurableEntity> Target for FeedTarget<E> {
 }
 
 impl<E: DurableEntity> FeedProjection<E> {
+    /// Gives each change a rising version, and passes the changes to the handler, unless there is
+    /// none.
     async fn deliver(&mut self, events: Vec<Followed<Change<E::Event>>>) -> Result<(), Failure> {
         let count = events.len() as u64;
+
+        // The reservation is durable before the handler gets any of its versions. A build always
+        // starts with a new one, so that `first_version` is above all versions of earlier builds.
         if self.is_at_start || self.next_version + count > self.build.reserved_to {
             self.next_version = self.build.reserved_to.max(now_ms() * 1000);
             self.build.reserved_to = self.next_version + count + RESERVED;
@@ -166,6 +171,8 @@ impl<E: DurableEntity> FeedProjection<E> {
         for (followed, version) in events.into_iter().zip(self.next_version..) {
             let key = key_text::<E>(&followed.journal);
             match parse_key::<E>(key) {
+                // Deletion is the only remedy for an entity with an invalid key, so it must not
+                // fail the feed. Any other change of such an entity does.
                 Err(_) if matches!(followed.event, Change::Deleted) => tracing::warn!(
                     target: "treewarden::app",
                     entity_type = E::NAME, key,

@@ -100,6 +100,7 @@ impl Guard {
             .map_err(|_| Failure::msg(late()))?
     }
 
+    /// Runs the steps of one batch, and clears the records of crashes that the batch has disproved.
     fn run<'a>(
         &'a self,
         steps: &'a mut dyn Steps,
@@ -109,25 +110,31 @@ impl Guard {
         Box::pin(async move {
             steps.before().await?;
 
-            let suspects = self.suspect_events();
+            // After a crash, this is the number of events that must pass one at a time.
+            let suspect_events = self.suspect_events();
             let first = events.first();
             let count = events.count();
             let batch_max = steps.suspect_events_max();
             let work = Box::pin(self.limit(steps.apply(events, cursor)));
             match first {
                 Some(first) => {
-                    self.try_events(&first, count, suspects.is_some(), work)
+                    self.try_events(&first, count, suspect_events.is_some(), work)
                         .await?;
+
+                    // A batch counts as full whatever its size. Without a limit, only the first
+                    // batch is therefore suspect.
                     let left = self.inherited.load(Relaxed).saturating_sub(batch_max);
                     self.inherited.store(left, Relaxed);
                 }
+                // A batch without events has nothing to blame for a crash.
                 None => work.await?,
             }
             self.limit(steps.after()).await?;
 
-            if let Some(suspects) = suspects {
-                // The cursor is now past the event that had a record. It may have been skipped.
-                let is_last = self.passed.fetch_add(count, Relaxed) + count >= suspects;
+            if let Some(suspect_events) = suspect_events {
+                // The cursor is now past the event that had a record. It may have been skipped. The
+                // record of a whole batch stays until all its events have passed.
+                let is_last = self.passed.fetch_add(count, Relaxed) + count >= suspect_events;
                 self.clear(|subject| is_last || subject.batch_events().is_none());
                 self.range.holds.save().await?;
             }
@@ -135,6 +142,10 @@ impl Guard {
         })
     }
 
+    /// Runs `handling` for `count` events from `first` on, unless a quarantine holds them.
+    ///
+    /// `has_crashed` is whether this read model has a recorded crash. Suspect work runs as a
+    /// *trial*, for which a crash is stored in advance and removed if the process survives.
     async fn try_events(
         &self,
         first: &EventId,

@@ -105,6 +105,9 @@ impl ReadModels {
     }
 
     /// Runs a read model for each store. `target` creates its target for one store.
+    ///
+    /// Returns the handle, and the registry of the *parts*, which are the instances of the read
+    /// model that are running in this process.
     fn add<T: Target>(
         &mut self,
         wiring: &mut Wiring,
@@ -116,6 +119,8 @@ impl ReadModels {
         let name: Arc<str> = options.name.as_str().into();
         // Skipped events are recorded under this name too, so a new version receives them again.
         let follower: Arc<str> = format!("{FOLLOWER_PREFIX}{name}/{}", options.version).into();
+
+        // `install` makes the stores forget each follower that is missing here.
         self.followers
             .insert(options.name.clone(), follower.clone());
         let follow = Follow::journals(format!("{}/", followee.name)).with_states();
@@ -145,7 +150,7 @@ impl ReadModels {
                     Ranges::All => format!("read-model/{name}/all"),
                 };
                 let target = Arc::new(target(ranges, store.clone()));
-                let shared = target.clone();
+                let shared_target = target.clone();
                 // Besides enforcing the timeout, the guard quarantines an event that keeps crashing
                 // the process.
                 let guard = Guard::new(&app, &name, ranges, &store, handler_timeout);
@@ -155,11 +160,12 @@ impl ReadModels {
                     path.into(),
                     &store,
                     follow.clone(),
-                    move || Guarded(shared.clone().projection(), guard.clone()),
+                    move || Guarded(shared_target.clone().projection(), guard.clone()),
                 );
                 let listed = running.insert(ranges, target, handle);
                 let run = Box::pin(run);
                 async move {
+                    // The part stays in the registry until this guard is dropped with the future.
                     let _listed = listed;
                     run.await;
                     Ok(())

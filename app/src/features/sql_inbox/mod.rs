@@ -62,6 +62,8 @@ pub(crate) fn install(
     });
     keep_claim(wiring, rivals, inbox.clone());
 
+    // A row that only another release can decode waits in the queue as a *deferred* command. The
+    // queue tries to decode it again with this function.
     let exposed = settings.commands;
     let decoder = DeferredDecoder(Box::new(move |receiver, command, arguments| {
         commands::decode_deferred(&exposed, receiver, command, arguments)
@@ -82,6 +84,7 @@ pub(crate) fn install(
             let shared = shared.clone();
             let inbox = watched.clone();
             async move {
+                // Range 0 has one owner at a time, so the app has one watcher.
                 if ranges.home() == Range(0) {
                     Box::pin(watcher::run(&shared, &inbox)).await;
                 }
@@ -104,6 +107,8 @@ async fn stay_registered(inbox: Arc<Inbox>, cx: TaskContext) -> Result<(), Failu
             inbox
                 .monitor
                 .note(Task::Register, registered.as_ref().err());
+
+            // The app also starts after a failure, which the health check reports.
             cx.ready();
 
             // Whatever fails may need an object that the script restores.
@@ -117,6 +122,9 @@ async fn stay_registered(inbox: Arc<Inbox>, cx: TaskContext) -> Result<(), Failu
             }
         }
     };
+
+    // This bounds the start if the first registration hangs. It must not end before the
+    // cancellation, because that would also end `renew`.
     let start = async {
         sleep(START_TIMEOUT).await;
         cx.ready();

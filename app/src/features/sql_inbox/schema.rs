@@ -79,6 +79,8 @@ impl Inbox {
     }
 
     /// Creates, repairs and upgrades the objects.
+    ///
+    /// It also adds the missing lanes, and fails if the schema has the inbox of another app.
     async fn set_up(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
         let schema = &self.schema;
         let script = scripts::inbox(schema);
@@ -99,7 +101,8 @@ impl Inbox {
         };
         self.monitor.note(Task::Script, denied.as_ref());
 
-        // A copy of only the schema has no lanes.
+        // A copy of only the schema has no lanes. `OWNER_LANE` is no real lane. Its column `app`
+        // has the record of the owning service, which starts empty.
         let lanes = format!(
             "WITH added AS (
                 INSERT INTO {schema}.inbox_lane
@@ -111,14 +114,17 @@ impl Inbox {
             scripts::hidden_table(schema, true)
         );
         let app = [(&self.app as _, Type::TEXT)];
-        let found = transaction.query_typed_one(&lanes, &app).await?;
-        if let Some(table) = found.try_get(1)? {
+        let row = transaction.query_typed_one(&lanes, &app).await?;
+
+        // A schema with the name of a role heads that role's search path. A migration can then
+        // create an empty table in it, which *hides* the user's table of the same name.
+        if let Some(table) = row.try_get(1)? {
             scripts::warn_of_hidden_table(schema, table);
         }
 
         // The `SELECT` does not see the lanes that its own statement has inserted, so `None` means
         // that they were just created.
-        match found.try_get::<_, Option<&str>>(0)? {
+        match row.try_get::<_, Option<&str>>(0)? {
             // A new inbox accepts messages before range 0 has claimed it.
             None => self.renew(transaction).await,
             Some(app) if app == self.app => Ok(()),

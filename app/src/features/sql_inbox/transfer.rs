@@ -45,16 +45,21 @@ pub(super) fn range_of(lane: u16) -> Range {
     Range(lane * range_count() / LANES)
 }
 
+/// Serves the watcher's request to transfer one batch of a lane. With `may_skip`, a full queue
+/// still takes the rows of receivers that are not behind.
 pub(super) async fn run(
     shared: Arc<Shared>,
     inbox: Arc<Inbox>,
     store: Store,
     Request { lane, may_skip }: Request,
 ) -> Result<Transferred, Failure> {
+    // The claim is decided before a connection is taken, because the decision may need one.
     timeout(TIMEOUT, inbox.ownership.confirm()).await??;
 
     let range = range_of(lane);
     let state = shared.get::<Messaging>().range(range, &store);
+
+    // The queue must count the messages of the previous batch before its capacity is checked.
     state.messages.catch_up().await?;
     let skipped = state
         .messages
@@ -110,9 +115,12 @@ struct Transfer<'a> {
 }
 
 impl Transfer<'_> {
+    /// Moves one batch, or only catches up with earlier receipts. The lock on the lane's row makes
+    /// the transfers of a lane take turns.
     async fn run(&self, transaction: &Transaction<'_>) -> Result<Transferred, Failure> {
         let schema = &self.inbox.schema;
-        // If this transaction is lost, the next one repeats its deletions.
+        // If this transaction is lost, the next one repeats its deletions, so its commit need not
+        // wait for the disk.
         let lock = format!(
             "SELECT receipt, set_config('synchronous_commit', 'off', true)
             FROM {schema}.inbox_lane WHERE lane = $1 AND app = $2 FOR UPDATE"
@@ -131,6 +139,7 @@ impl Transfer<'_> {
         // Until the numbers agree, the table can have rows that are already in the queue.
         let confirmed = row.try_get::<_, i64>(0)?.cast_unsigned();
         if confirmed != self.receipts.last_sequence() {
+            // `Batch` makes the watcher ask again, for further receipts or for new rows.
             self.reconcile(transaction, confirmed).await?;
             return Ok(Transferred::Batch);
         }
@@ -145,7 +154,8 @@ impl Transfer<'_> {
             return Ok(Transferred::Full);
         }
 
-        // The messages commit first, so a crash leaves a receipt instead of losing them.
+        // The messages commit first, so a crash leaves a receipt instead of losing them. If all
+        // rows have become dead letters, there is nothing to commit, and no receipt.
         let (receipt, messages) = self.convert(transaction, &rows).await?;
         if !messages.is_empty() {
             self.commit(confirmed, &receipt, &messages).await?;
@@ -161,6 +171,9 @@ impl Transfer<'_> {
     }
 
     /// Deletes the rows of the next receipts that the database has not confirmed.
+    ///
+    /// `confirmed` is the number of the last receipt whose rows the database has deleted. If it is
+    /// beyond the end of the journal, it is lowered to that end.
     async fn reconcile(
         &self,
         transaction: &Transaction<'_>,
@@ -168,7 +181,8 @@ impl Transfer<'_> {
     ) -> Result<(), Failure> {
         let mut last = self.receipts.last_sequence();
         if confirmed > last {
-            // The store was restored or replaced, and uses these numbers again.
+            // The store was restored or replaced, and uses these numbers again. If the lower number
+            // were lost, the old one would confirm new receipts whose rows remain.
             transaction
                 .batch_execute("SET LOCAL synchronous_commit = on")
                 .await?;
@@ -189,6 +203,8 @@ impl Transfer<'_> {
 
         if !all.ids.is_empty() {
             // The store may remember commits that its database has lost. A write would then fail.
+            // So an empty receipt proves that the others are durable, before their rows are
+            // deleted.
             let empty = Receipt::default().encode();
             let proof = [NewEvent::new(Receipt::NAME, 1, &empty)];
             self.receipts.append(Expected::Any, &proof).await?;
@@ -196,6 +212,10 @@ impl Transfer<'_> {
         self.delete(transaction, last, &all).await
     }
 
+    /// Returns the next rows of the lane that are due, except those of skipped receivers.
+    ///
+    /// The limit of bytes counts only the rows before each one, so the first row is always
+    /// returned.
     async fn select(&self, transaction: &Transaction<'_>) -> Result<Vec<Row>, Failure> {
         let schema = &self.inbox.schema;
         let of_lane = format!(
@@ -231,6 +251,9 @@ impl Transfer<'_> {
     }
 
     /// Returns the records for the queue, and moves invalid rows to the dead letters.
+    ///
+    /// The receipt names the rows of those records. A full backlog ends the batch early, and is an
+    /// error only if it admits no message at all.
     async fn convert(
         &self,
         transaction: &Transaction<'_>,
@@ -259,6 +282,9 @@ impl Transfer<'_> {
 
             // The rest of the batch stays in the table, which keeps its order.
             let flow = flow(&receiver, &command);
+
+            // A row does not come from the handler of a message, so it relays no flow, and any full
+            // account of the backlog refuses it.
             let sending = Sending {
                 sender: SENDER,
                 receiver: &receiver,
@@ -320,14 +346,20 @@ impl Transfer<'_> {
         known: &Exposed,
         arguments: &str,
     ) -> Result<bool, Failure> {
+        // This release lacks the variant of the command, or the row is a typed call, whose encoded
+        // arguments cannot be compared by name.
         if known.variant == Variant::Unknown || encoded_digits(arguments).is_some() {
             return Ok(true);
         }
+
+        // Only named arguments can show a difference between releases.
         let Some(names) = known.arguments().filter(|_| arguments.starts_with('{')) else {
             return Ok(false);
         };
 
         // Either this release lacks an argument, or a running one has removed an argument.
+        // `$1::jsonb - $2` has the given arguments that this release does not know. The subquery
+        // finds a process that knows all given arguments, and lacks one of this release.
         let select = format!(
             "SELECT $1::jsonb - $2 <> '{{}}' OR EXISTS (
                 SELECT FROM {}.inbox_command WHERE entity_type = $3 AND command = $4

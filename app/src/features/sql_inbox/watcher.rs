@@ -136,9 +136,12 @@ async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
             match transferred {
                 Ok(Transferred::Nothing) => break,
                 Ok(Transferred::Batch) if may_skip => failures = 0,
-                // A lane that is full but makes progress does not wait for the next poll.
+                // A lane that is full but makes progress does not wait for the next poll. The
+                // stored wake starts the outer loop again once this one ends.
                 Ok(Transferred::Batch) => wake.notify_one(),
                 Ok(Transferred::Full) => {
+                    // After `SKIP_EVERY`, the lane waits for its next wake, which allows another
+                    // search. A poll wakes it as long as it has rows that are due.
                     if *full_until.get_or_insert(Instant::now() + SKIP_EVERY) <= Instant::now() {
                         break;
                     }
@@ -154,6 +157,8 @@ async fn drive(shared: &Shared, inbox: &Inbox, lane: u16, wake: &Notify) {
 }
 
 /// Polls on one connection until that fails.
+///
+/// Each successful poll resets `failures`, from which the caller computes its backoff.
 async fn watch(
     inbox: &Inbox,
     pool: &Share,
@@ -163,24 +168,29 @@ async fn watch(
     // The database may have been restored to a time before the tables.
     inbox.register().await?;
     let client = timeout(TIMEOUT, pool.get()).await??;
-    // This function returns only after a failure, and the next call needs a new connection.
+    // This function returns only after a failure, and the next call needs a new connection. This
+    // marks the connection for replacement. It remains usable until it is dropped.
     client.replace_all();
     let interval = client.watch(listen(inbox, &client)).await??;
 
     let mut is_muted = false;
     loop {
+        // The lock may be unavailable. The next iteration then tries again.
         if is_muted != signals.had_burst_within(MUTE_FOR) {
             is_muted = client.watch(mute(inbox, &client, !is_muted)).await??;
         }
 
         let polling = async { client.watch(poll(inbox, &client, signals)).await? };
-        let next = timeout(TIMEOUT, polling).await??;
+        let until_due = timeout(TIMEOUT, polling).await??;
         inbox.monitor.note(Task::Poll, None);
         *failures = 0;
 
         sleep(POLL_MIN).await;
+
+        // A transaction that has sent while `send` was muted does not notify. So the polls stay
+        // quick during the muting, and for a while after it.
         if !is_muted && !signals.had_burst_within(POLL_QUICKLY_FOR) {
-            let pause = next.min(interval).saturating_sub(POLL_MIN);
+            let pause = until_due.min(interval).saturating_sub(POLL_MIN);
             let _ = timeout(pause, signals.poll.notified()).await;
         }
     }
@@ -219,10 +229,13 @@ async fn listen(inbox: &Inbox, client: &Client) -> Result<Duration, Failure> {
     Ok(POLL_LISTENING)
 }
 
-/// Wakes the lanes that have rows, and returns the time until the next row is due.
+/// Wakes the lanes that have due rows, and returns the time until the next row of another lane is
+/// due, or `Duration::MAX` if there is none. It also updates the monitor.
 async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Duration, Failure> {
     let schema = &inbox.schema;
     // A row without a delay has '-infinity' as its `due_at`, so its age is measured from `sent_at`.
+    // The result has one row for each lane: the number of dead letters, the lane, whether its
+    // oldest row is due, the seconds until then, and three columns for `check_access`.
     let select = format!(
         "SELECT (SELECT count(*) FROM (SELECT FROM {schema}.inbox_dead LIMIT {DEAD_MAX}) AS dead),
             lanes.lane::text, due_at <= now(),
@@ -250,6 +263,8 @@ async fn poll(inbox: &Inbox, client: &Client, signals: &Signals) -> Result<Durat
         let Some(is_due) = row.try_get::<_, Option<bool>>(2)? else {
             continue;
         };
+
+        // For a row that is already due, this is the negative of its age.
         let seconds: f64 = row.try_get(3)?;
         if is_due {
             signals.notify(row.try_get(1)?);

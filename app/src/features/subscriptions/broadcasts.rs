@@ -45,12 +45,17 @@ pub(super) fn serve(wiring: &mut Wiring) {
     );
 }
 
-/// Returns once the owner has responded. The reader only holds the subscriber's place in the limit.
+/// Starts a task that polls the entity's owner, and returns the stream of its items.
+///
+/// The future completes once the owner has responded, so the stream has the broadcasts from then
+/// on. The reader reads no journal here. It only names the entity, and holds the subscriber's place
+/// in the limit.
 pub(super) fn listen(
     reader: Box<Reader>,
 ) -> BoxFuture<'static, Result<BoxStream<'static, Item>, SubscriptionError>> {
     let (pages, mut received) = mpsc::channel(1);
     reader.hub.clone().spawn(Box::pin(async move {
+        // A request without a cursor asks for the current position.
         let mut request = (&reader.source.journal, None::<Cursor>);
         let mut failures = Failures::default();
 
@@ -79,6 +84,7 @@ pub(super) fn listen(
     }));
 
     Box::pin(async move {
+        // The first response only confirms the subscription, and has no items.
         received.recv().await.ok_or(SubscriptionError::Stopped)?;
         Ok(stream::poll_fn(move |cx| received.poll_recv(cx))
             .flat_map(stream::iter)

@@ -143,6 +143,8 @@ impl Link {
         // The flag changes under the lock, so that only one subscriber starts the task.
         let was_running = std::mem::replace(&mut state.is_running, true);
         drop(guard);
+
+        // A running session announces a new feed to the owner when it is woken.
         self.changed.notify_one();
         if !was_running {
             let own = hub.clone();

@@ -99,6 +99,8 @@ impl Drop for Serving {
     }
 }
 
+/// Adds the owner's services, the metrics, and the child that provides the [`Hub`] while the app
+/// runs.
 pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
     wiring.provide(Arc::<Subscriptions>::default());
     broadcasts::serve(wiring);

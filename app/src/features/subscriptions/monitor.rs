@@ -104,7 +104,8 @@ fn gauges(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
         ),
     ];
 
-    // The values of a type are in the order of `families`.
+    // The values of a type are in the order of `families`. The number of streams starts at 0, and
+    // is counted from the feeds below.
     let types = counts.types.iter();
     let values = types.map(|(name, counts)| (*name, [counts.open.get(), 0, counts.retrying.get()]));
     let mut values: BTreeMap<_, _> = values.collect();
@@ -118,7 +119,8 @@ fn gauges(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
             if let Some([open, streams, interrupted]) = of_type {
                 *streams += 1;
                 if is_interrupted {
-                    // A subscriber whose own read is retrying has already been counted.
+                    // A subscriber whose own read is retrying has already been counted, so the sum
+                    // is capped at the open subscriptions.
                     *interrupted = (*interrupted + subscribers).min(*open);
                 }
             }

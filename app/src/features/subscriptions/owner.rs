@@ -38,6 +38,9 @@ const RESPONSE_TIME_MAX: Duration = Duration::from_millis(250);
 
 impl Watchers {
     /// Waits for changes, and returns a page for each changed watch.
+    ///
+    /// `id` is that of the session, and each page comes with the ID of its *watch*: one entity that
+    /// the subscribing node follows. The list is empty if nothing has changed within [`HEARTBEAT`].
     async fn poll(&self, store: &Store, id: u64) -> Result<Vec<(u64, Page)>, Failure> {
         let session = self.session(id, store)?;
         if let Ok(waited) = timeout(HEARTBEAT, session.until_changed()).await {
@@ -72,6 +75,9 @@ impl Watchers {
                     || page.position.sequence == 0
                     || page.end.is_some()
                     || page.position.history() != before.position.history();
+
+                // The node may have removed the watch during the read. The position advances only
+                // with a page that is sent.
                 if let Some(watch) = state.watches.get_mut(&id)
                     && is_news
                     && !is_full
@@ -84,6 +90,7 @@ impl Watchers {
             }
         }
 
+        // No page follows one with an `end`, so its watch is no longer needed.
         for (id, _) in pages.iter().filter(|(_, page)| page.end.is_some()) {
             self.remove(&session, *id);
         }

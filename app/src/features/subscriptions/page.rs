@@ -58,6 +58,10 @@ pub(super) async fn read(store: &Store, source: &Source, start: Start) -> Result
     }
 }
 
+/// Reads the page that `start` requests from a loaded journal.
+///
+/// `number` is the store's number for the journal, which distinguishes an entity from a successor
+/// with the same key. `is_state` is whether the subscriber expects a state-stored entity.
 async fn read_journal(
     journal: &Journal,
     number: Option<u64>,
@@ -66,16 +70,23 @@ async fn read_journal(
 ) -> Result<Page, ReadError> {
     let store = journal.store();
     let last = journal.last_sequence();
-    let mut end = Cursor::end_of(store);
+
+    // The end of the store's log is read after `last`, so it covers all events of the page. The
+    // next `check` thus notices if the store has lost any of them.
+    let mut log_end = Cursor::end_of(store);
+
+    // `known` is the position to check, and `up_to` bounds the snapshot, with `u64::MAX` for the
+    // newest. `Start::End` reads after the last event, which gives no records.
     let (known, after, mut up_to) = match start {
         Start::After(position) => (position, position.sequence, u64::MAX),
         Start::Snapshot(position, up_to) => (position, 0, up_to),
         Start::End => (Position::default(), last, u64::MAX),
     };
-    if let Err(end) = check(store, known, number, last) {
-        return Ok(Page::ended(start, end));
+    if let Err(reason) = check(store, known, number, last) {
+        return Ok(Page::ended(start, reason));
     }
 
+    // A state is stored like a snapshot, but has no older ones or events to fall back on.
     let is_snapshot = !is_state && matches!(start, Start::Snapshot(..));
     let mut records = Vec::<Record>::new();
     if after < last && (is_state || is_snapshot) {
@@ -84,7 +95,8 @@ async fn read_journal(
                 break Some(state);
             }
             match journal.snapshot(up_to).await {
-                // An older snapshot or the events can replace a damaged one.
+                // An older snapshot or the events can replace a damaged one. A storage error is
+                // temporary, so that read is repeated instead.
                 Err(it) if is_snapshot && !matches!(it.error, ReadError::Storage(_)) => {
                     up_to = it.sequence.checked_sub(1).ok_or(it.error)?;
                 }
@@ -92,24 +104,28 @@ async fn read_journal(
             }
         };
         records.extend(snapshot.map(Record::from));
-        // The snapshot may have been written after `end` was first read.
-        end = Cursor::end_of(store);
+
+        // The snapshot may have been written after `log_end` was first read.
+        log_end = Cursor::end_of(store);
     } else if after < last {
-        let last = last.min(after + EVENTS_MAX);
+        // Events that were just committed to a database are still in memory, which saves a query.
+        let page_last = last.min(after + EVENTS_MAX);
         let recent = journal.recent_events(after).into_iter();
         records.extend(
             recent
-                .take_while(|event| event.sequence <= last)
+                .take_while(|event| event.sequence <= page_last)
                 .map(Record::from),
         );
         if records.is_empty()
-            && let Some(events) = journal.replay(after + 1..=last).next().await?
+            && let Some(events) = journal.replay(after + 1..=page_last).next().await?
         {
             records.extend(events.iter().map(Record::from));
         }
     }
 
-    // The journal has newer writes, but not of the kind that the subscriber reads.
+    // The journal has newer writes, but not of the kind that the subscriber reads. A state must
+    // reach `last`, and a page of events must have at least one. Only a snapshot may be older or
+    // absent.
     let sequence = records.last().map_or(after, |record| record.sequence);
     if sequence < last && !is_snapshot && (is_state || records.is_empty()) {
         let cause = format!("{journal:?} was written with another persistence model");
@@ -118,7 +134,9 @@ async fn read_journal(
 
     let origin = Some(Provenance {
         history: store.opening(),
-        end,
+        end: log_end,
+        // An entity without events has no history to lose, so `check` must accept any later
+        // journal.
         journal: number.filter(|_| last > 0),
     });
     Ok(Page {
@@ -173,6 +191,9 @@ pub(super) async fn read_last(
         let batch = follower.page().await.ok()?;
         for (_, event) in batch.iter() {
             let next = page.position.sequence + 1;
+
+            // The deletion has the sequence number after the last event. A higher one than `next`
+            // means that the page lacks some events.
             if (event.name, event.version) == (DELETED, 0) {
                 page.has_more = event.sequence > next;
                 return Some(page);

@@ -71,8 +71,10 @@ impl Reader {
     pub(super) fn next(&mut self) -> Reading<'_> {
         Box::pin(async move {
             loop {
+                // This is the version of the window that has sent the reader to the owner, if any.
                 let mut version = None;
                 if let Some((_, window)) = &mut self.feed {
+                    // The block releases the window's lock before any wait.
                     let (step, seen) = {
                         let window = window.borrow_and_update();
                         (window.step(&self.position), Some(window.version))
@@ -83,8 +85,12 @@ impl Reader {
                             return Ok(page);
                         }
                         Step::Deleted => return Err(SubscriptionError::Deleted),
+                        // The window gets no further pages. The read below finds the reason, or
+                        // joins a new feed.
                         Step::Leave => self.leave(),
                         Step::Read if self.read_at != seen => version = seen,
+                        // The subscriber is up to date, or has already read to the end for this
+                        // version.
                         Step::Read | Step::Wait => match window.changed().await {
                             Ok(()) => continue,
                             Err(_) => return Err(SubscriptionError::Stopped),
@@ -125,6 +131,7 @@ impl Reader {
             }
         }));
         Box::pin(async move {
+            // The task drops the sender without a page only when the app stops.
             let page = receiver.await.map_err(|_| SubscriptionError::Stopped)?;
             if let Some(end) = page.end {
                 return Err(end.into());
@@ -164,7 +171,10 @@ impl Drop for Reader {
     }
 }
 
-/// Repeats a request until an owner responds.
+/// Repeats a request until an owner returns a page, or a permanent reason why none follows. An
+/// interrupted read is repeated too.
+///
+/// While the failures or the wait for a permit last, the subscriber counts in the gauge `retrying`.
 async fn fetch(
     hub: Arc<Hub>,
     entity_type: &str,
@@ -173,7 +183,9 @@ async fn fetch(
     start: Start,
 ) -> Page {
     let mut failures = Failures::default();
-    let mut interrupted = None;
+
+    // These two guards end with the request: the entry in the gauge, and the permit to read.
+    let mut counted_as_retrying = None;
     let mut permit = None;
     let retrying = &hub.counts.types[entity_type].retrying;
     let request = (source, start);
@@ -184,7 +196,7 @@ async fn fetch(
         while permit.is_none() {
             match timeout(QUEUED_MAX, &mut turn).await {
                 Ok(acquired) => permit = Some(acquired),
-                Err(_) => _ = interrupted.get_or_insert_with(|| retrying.enter()),
+                Err(_) => _ = counted_as_retrying.get_or_insert_with(|| retrying.enter()),
             }
         }
 
@@ -200,12 +212,14 @@ async fn fetch(
                 permit = None;
             }
             Ok(page) => return page,
+            // This error concerns the whole store. The permit is kept during the pause, which
+            // limits the number of subscribers that retry.
             Err(error) => hub.counts.note_outage(&error),
         }
 
         let pause = failures.add();
         if failures.is_outage() {
-            interrupted.get_or_insert_with(|| retrying.enter());
+            counted_as_retrying.get_or_insert_with(|| retrying.enter());
         }
         sleep(pause).await;
     }

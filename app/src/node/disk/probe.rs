@@ -126,6 +126,9 @@ impl Probe {
     }
 
     /// Resizes or releases the reserve. If the disk is full, it returns the free space needed.
+    ///
+    /// The *reserve* is disk space that the process holds back. Its *work part* is released when
+    /// the disk is full, so that compaction has space to copy live data.
     fn adjust(&mut self, space: Space) -> io::Result<Option<u64>> {
         let mut limits = Limits::of(space.total, self.disk.reserve_max);
         let held = self.reserve.held();

@@ -26,8 +26,10 @@ fn component(disk: &Disk) -> String {
     format!("disk/{}", disk.app)
 }
 
-/// A full process stays ready for reads and deletions. A node of a cluster always does, because it
-/// forwards calls, and because all nodes can have the same fault.
+/// Returns the problem that the last probe has found, if any.
+///
+/// A process with a full disk stays ready for reads and deletions. A node of a cluster stays ready
+/// with any fault, because it forwards calls, and because all nodes can have the same fault.
 fn problem(disk: &Disk) -> Option<HealthProblem> {
     let found = disk.findings.locked().clone();
     let free = found.space.map_or(0, |space| space.free / MIB);

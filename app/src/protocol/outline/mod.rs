@@ -104,6 +104,9 @@ pub(crate) fn is_repeated(
     let (current, names) = recode(retry)?;
     let meaning = fingerprint(&current);
     let is_same = |other: Value| meaning_of(other, recode).as_ref() == Some(&meaning);
+
+    // Without an outline, only the fingerprint is known. The search removes fields from the retry
+    // until it matches, and each attempt decodes about as many bytes as the retry has.
     if first.outline.is_empty() {
         let attempts = SEARCHED_BYTES_MAX / retry.len();
         return Ok(has_added_fields(first, &value, &names, attempts, is_same));
@@ -125,6 +128,8 @@ pub(crate) fn is_repeated(
     }
 
     let is_missing = |hash: &[u8]| matches!(data.get(hash), Some(None));
+
+    // A missing value gets a substitute below, but a missing map key cannot.
     if lacks_key(&outline, &names, &is_missing) {
         return Ok(false);
     }
@@ -140,6 +145,8 @@ pub(crate) fn is_repeated(
                     // An ignored field accepts a `u128`. An untagged enum fails on it, where any
                     // other wrong type could make it fall back to another variant.
                     _ if !keeps_type => Value::Tag(BIG_INTEGER, Box::new(hash.clone().into())),
+                    // The first byte of a hash is the type of its data. The substitutes avoid the
+                    // usual defaults, which are empty or zero.
                     (_, Some(&TEXT)) => Value::Text("1".into()),
                     (_, Some(&FLOAT)) => Value::Float(1.0),
                     (_, Some(&BYTES)) => Value::Bytes(vec![1; 16]),

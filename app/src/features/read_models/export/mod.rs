@@ -145,6 +145,8 @@ impl Export {
 
         let values = match &self.source {
             Source::Events(json) | Source::StoredStates(json) => {
+                // An export of events has a row for each event. The "events" of a state-stored
+                // entity are whole states, of which only the last one counts.
                 let has_all = matches!(self.source, Source::Events(_));
                 for Changed { key, events, .. } in entities {
                     let first = if has_all { 0 } else { events.len() - 1 };
@@ -162,11 +164,13 @@ impl Export {
             }
             Source::View(view, json) => {
                 let keys: Vec<_> = entities.iter().map(|entity| &*entity.key).collect();
-                let found = latest_rows(view, &keys).await?;
+                let view_rows = latest_rows(view, &keys).await?;
                 let mut values = Vec::new();
                 for key in keys {
-                    let row = found.iter().find(|row| row.key() == key);
+                    let row = view_rows.iter().find(|row| row.key() == key);
                     values.push(row.map(|row| Value::new(None, &|| json(row))));
+
+                    // Sequence numbers start at 1, so a deletion after 0 removes any exported row.
                     if row.is_none() {
                         rows.push(Row::delete_after(key, 0));
                     }
@@ -270,6 +274,9 @@ impl Writer for Export {
 }
 
 impl ReadModels {
+    /// Adds an export with its health check, its metric, and the child that maintains its table.
+    /// `followee` is the entity type whose changes it follows.
+    ///
     /// It is inlined so that only a program with an export compiles its projection.
     #[inline]
     pub(crate) fn add_export(

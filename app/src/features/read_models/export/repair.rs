@@ -37,7 +37,7 @@ impl Export {
         store.journal(format!("{}/{key}", self.entity_type))
     }
 
-    /// Returns what the table should have now.
+    /// Returns the row that the table should have now, or a deletion if it should have none.
     async fn present(&self, store: &Store, Stale { key, event }: &Stale) -> Result<Row, Failure> {
         let journal = self.journal(store, key);
         let mut sequence = journal.load().await?;
@@ -45,6 +45,8 @@ impl Export {
         // `event` is 0 for a state, and for a request to delete events. In an export of events, 0
         // is never stored, so the rows beyond the end of the journal are deleted.
         let is_stored = (journal.first_sequence().max(1)..=sequence).contains(event);
+
+        // An entity without events does not exist, and a deletion after 0 removes all its rows.
         if sequence == 0 || self.table.has_events && !is_stored {
             return Ok(Row::delete_after(key, sequence));
         }
@@ -62,6 +64,7 @@ impl Export {
                 Encoded::new(event.name, event.version, event.payload).value(*json)
             }
             Source::StoredStates(json) => {
+                // `u64::MAX` selects the newest state, which may have been written since the load.
                 let state = journal.snapshot(u64::MAX).await?.ok_or_else(changed)?;
                 sequence = state.sequence;
                 Encoded::new(&state.name, state.version, &state.payload).value(*json)
@@ -119,12 +122,17 @@ impl Export {
             self.table.name()?,
             part.ranges.iter().last().expect("a store has a range")
         );
+
+        // Each page starts at the last key of the previous one. The comparison includes that key,
+        // because the first page must include the empty key. A second check is harmless.
         let mut range = part.ranges.home().0.cast_signed();
         let mut key = String::new();
         loop {
             let client = self.table.cursors.pool.get().await?;
             let first = [(&range as _, Type::INT2), (&key as _, Type::TEXT)];
             let page = client.watch(client.query_typed(&select, &first)).await??;
+
+            // `correct` takes its own connection, so this one returns to the pool first.
             drop(client);
 
             let mut checks = Vec::new();
@@ -132,6 +140,8 @@ impl Export {
                 checks.push(async move {
                     let key = unescape(row.try_get(1)?);
                     let stored = self.journal(&part.store, &key).load().await?;
+
+                    // A deleted entity has the sequence number 0, so each of its rows is ahead.
                     let is_ahead = row.try_get::<_, i64>(2)? > stored.cast_signed();
                     Ok::<_, Failure>(is_ahead.then_some(Stale { key, event: 0 }))
                 });
@@ -141,6 +151,7 @@ impl Export {
                 self.correct(part, stale).await?;
             }
 
+            // A page that is not full is the last one.
             let Some(last) = page.get(SWEEP_KEYS - 1) else {
                 return Ok(());
             };
@@ -150,6 +161,9 @@ impl Export {
     }
 
     /// Retries a sample of the refused rows of this process, and returns whether any has passed.
+    ///
+    /// It also updates the health report. The sample is random, so that rows that are always
+    /// refused cannot keep the others from their retry.
     async fn retry(&self, parts: &PostgresParts<Self>) -> Result<bool, Failure> {
         let parts = parts.all();
         let ranges: Vec<_> = parts
@@ -181,6 +195,8 @@ impl Export {
                 .iter()
                 .find(|part| part.target.ranges.iter().any(|own| own == range));
             let part = part.ok_or_else(|| Failure::msg("a note has the wrong range"))?;
+
+            // Each row has its own transaction. An empty list of causes means that it has passed.
             let corrected = self.correct(&part.target, &[Stale { key, event }]).await;
             match corrected.map(|mut causes| causes.pop()) {
                 Ok(None) => passed += 1,
@@ -191,6 +207,7 @@ impl Export {
             }
         }
 
+        // Each note of the sample also has the number of all notes, before the `LIMIT`.
         let total: i64 = notes.first().map_or(Ok(0), |note| note.try_get(2))?;
         let count = total as usize - passed;
         let detail =

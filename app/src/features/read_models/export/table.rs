@@ -92,14 +92,19 @@ impl Table {
         Ok(format!("{schema}.{}", self.definition.name))
     }
 
-    /// Creates what is missing, and starts a rebuild if the table has lost its rows. After the
-    /// start of a process, only a new file makes it look closer.
+    /// Creates what is missing, and starts a rebuild if the table has lost its rows.
+    ///
+    /// The first check of a process (`is_start`) is always complete. A later one ends early if the
+    /// table still has the file that its note names.
     pub(super) async fn check(&self, is_start: bool) -> Result<(), Failure> {
         let cursors = &*self.cursors;
         let locate = || cursors.locate(&self.definition.name);
         let schema = self.schema.get_or_try_init(locate).await?;
         let name = self.name()?;
         let note = format!("$file/{}", cursors.name);
+
+        // The first column is the present file, or an empty text without a table. The second is
+        // whether the note names that file, or null without a note.
         let files = format!(
             "SELECT file, file = noted FROM
             (SELECT concat(pg_relation_filenode(to_regclass($n${name}$n$))) AS file) AS present,
@@ -114,19 +119,27 @@ impl Table {
 
         let checking = cursors.transact(|transaction, _| {
             Box::pin(async {
+                // All processes of the app run this check, so they take turns.
                 let lock = format!("SELECT pg_advisory_xact_lock(hashtextextended('{note}', 0))");
                 transaction.batch_execute(&lock).await?;
+
+                // This precedes the script, which would mark any table of this name as the export's
+                // own.
                 self.refuse_foreign(transaction).await?;
                 let script = self.definition.script(schema);
                 transaction.batch_execute(&script).await.map_err(script_failure)?;
 
                 let file = transaction.query_typed_one(&files, &[]).await?;
                 let is_same: Option<bool> = file.try_get(1)?;
+
+                // A missing note shows no replacement, so only an empty table then starts a build.
                 if is_same == Some(false) || self.is_empty(transaction).await? {
                     tracing::info!(target: "treewarden::app", table = name, "building an export whose table is empty or was replaced");
                     cursors.restart(transaction, fresh_seed().cast_signed()).await?;
                 }
                 self.outdate_namesakes(transaction).await?;
+
+                // `add_note` does not replace a note, so the old one is removed first.
                 cursors.remove_note(transaction, &note).await?;
                 let file: &str = file.try_get(0)?;
                 cursors.add_note(transaction, &note, Range(0), 0, file).await
@@ -155,6 +168,8 @@ impl Table {
 
     /// Fails if the table has another origin. Migration tools drop the mark, so the right columns
     /// suffice if this export has cursors, or if the table has no rows to lose.
+    ///
+    /// The *mark* is an index whose name shows which export has created the table.
     async fn refuse_foreign(&self, transaction: &Transaction<'_>) -> Result<(), Failure> {
         let ExportTable { mark, column, .. } = &self.definition;
         let name = self.name()?;
@@ -169,10 +184,13 @@ impl Table {
             self.cursors.table()?,
             self.cursors.own()
         );
+
+        // Without a result, the table does not exist yet, and the script creates it.
         let Some(found) = transaction.query_typed_opt(&select, &[]).await? else {
             return Ok(());
         };
 
+        // It is `None` if the table has no mark, and `false` if it has that of another export.
         let has_own_mark: Option<bool> = found.try_get(0)?;
         let has_columns: bool = found.try_get(1)?;
         let has_cursors: bool = found.try_get(2)?;
@@ -205,11 +223,15 @@ impl Table {
         rows: &[Row],
         origin: Origin,
     ) -> Result<Vec<String>, Failure> {
-        // Halving finds the refused rows, and keeps the order of the others.
+        // Halving finds the refused rows, and keeps the order of the others. `parts` is a stack, so
+        // the first half is pushed last.
         let mut parts = vec![rows];
         let mut refused = Vec::new();
         while let Some(part) = parts.pop().filter(|part| !part.is_empty()) {
             let is_large = part.iter().map(Row::size).sum::<usize>() > BATCH_BYTES;
+
+            // A single row is attempted whatever its size. A large part is halved without an
+            // attempt.
             if let [row] = part {
                 if let Some(cause) = self.attempt(transaction, part, origin).await? {
                     // A row with only the error replaces the previous value, which is outdated and
@@ -236,6 +258,9 @@ impl Table {
                     None => continue,
                 }
             }
+
+            // Each refused event has its own note. A key has only one for its state or its
+            // deletion, because the retry reads the present state anyway.
             let is_event = self.has_events && row.value.is_some();
             let event = if is_event { row.sequence } else { 0 };
             let note = self.refusal(&row.key, event);
@@ -275,6 +300,7 @@ impl Table {
         Ok(Some(describe(&error)))
     }
 
+    /// Applies the deletions among `rows` to the table `name`, and then writes the other rows.
     async fn execute(
         &self,
         transaction: &Transaction<'_>,
@@ -288,6 +314,8 @@ impl Table {
         // A build repeats earlier changes, so only a row that was read from the entity's present
         // state may replace one with a higher sequence number.
         let is_present = origin == Origin::Present;
+
+        // The parameters are the arrays of `execute_for`. The deletion names only the first three.
         let given = "unnest($1, $2, $3, $4::jsonb[], $5, $6)";
         let delete = format!(
             "DELETE FROM {name} AS present USING {given} AS given (key, key_range, sequence)
@@ -308,6 +336,9 @@ impl Table {
         );
 
         let (deleted, written): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.value.is_none());
+
+        // The deletions come first, because an entity can be deleted and created again in one
+        // batch.
         execute_for(transaction, &delete, &deleted).await?;
         execute_for(transaction, &upsert, &written).await
     }
@@ -335,6 +366,7 @@ async fn execute_for(
         .map(|row| row.value.as_ref()?.error.as_deref().map(escape))
         .collect();
 
+    // The order is that of the parameters in `Table::execute`, which casts the values to `jsonb`.
     let columns = [
         (&keys as _, Type::TEXT_ARRAY),
         (&ranges as _, Type::INT2_ARRAY),

@@ -187,6 +187,9 @@ impl Recent {
 
     /// Returns the state of an entity after some of its events, or `None` if a later change of the
     /// entity has made that impossible. The export then receives that change.
+    ///
+    /// `events` must not be empty. `new` creates the state before the first event, and `stores` is
+    /// the number of stores that share the limits of the cache.
     pub(super) async fn state_after(
         &self,
         store: &Store,
@@ -196,8 +199,8 @@ impl Recent {
     ) -> Result<Option<Value>, Failure> {
         let name = &events[0].journal;
         let last = events[events.len() - 1].sequence;
-        let kept = self.take(name);
-        let mut folded = kept.unwrap_or_else(|| Folded {
+        let cached = self.take(name);
+        let mut folded = cached.unwrap_or_else(|| Folded {
             sequence: 0,
             state: Ok(new()),
         });
@@ -226,6 +229,9 @@ impl Recent {
 }
 
 /// Reads the state after the event `last` from a snapshot and the events that follow it.
+///
+/// `state` is the state before the first event. Returns `None` if the entity was deleted or trimmed
+/// after `last`, so that this state can no longer be computed.
 pub(super) async fn recover(
     journal: &Journal,
     mut state: Box<dyn State>,
@@ -244,6 +250,9 @@ pub(super) async fn recover(
         }
         up_to = snapshot.sequence - 1;
     }
+
+    // A replay cannot start in the middle. If the entity has later events, their batch may find a
+    // snapshot, so the error is exported only for the newest event.
     if sequence == 0 && is_trimmed {
         let state = Err("its first events are deleted, and no snapshot can be read".into());
         return Ok((newest == last).then_some(Folded { sequence, state }));

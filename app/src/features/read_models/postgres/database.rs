@@ -72,6 +72,9 @@ impl<W: Writer> Database<W> {
     }
 
     /// Commits the batches whose rows are unchanged, and returns their new rows.
+    ///
+    /// The rows are those of the cursors. If a row has changed, another process has reset or
+    /// continued that store, so its batch is omitted without an error.
     pub(super) async fn commit(
         &self,
         mut client: Connection,
@@ -82,19 +85,19 @@ impl<W: Writer> Database<W> {
                 let stores: Vec<_> = batches.iter().map(|batch| batch.before.store).collect();
                 let locked = self.cursors.lock(transaction, &stores).await?;
 
-                let mut all = Vec::new();
+                let mut items = Vec::new();
                 let mut rows = Vec::new();
                 for batch in batches {
                     if locked.contains(&batch.before) {
                         let mut row = batch.before;
                         row.cursor = batch.cursor;
                         rows.push(row);
-                        all.extend(batch.items);
+                        items.extend(batch.items);
                     }
                 }
 
                 if !rows.is_empty() {
-                    self.writer.write(transaction, all).await?;
+                    self.writer.write(transaction, items).await?;
                     // This fails if the handler has ignored an SQL error. The commit would roll
                     // back silently.
                     self.cursors.save(transaction, &rows).await?;

@@ -253,15 +253,20 @@ impl Ownership {
 }
 
 impl ClaimDriver {
+    /// Claims the object and keeps the claim, until the future is dropped. It fails only if the
+    /// store's own record cannot be read.
     async fn run(object: Arc<dyn Owned>, rivals: Rivals, store: Store) -> Result<(), Failure> {
         let ownership = object.ownership();
         let journal = store.journal(Range(0).journal(&ownership.name));
         let mut own = match journal.snapshot(u64::MAX).await? {
             Some(saved) => Owner::decode(str::from_utf8(&saved.payload)?),
+            // A store without a record is a new service. The text has only its ID, and no
+            // heartbeat.
             None => Owner::decode(&random_id()),
         };
 
-        // A backup is restored into a new store, while a copy keeps the ID of its original.
+        // A backup is restored into a new store, while a copy keeps the ID of its original. A site
+        // starts with the ID of its store.
         let is_restored = own.heartbeat > 0 && !own.site.starts_with(&store.id().to_string());
         own.site = ownership.site(&store);
         let mut driver = Self {
@@ -274,6 +279,9 @@ impl ClaimDriver {
 
         loop {
             let Err(error) = driver.keep(ownership).await;
+
+            // The time in which the target is unreachable must not count as the silence of its
+            // owner.
             driver.claimant.interrupt();
             // An outage does not end a claim.
             if ownership.token().is_none() {
@@ -285,12 +293,15 @@ impl ClaimDriver {
     }
 
     /// Checks the record until that fails.
+    ///
+    /// Each check publishes the claim. While this service holds the object, it also writes a
+    /// heartbeat.
     async fn keep(&mut self, ownership: &Ownership) -> Result<Infallible, Failure> {
         let row = self.object.prepare().await?;
         loop {
-            let found = ownership.read(&row.select(&row.condition)).await?.pop();
-            let found = found.ok_or_else(|| Failure::msg("the owner's row was deleted"))?;
-            let owner = Owner::decode(&found);
+            let record = ownership.read(&row.select(&row.condition)).await?.pop();
+            let record = record.ok_or_else(|| Failure::msg("the owner's row was deleted"))?;
+            let owner = Owner::decode(&record);
 
             // The owner continues even if it cannot write its heartbeat, or has lost its record.
             if owner.site == self.claimant.own.site {
@@ -298,6 +309,9 @@ impl ClaimDriver {
                 *ownership.claim.locked() = Claim::Held { token };
             }
             let held = ownership.token();
+
+            // An empty token means that a restore of the target has removed the record. Another
+            // token means that another service has taken over.
             let held = held.filter(|token| owner.token.is_empty() || *token == owner.token);
             let decision = match held {
                 Some(_) => Decision::Take,
@@ -309,14 +323,20 @@ impl ClaimDriver {
                     let token = held.unwrap_or_else(random_id);
                     let mut own = self.claimant.own.clone();
                     own.token.clone_from(&token);
+
+                    // The heartbeat exceeds that of the record, and never falls, even if a restore
+                    // of the target has lowered the record.
                     own.heartbeat = own.heartbeat.max(owner.heartbeat + 1);
                     self.report(Rival::Absent);
 
                     // The store is first, so it is never behind, and a fenced process stays silent.
                     self.save(&own).await?;
-                    self.claimant = Claimant::new(own, false);
+
+                    // With its own heartbeat, the service no longer counts as a restored backup.
+                    let is_restored = false;
+                    self.claimant = Claimant::new(own, is_restored);
                     ownership
-                        .replace(&row, &found, &self.claimant.own.encode())
+                        .replace(&row, &record, &self.claimant.own.encode())
                         .await?;
                     Claim::Held { token }
                 }
@@ -337,16 +357,22 @@ impl ClaimDriver {
         }
     }
 
-    /// Looks for a running owner of an object that this service does not hold.
+    /// Decides whether to take an object that this service does not hold. A *rival* is another
+    /// service of the app that may be running.
     async fn contend(&mut self, row: &OwnerRow, owner: &Owner) -> Result<Decision, Failure> {
         let ownership = self.object.ownership();
         let mut others = vec![owner.clone()];
+
+        // A vacant object has no heartbeats to observe, but the app's other objects in the same
+        // table can show a rival.
         if owner.is_vacant() {
             let records = ownership.read(&row.select(&row.neighbors)).await?;
             others.extend(records.iter().map(|record| Owner::decode(record)));
         }
         let now = Instant::now();
         let mut rival = self.claimant.observe(others, now);
+
+        // An owner whose release writes no record shows only in the progress of the object.
         if owner.is_vacant() && self.object.has_other_history(&self.store).await? {
             rival = Rival::Present;
         }

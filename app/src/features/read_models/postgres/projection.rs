@@ -231,6 +231,8 @@ impl<W: Writer> Projection for PostgresProjection<W> {
         let cursors = &database.cursors;
         database.open().await?;
 
+        // Without a row in memory, `watch_cursors` does not mistake this reset for that of another
+        // process.
         part.set_saved(None);
         let is_requested = matches!(why, FollowError::RebuildRequested);
 
@@ -258,6 +260,9 @@ impl<W: Writer> Projection for PostgresProjection<W> {
                 if current == Some(first.generation) {
                     return Ok(None);
                 }
+
+                // Another store has reset the tables since this instance resumed. A second reset
+                // would discard that build, so the projection resumes from the new cursor instead.
                 if !is_requested && current != self.generation {
                     return Err(Failure::from(FollowError::CursorChanged));
                 }
@@ -341,7 +346,10 @@ pub(super) async fn watch_cursors<W: Writer>(
         // The rows in memory are read first, so that a projection's own write is no difference.
         let parts = parts.all();
         let before: Vec<_> = parts.iter().map(|part| part.target.saved()).collect();
-        let found = if is_open {
+
+        // `None` means that the read model cannot be opened, for example because another service
+        // owns it.
+        let stored = if is_open {
             Some(database.cursors.load_all().await?)
         } else {
             None
@@ -349,10 +357,10 @@ pub(super) async fn watch_cursors<W: Writer>(
 
         let mut resuming = Vec::new();
         for (part, before) in parts.iter().zip(before) {
-            let must_resume = match &found {
-                Some(found) => part
+            let must_resume = match &stored {
+                Some(stored) => part
                     .target
-                    .differs(before, found.get(&part.target.home.0.into())),
+                    .differs(before, stored.get(&part.target.home.0.into())),
                 // The service has lost the read model. The resume fails, which reports the cause.
                 None => before.is_some(),
             };

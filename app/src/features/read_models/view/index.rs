@@ -41,6 +41,8 @@ impl<E, Row: Stored> View<E, Row> {
     }
 }
 
+/// Adds a definition to the `indexes` of a view, and registers its metrics. It is not generic, so
+/// it is compiled once for all indexes.
 fn add_index(
     app: &Arc<Shared>,
     view: &ReadModel,

@@ -43,6 +43,8 @@ type Indexes = Arc<Mutex<Vec<Definition>>>;
 type Encoded = (Vec<RowData>, Option<String>);
 
 impl ReadModels {
+    /// Adds a view with the services through which any node queries it, and with its health check.
+    /// `update` applies an event to the row of its entity.
     pub(crate) fn add_view<E: DurableEntity, Row: Stored + 'static>(
         &mut self,
         wiring: &mut Wiring,
@@ -71,6 +73,9 @@ impl ReadModels {
         // The owner responds with the reason before the caller's own timeout.
         let services = &mut wiring.services;
         let wait = wiring.shared.call_timeout / 2;
+
+        // Only a query of entries waits for an index. The others pass `None`, and need only the
+        // rows.
         read_model.add_service(services, &parts, "ids", move |part, request| async move {
             let (after, limit) = request;
             let table = &part.target.table;
@@ -88,6 +93,9 @@ impl ReadModels {
             let generation = table.built(&part.projection, Some(index), wait).await?;
             table.entries(generation, &span).await
         });
+
+        // A caller that cannot decode a row asks whether the owner can. That distinguishes a bad
+        // row from one of another release. See `bad_row`.
         read_model.add_service(services, &parts, "decodes", |_, row: RowData| {
             std::future::ready(Ok(
                 parse_key::<E>(row.key()).is_ok() && row.decode::<Row>().is_ok()
@@ -108,6 +116,7 @@ impl ReadModels {
         self.index_checks.0.push((name.clone(), check));
         self.indexes.0.insert(name.clone(), indexes.clone());
 
+        // An index *sets aside* a row that it cannot list under its keys. One example is reported.
         add_check(&wiring.shared.system, &parts, move |parts| {
             let aside = parts
                 .all()

@@ -101,7 +101,7 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
         // Each row is read and written once, however many events it has.
         let ids: Vec<_> = entities
             .iter()
-            .map(|entity| RowId::of(key_text::<E>(&entity.1)))
+            .map(|(_, journal, _)| RowId::of(key_text::<E>(journal)))
             .collect();
         let mut rows = self.0.table.current(ids.clone());
         let mut changes = Vec::new();
@@ -124,7 +124,8 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             changes.push(change);
         }
 
-        // A state that was replaced during the build arrives only after the existing ones.
+        // A state that was replaced during the build arrives only after the existing ones. So the
+        // view of a state-stored entity is built only once it has caught up. See `Table::built`.
         let is_built = cursor.is_past_existing() && E::MODEL == Model::EventSourced;
         self.0.table.commit(changes, cursor, is_built).await
     }

@@ -192,13 +192,18 @@ impl Plan {
         }
     }
 
+    /// Returns the rows of one page, and the cursor for the next one.
+    ///
+    /// The *place* of an entry is its position in the index, which consists of the secondary key
+    /// and the entity's key.
     async fn read(&self, span: Span) -> Result<Encoded, ReadModelError> {
         let index = &*self.index;
         let view = &self.index.view;
         let failed = |error| view.unavailable("query", &error);
         view.wait_for(&self.request.token).await?;
 
-        // Any store can have the next entries. Rows are fetched only for the merged page.
+        // Any store can have the next entries. Rows are fetched only for the merged page. The span
+        // already starts after the request's cursor, so the merge needs none.
         let mut merge = Merge::new(view.layout.homes(), None, span.limit);
         while let Some(requests) = merge.requests() {
             let asks = requests
@@ -208,13 +213,14 @@ impl Plan {
         }
         let (hits, next) = merge.finish();
         let ids = hits.iter().map(|hit| hit.id.clone()).collect();
-        let found = fetch_all(view, ids).await.map_err(failed)?;
+        let fetched = fetch_all(view, ids).await.map_err(failed)?;
         index.rows.fetch_add(hits.len() as u64, Relaxed);
 
-        // A row may have changed since its entry was read.
+        // A row may have changed since its entry was read. So its places are computed again, and
+        // only the hits that it still has are returned.
         let wanted: BTreeSet<_> = hits.iter().map(|hit| &hit.place).collect();
-        let mut current = BTreeMap::new();
-        for row in found.values() {
+        let mut row_by_place = BTreeMap::new();
+        for row in fetched.values() {
             let places = match index
                 .definition
                 .places(row, |key| contains(&self.bounds, key))
@@ -222,7 +228,7 @@ impl Plan {
                 Ok(places) => places,
                 Err(error) => return Err(bad_row(view, row, error).await),
             };
-            current.extend(
+            row_by_place.extend(
                 places
                     .iter()
                     .filter_map(|place| Some((*wanted.get(place)?, row))),
@@ -233,10 +239,12 @@ impl Plan {
         let mut rows = Vec::new();
         let mut bytes = 0;
         for hit in &hits {
-            if let Some(&row) = current.get(&hit.place) {
+            if let Some(&row) = row_by_place.get(&hit.place) {
                 bytes += row.size();
                 rows.push(row.clone());
             }
+
+            // After the last hit, only the merge knows whether another page follows.
             if bytes >= PAGE_BYTES && hits.last() != Some(hit) {
                 return Ok((rows, Some(hit.cursor.clone())));
             }

@@ -32,6 +32,10 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct AllIndexes(pub(super) BTreeMap<String, Indexes>);
 
 /// Returns the matching keys in one page of the view, and the key after which the next page starts.
+///
+/// It reads the rows instead of the index, so that an entity is visited once, even if it has
+/// several secondary keys or the command changes them. The list can be empty although a page
+/// follows.
 pub(crate) async fn keys_in_range(
     shared: &Arc<Shared>,
     IndexRange {
@@ -57,6 +61,7 @@ pub(crate) async fn keys_in_range(
         view.caught_up().await?;
     }
 
+    // A *slot* is the form of a key by which the rows are stored and ordered.
     let mut slot = after.map(|key| RowId::of(&key).slot);
     let mut keys = Vec::new();
     loop {
@@ -67,7 +72,8 @@ pub(crate) async fn keys_in_range(
             }
         }
 
-        // All rows of a page can have been deleted since it was listed.
+        // The caller continues after a key, so a page without rows gives it no position, and the
+        // next one is read here. All rows of a page can have been deleted since it was listed.
         if next.is_none() || !rows.is_empty() {
             return Ok((keys, next.and(rows.last()).map(|row| row.key().into())));
         }

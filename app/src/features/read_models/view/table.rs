@@ -83,6 +83,8 @@ impl Table {
             .collect()
     }
 
+    /// Loads the checkpoint, makes the indexes agree with those of this program, and returns the
+    /// cursor from which the projection continues.
     pub(super) async fn resume(&self) -> Result<Cursor, Failure> {
         // A commit of the previous instance may still be pending, and the empty commit waits for
         // it.
@@ -107,7 +109,12 @@ impl Table {
         {
             Box::pin(self.drop_changed_indexes(checkpoint)).await;
         }
+
+        // This precedes the reindexing, so that the rows and the unchanged indexes can be queried
+        // in the meantime.
         let cursor = self.adopt(checkpoint.as_ref())?;
+
+        // A cursor of another history leads to a reset, which builds all indexes anyway.
         if let Some(checkpoint) = checkpoint
             && checkpoint.indexes != Some(self.index_names())
             && cursor.belongs_to(&self.journals.store)
@@ -280,13 +287,17 @@ impl Table {
         }
 
         let started = Instant::now();
+
+        // This is the generation in which the projection was last seen to have caught up. A batch
+        // does not always mark the end of a build: a store may have no events, and the batches of a
+        // state-stored entity never do.
         let mut caught_up_in = None;
         loop {
             let generation = {
                 let mut state = self.state.locked();
                 state.is_built |= caught_up_in.is_some() && caught_up_in == state.generation;
-                let complete = state.indexes.as_deref().unwrap_or_default();
-                let has_index = index.is_none_or(|name| complete.contains(name));
+                let complete_indexes = state.indexes.as_deref().unwrap_or_default();
+                let has_index = index.is_none_or(|name| complete_indexes.contains(name));
                 match state.generation {
                     Some(generation) if state.is_built && has_index => return Ok(generation),
                     generation => generation,
