@@ -171,6 +171,8 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
         };
 
         let number = |name: &str| state["summary"][name].as_u64().unwrap_or(0);
+
+        // Each member is a pair of its name and its state. A node does not list itself.
         let members = state["cluster"].as_array().into_iter().flatten();
         let members = members.flat_map(|node| node["members"].as_array().into_iter().flatten());
         let alive = members.filter(|member| member[1] == "alive").count();
@@ -182,6 +184,8 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
             number("queued"),
         );
 
+        // A finding is a problem that the health check reports. A node also repeats the findings of
+        // its peers, which are only counted, so that the details appear under the affected node.
         let findings = state["verdict"]["findings"].as_array();
         let findings = findings.into_iter().flatten().cloned();
         let (remote, findings): (Vec<_>, Vec<_>) =
@@ -305,6 +309,9 @@ fn render_members(text: &mut String, state: &Value) {
 /// Lists the latest events of this node and of its peers, the newest first.
 fn render_events(text: &mut String, state: &Value) {
     let number = |value: &Value| value.as_u64().unwrap_or(0);
+
+    // The local events arrive oldest first. `whole` is the view that merges the reports of all
+    // nodes, and its events are inserted by their time.
     let mut events: Vec<_> = service::list(&state["events"]["events"])
         .iter()
         .rev()
@@ -326,6 +333,8 @@ fn render_events(text: &mut String, state: &Value) {
             0 | 1 => String::new(),
             count => format!(" ({count} times)"),
         };
+
+        // Only the events from that view name their node.
         let node = event["node"]
             .as_str()
             .map(|node| format!("[{}] ", escape::line(node)));
@@ -371,9 +380,11 @@ fn count_omitted(text: &mut String, findings: &[Value], listed: usize) {
     }
 }
 
+/// Renders the first rows of the supervision tree. It computes message rates from the counts in
+/// `before`, and replaces those with the current counts.
 fn tree(text: &mut String, tree: &Value, before: &mut Before) {
     let now = Instant::now();
-    let known = before.0.take();
+    let previous = before.0.take();
     let mut handled = HashMap::new();
 
     let _ = writeln!(
@@ -389,8 +400,11 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
     for row in rows.into_iter().take(ROWS_MAX) {
         let number = |name: &str| row[name].as_u64().unwrap_or(0);
         let path = path_of(row);
-        let rate = known.as_ref().and_then(|(at, known)| {
-            let risen = number("handled").saturating_sub(*known.get(&path)?);
+
+        // A row has no rate unless the previous refresh showed it too. The minimum interval
+        // prevents a division by zero.
+        let rate = previous.as_ref().and_then(|(at, counts)| {
+            let risen = number("handled").saturating_sub(*counts.get(&path)?);
             Some(format!(
                 "{:.1}",
                 risen as f64 / now.duration_since(*at).as_secs_f64().max(0.001)
@@ -402,7 +416,7 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
         if is_long {
             let _ = writeln!(text, "{path}");
         }
-        let first = if is_long { "" } else { &path };
+        let path_cell = if is_long { "" } else { &path };
 
         // The field `waiting` counts the descendants that are neither running nor permanently
         // stopped. The column with that title shows `queued` instead.
@@ -413,7 +427,7 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
         };
         let _ = writeln!(
             text,
-            "{first:<38} {state:<14} {:>9} {:>7} {:>8}",
+            "{path_cell:<38} {state:<14} {:>9} {:>7} {:>8}",
             rate.as_deref().unwrap_or("-"),
             number("queued"),
             number("restarts")

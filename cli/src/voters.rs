@@ -151,6 +151,7 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, VotersErr
     }
 }
 
+/// Runs a parsed command, and writes the resulting state of the Raft store to `out`.
 pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, VotersError> {
     let order = match &args.verb {
         Verb::Status => Order::Status,
@@ -158,6 +159,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, VotersEr
         Verb::Remove { node } => Order::Remove { node: node.clone() },
         Verb::Replace { old, new } => Order::Replace {
             old: old.clone(),
+            // Without a new name, the node is replaced by itself with a new disk.
             new: new.as_ref().unwrap_or(old).clone(),
         },
         Verb::Recover if !args.i_lost_the_majority => {
@@ -174,11 +176,14 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, VotersEr
     };
 
     let dir = directory(&args)?;
+
+    // The outer error is a failure to reach the voter, and the inner one is the voter's refusal.
     let report = control::order(&dir, &order).map_err(VotersError::Control)?;
     let report = report.map_err(VotersError::Refused)?;
     let ended = tell(&report, args.json, out)?;
 
-    // The change succeeded, even if some nodes' configurations still have to be updated.
+    // Only `status` reports the health of the store in its exit code. A change has succeeded even
+    // if the report has problems, such as configurations that still list the old voters.
     Ok(if order == Order::Status {
         ended
     } else {

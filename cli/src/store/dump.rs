@@ -10,15 +10,17 @@ use super::args::Wanted;
 use super::{Ended, StoreError, text};
 use crate::escape;
 
-/// Writes the selected events. If a journal cannot be read to its end, this reports the error and
-/// continues with the next journal.
+/// Writes the selected events and snapshots, and then any damage to the log. If a journal cannot be
+/// read to its end, this reports the error and continues with the next journal.
+///
+/// Either problem makes the result [`Ended::WithProblems`].
 pub(super) fn write(
-    look: &StoreView,
+    view: &StoreView,
     wanted: &Wanted,
     json: bool,
     out: &mut dyn Write,
 ) -> Result<Ended, StoreError> {
-    let journals = look.journals();
+    let journals = view.journals();
     let exists = |name: &String| journals.iter().any(|journal| *journal.name == **name);
     let mut names = Vec::new();
     for name in &wanted.journals {
@@ -40,11 +42,13 @@ pub(super) fn write(
         left: wanted.limit.unwrap_or(u64::MAX),
         ended: Ended::Fine,
     };
+
+    // Without `--journal`, all journals are selected.
     let is_wanted = |name: &str| names.is_empty() || names.iter().any(|wanted| wanted == name);
     let mut wanted_journals = journals.iter().filter(|journal| is_wanted(&journal.name));
     let written = wanted_journals
-        .try_for_each(|journal| dump.journal(look, journal, wanted.from))
-        .and_then(|()| dump.damages(look))
+        .try_for_each(|journal| dump.journal(view, journal, wanted.from))
+        .and_then(|()| dump.damages(view))
         .and_then(|()| dump.out.flush());
 
     match written {
@@ -57,12 +61,16 @@ pub(super) fn write(
 struct Dump<'d> {
     out: BufWriter<&'d mut dyn Write>,
     json: bool,
+    /// How many more events `--limit` allows. Snapshots and states do not count.
     left: u64,
     ended: Ended,
 }
 
 impl Dump<'_> {
-    fn journal(&mut self, look: &StoreView, journal: &JournalInfo, from: u64) -> io::Result<()> {
+    /// Writes the events of a journal from the sequence number `from`, and then its snapshot unless
+    /// that is older. A failure to read becomes a line of output, so only a failure to write is an
+    /// error.
+    fn journal(&mut self, view: &StoreView, journal: &JournalInfo, from: u64) -> io::Result<()> {
         let name = &*journal.name;
         if self.left == 0 {
             return Ok(());
@@ -70,13 +78,13 @@ impl Dump<'_> {
 
         // The callback cannot return an error, so it leaves a failure to write in `written`.
         let mut written = Ok(());
-        let mut next = from;
-        let read = look.read(name, from, |event| {
+        let mut first_unread = from;
+        let read = view.read(name, from, |event| {
             if self.left == 0 {
                 return ControlFlow::Break(());
             }
             self.left -= 1;
-            next = event.sequence + 1;
+            first_unread = event.sequence + 1;
             let line = Line {
                 journal: name,
                 sequence: event.sequence,
@@ -93,22 +101,27 @@ impl Dump<'_> {
         });
         written?;
         if let Err(error) = read {
-            self.stopped(name, &format!("sequence {next}"), &error.to_string())?;
+            self.stopped(
+                name,
+                &format!("sequence {first_unread}"),
+                &error.to_string(),
+            )?;
         }
 
         // The snapshot may be intact even if the events are not.
-        match look.snapshot(name) {
-            Ok(Some(whole)) if whole.sequence >= from => self.line(&Line {
+        match view.snapshot(name) {
+            Ok(Some(snapshot)) if snapshot.sequence >= from => self.line(&Line {
                 journal: name,
-                sequence: whole.sequence,
+                sequence: snapshot.sequence,
+                // A journal that stores a state instead of events has it in place of a snapshot.
                 kind: if journal.is_state {
                     "state"
                 } else {
                     "snapshot"
                 },
-                name: &whole.name,
-                version: whole.version,
-                payload: &whole.payload,
+                name: &snapshot.name,
+                version: snapshot.version,
+                payload: &snapshot.payload,
             }),
             Ok(_) => Ok(()),
             Err(error) => self.stopped(name, "the snapshot", &error.to_string()),
@@ -139,10 +152,10 @@ impl Dump<'_> {
         }
     }
 
-    fn damages(&mut self, look: &StoreView) -> io::Result<()> {
-        for damage in look.damages() {
+    fn damages(&mut self, view: &StoreView) -> io::Result<()> {
+        for damage in view.damages() {
             self.ended = Ended::WithProblems;
-            let position = look.position();
+            let position = view.position();
             if self.json {
                 let stopped = json!({"stopped": {"position": position, "why": damage.to_string()}});
                 writeln!(self.out, "{}", text::json(&stopped))?;

@@ -31,7 +31,8 @@ pub(super) enum StoreLocation {
 }
 
 impl StoreLocation {
-    /// Parses an argument.
+    /// Parses an argument that is a directory or a PostgreSQL URL. `schema` and `name` are the
+    /// options `--schema` and `--name`, which select one store in the database.
     pub(super) fn new(
         place: OsString,
         schema: Option<&str>,
@@ -47,7 +48,8 @@ impl StoreLocation {
             };
         }
 
-        // Messages show a store as `URL, schema SCHEMA` or `URL, schema SCHEMA, name NAME`.
+        // Messages show a store as `URL, schema SCHEMA` or `URL, schema SCHEMA, name NAME`. Both
+        // forms are accepted, so that an operator can copy them into a command.
         let printed = place.to_str().and_then(|url| url.split_once(", schema "));
         if let (Some((url, printed)), None) = (printed, schema) {
             return match printed.split_once(", name ") {
@@ -59,6 +61,9 @@ impl StoreLocation {
         }
 
         let schema = checked_schema(schema)?;
+
+        // The empty name selects the default store of the schema. Messages show the name, so it
+        // must not be an address, which may contain a password.
         let name = name.unwrap_or_default();
         if is_address(name.as_ref()) {
             return Err(StoreError::Usage("--name is an address".into()));

@@ -61,6 +61,7 @@ fn damages(all: &[Damage]) -> Value {
     all.iter().map(one).collect()
 }
 
+/// Describes a store for `treewarden store info`. Known damage makes the command report a problem.
 pub(super) fn info(look: &StoreView) -> Answer {
     let journals = look.journals();
     let written = look.written_ms();
@@ -97,11 +98,14 @@ pub(super) fn info(look: &StoreView) -> Answer {
     Answer { text, json, ended }
 }
 
+/// Describes a backup for `treewarden store info`.
 pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
     let size = text::size(info.bytes);
     let mut text = format!("backup of   {}\n", info.store);
     let _ = writeln!(text, "size        {size} in {}", text::files(info.files));
 
+    // A cut is one finished backup run. The text has the latest ten, newest first, and the JSON has
+    // all that the backup records.
     for cut in info.cuts.iter().rev().take(10) {
         let at = time(cut.at_ms);
         let position = cut.position;
@@ -115,6 +119,8 @@ pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
         );
     }
 
+    // An unfinished manifest does not make the command fail, because the backup uses the previous
+    // one.
     if let Some(file) = &info.broken {
         let _ = writeln!(
             text,
@@ -134,11 +140,16 @@ pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
     Answer::fine(text, json)
 }
 
+/// Describes the result of `treewarden store check`. `is_backup` means that the checked files are a
+/// backup and not a store, which changes the advice.
 pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
     let size = text::size(checked.bytes);
     let mut text = String::new();
     for damage in &checked.damages {
         let _ = writeln!(text, "{damage}");
+
+        // The position is that of the first entry that cannot be trusted. If it is 0, no data
+        // precedes it.
         if let Some(position) = damage.position.filter(|position| *position > 0) {
             let _ = writeln!(text, "  the data before position {position} is intact");
         }
@@ -255,6 +266,7 @@ pub(super) fn restore(report: &Restored, directory: &Path) -> Answer {
     Answer::fine(text, restored(report))
 }
 
+/// Describes a restore drill: how long a recovery takes, and which data it would lose.
 pub(super) fn drill(drill: &Drill) -> Answer {
     let report = &drill.restored;
     let mut text = "the backup can be restored\n".to_owned();
@@ -269,6 +281,8 @@ pub(super) fn drill(drill: &Drill) -> Answer {
         counted(drill.journals as u64, "journal", "journals")
     );
 
+    // `live` is set if the drill has compared the backup with the live store. Otherwise only the
+    // time of the backup's last write is known.
     let _ = match &drill.live {
         Some(live) if live.missing == 0 => {
             writeln!(

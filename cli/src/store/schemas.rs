@@ -34,7 +34,10 @@ pub(super) fn sql(
     Ok(Answer::fine(sql.clone(), json!({ "sql": sql })))
 }
 
-/// Reports each schema when it is done, so that a failure shows how far the command got.
+/// Converts the tables of a schema from format 1 to format 2. With `all`, it converts every schema
+/// of the database that needs it and that the role can write to.
+///
+/// It reports each schema when it is done, so that a failure shows how far the command got.
 pub(super) fn migrate(
     place: &StoreLocation,
     all: bool,
@@ -53,6 +56,8 @@ pub(super) fn migrate(
     } else {
         vec![place.clone()]
     };
+
+    // The JSON output has one object for each schema, and so stays empty.
     if places.is_empty() && !json {
         writeln!(out, "no schema that this role can write to has format 1")?;
     }
@@ -73,6 +78,8 @@ pub(super) fn migrate(
     Ok(Ended::Fine)
 }
 
+/// Makes `app` the owner of a schema, after which the previous owner can no longer write. `cluster`
+/// is the name of the app's cluster, or `None` for a single process.
 pub(super) fn take_over(
     place: &StoreLocation,
     app: &str,
@@ -80,7 +87,9 @@ pub(super) fn take_over(
 ) -> Result<Answer, StoreError> {
     let database = place.postgres()?;
 
-    // An owner of the other deployment could never start, and the real one would be locked out.
+    // The names of the stores show how the app was deployed: a cluster has a store `ranges/N` for
+    // each range, and a single process has the store with the empty name. An owner of the other
+    // deployment could never start, and the real one would be locked out.
     let names = database.store_names_blocking().map_err(failed(place))?;
     let mistake = names.iter().find_map(|name| match cluster {
         None if name.starts_with("ranges/") => Some("a cluster; name it with --cluster"),

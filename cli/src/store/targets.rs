@@ -22,6 +22,8 @@ fn checked(name: &str) -> Result<&str, StoreError> {
     Ok(name)
 }
 
+/// Returns a script that creates the selected objects in one transaction, and grants `role` the use
+/// of them. Without `schema`, the inbox goes into `treewarden` and the other tables into `public`.
 pub(super) fn sql(
     schema: Option<&str>,
     role: Option<&str>,
@@ -40,6 +42,8 @@ pub(super) fn sql(
     }
 
     let schema = format!("\"{}\"", checked(schema.unwrap_or("public"))?);
+
+    // Read models and exports both record their progress in the table of cursors.
     if objects.has_cursors() {
         sql += &scripts::cursors(&schema);
         grants.push(format!("USAGE ON SCHEMA {schema}"));
@@ -52,6 +56,7 @@ pub(super) fn sql(
         grants.push(format!("{ROWS} ON {schema}.{}", table.name));
     }
 
+    // Unlike the other names, the role is not restricted by `checked`, so it is escaped.
     if let Some(role) = role {
         for grant in grants {
             sql += &format!("GRANT {grant} TO \"{}\";\n", role.replace('"', "\"\""));
@@ -82,13 +87,18 @@ pub(super) fn take_over(url: &str, schema: Option<&str>, app: &str) -> Result<An
     Ok(Answer::fine(text, json!({ "app": app, "freed": freed })))
 }
 
-/// Lets any service claim the objects of an app, and returns their names.
+/// Lets any service claim the objects of an app, and returns their names. Without `schema`, it
+/// searches all schemas. It fails if it finds no object.
+///
+/// `schema` and `app` become part of the SQL text, so they must have passed [`checked`].
 async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<String>, String> {
     let client = address.connect().await.map_err(|error| error.to_string())?;
     let query = async |sql: String| {
         let rows = client.query_typed(&sql, &[]).await;
         rows.map_err(|error| describe(&error))
     };
+
+    // This finds the tables that hold the records of owners. The empty name matches every schema.
     let tables = format!(
         "SELECT quote_ident(nspname), relname = 'inbox_lane' FROM pg_catalog.pg_class AS tables
         JOIN pg_catalog.pg_namespace AS schemas ON schemas.oid = relnamespace
@@ -111,6 +121,8 @@ async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<
                 RETURNING 'inbox'::text"
             )
         } else {
+            // The name of an owner's row is `OWNER_PREFIX`, which ends with a slash, and then the
+            // name of the object.
             format!(
                 "UPDATE {schema}.{CURSORS} SET cursor = regexp_replace(cursor, '^[^ ]*', '{ANY_SERVICE}')
                 WHERE app = '{app}' AND starts_with(name, '{OWNER_PREFIX}')

@@ -42,6 +42,7 @@ fn scope(text: &mut String, service: &Value) {
     }
 }
 
+/// Renders a row for each entity type, with notes on further lines below it.
 fn entities(text: &mut String, service: &Value) {
     let mut line = |[name, active, rate, median, p99, queued, failures]: [&str; 7], note: &str| {
         let numbers = format!("{active:>8} {rate:>9} {median:>8} {p99:>8} {queued:>7}");
@@ -49,7 +50,9 @@ fn entities(text: &mut String, service: &Value) {
     };
 
     for (index, entity_type) in list(&service["entities"]).iter().enumerate() {
+        // The header comes with the first row, so that an empty table is left out.
         if index == 0 {
+            // The title is padded here, because `line` would count the newline toward its width.
             let title = format!("\n{:<24}", "ENTITIES");
             line(
                 [
@@ -71,14 +74,14 @@ fn entities(text: &mut String, service: &Value) {
                 number(&entity_type["down"])
             );
         }
-        let live = [
+        let count_labels = [
             ("subscriptions", "subscribed"),
             ("interrupted", "interrupted"),
             ("transient", "with transient state"),
         ];
-        let live = counts(entity_type, &live);
-        if !live.is_empty() {
-            let _ = write!(note, "\n  {}", live.join(", "));
+        let nonzero = counts(entity_type, &count_labels);
+        if !nonzero.is_empty() {
+            let _ = write!(note, "\n  {}", nonzero.join(", "));
         }
         if !hot.is_empty() {
             let _ = write!(note, "\n  hottest: {}", hot.join(", "));
@@ -99,6 +102,8 @@ fn entities(text: &mut String, service: &Value) {
     }
 }
 
+/// Renders the queues and the read models in one table. Both become rows of a title, a state, a
+/// backlog and a lag.
 fn work(text: &mut String, service: &Value) {
     let queues = list(&service["queues"]).iter().map(|queue| {
         let problems = counts(queue, &[("failing", "failing"), ("dead_letters", "dead")]);
@@ -134,6 +139,7 @@ fn work(text: &mut String, service: &Value) {
     }
 }
 
+/// Renders a row for each node, and then a summary of each sharding and each set of volumes.
 fn cluster(text: &mut String, service: &Value) {
     for (index, node) in list(&service["nodes"]).iter().enumerate() {
         if index == 0 {
@@ -150,13 +156,15 @@ fn cluster(text: &mut String, service: &Value) {
             ""
         };
         let title = name(&node["name"]) + local;
+
+        // This is the node's role in the Raft store. It is `null` if the node has none.
         let role = node["role"].as_str().map_or("-".into(), escape::line);
         let replicas = match (
             number(&node["replicas"]),
             number(&node["replicas_unavailable"]),
         ) {
             (all, 0) => all.to_string(),
-            (all, lost) => format!("{} of {all}", all.saturating_sub(lost)),
+            (all, unavailable) => format!("{} of {all}", all.saturating_sub(unavailable)),
         };
         let state = name(&node["state"]);
         let ranges = number(&node["ranges"]);
@@ -177,6 +185,8 @@ fn cluster(text: &mut String, service: &Value) {
             let to = name(&transfer["to"]);
             format!("{} moving from {from} to {to}", number(&transfer["ranges"]))
         }));
+
+        // `owners` has one element for each range, even for a range without an owner.
         let all = list(&sharding["owners"]).len();
         let states = joined(states, "none moving");
         let _ = writeln!(
@@ -193,12 +203,12 @@ fn cluster(text: &mut String, service: &Value) {
             ("changing", "moving a replica"),
         ];
         let all = number(&volumes["count"]);
-        let calm = if all > 0 {
+        let without_problems = if all > 0 {
             "fully replicated"
         } else {
             "waiting for nodes"
         };
-        let states = joined(counts(volumes, &states), calm);
+        let states = joined(counts(volumes, &states), without_problems);
         let _ = writeln!(
             text,
             "  {all} volumes of {}: {states}",
