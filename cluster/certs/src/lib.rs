@@ -203,7 +203,7 @@ const CLUSTER_DEFAULT: &str = "dev";
 /// were written before the error are kept.
 pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
     let in_dir = |name: &str| plan.dir.join(name);
-    let existing = match text::read(&in_dir("cluster")) {
+    let recorded_name = match text::read(&in_dir("cluster")) {
         Ok(name) if name.trim().is_empty() => {
             let said = "it is empty; write the name of the cluster into it";
             return Err(CertsError::Read {
@@ -214,7 +214,9 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         Ok(name) => Some(name.trim().to_owned()),
         Err(error) => none_if_missing(&in_dir("cluster"), error)?,
     };
-    let cluster = match (&existing, &plan.cluster) {
+
+    // Each node certificate contains the name of the cluster, so a directory keeps its first name.
+    let cluster = match (&recorded_name, &plan.cluster) {
         (Some(existing), Some(wanted)) if existing != wanted => {
             return Err(CertsError::OtherCluster {
                 existing: existing.clone(),
@@ -251,14 +253,14 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         Ok(())
     };
 
-    let known = match read_if_there(&in_dir("ca.pem"))? {
+    let existing_ca = match read_if_there(&in_dir("ca.pem"))? {
         Some(certificate) => Some(Issued {
             certificate,
             key: read(&in_dir("ca-key.pem"))?,
         }),
         None => None,
     };
-    let authority = match known {
+    let authority = match existing_ca {
         Some(issued) => Authority::from_pem(issued).map_err(|error| {
             error.in_file(|part| match part {
                 Part::Key => in_dir("ca-key.pem"),
@@ -274,13 +276,16 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
             authority
         }
     };
-    if existing.is_none() {
+    if recorded_name.is_none() {
         put("cluster", &format!("{cluster}\n"), Access::Everybody)?;
     }
     if !in_dir("gossip.key").exists() {
         let key = Key::generate().map_err(CertsError::Key)?;
         put("gossip.key", &format!("{}\n", key.to_hex()), Access::Owner)?;
     }
+
+    // `spread` shortens a validity by up to a tenth, to avoid the day on which another certificate
+    // of this directory expires.
     let mut spread = spread::Spread::of(&plan.dir);
     for identity in identities {
         let node = &identity.node;
