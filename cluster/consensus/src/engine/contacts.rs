@@ -20,6 +20,7 @@ pub(super) struct Contacts {
 /// The input of [`Contacts::update`].
 pub(super) struct Situation<'s> {
     pub(super) me: u64,
+    /// The sets of voters: normally one, and two during a membership change.
     pub(super) voters: &'s [BTreeSet<u64>],
     /// The leader, which may be this voter.
     pub(super) leader: Option<u64>,
@@ -45,7 +46,7 @@ impl Contacts {
         self.heard.get(&voter).copied().unwrap_or(self.begun)
     }
 
-    /// Checks whether a majority is reachable.
+    /// Checks whether a majority is reachable, and records the result for [`lost`](Self::lost).
     pub(super) fn update(&mut self, now: Duration, situation: &Situation<'_>) {
         let Situation {
             me,
@@ -81,9 +82,13 @@ impl Contacts {
             let last = |voter: &u64| if *voter == me { now } else { self.last(*voter) };
             let mut heard: Vec<Duration> = set.iter().map(last).collect();
             heard.sort_unstable();
+
+            // The voters from this index on are the smallest majority that was heard most recently.
             heard[(set.len() - 1) / 2]
         };
         let lost = voters.iter().map(lost_by).min();
+
+        // The time of the loss stays fixed until a majority is reachable again.
         self.lost = self.lost.or(lost);
     }
 

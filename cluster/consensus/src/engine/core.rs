@@ -98,8 +98,10 @@ impl<R: AsyncRuntime> Core<R> {
         } = environment;
         timing.check().map_err(OpenError::Setting)?;
 
-        let mut kept = journal.kept().clone();
-        let (image, snapshot) = match kept.snapshot.as_ref() {
+        // The image is the applied state. It starts from the snapshot, and openraft applies the
+        // later entries once they are known to be committed.
+        let mut durable = journal.kept().clone();
+        let (image, snapshot) = match durable.snapshot.as_ref() {
             None => (Image::default(), None),
             Some(stored) => {
                 let image = Image::from_bytes(&stored.bytes).map_err(OpenError::Failed)?;
@@ -109,11 +111,17 @@ impl<R: AsyncRuntime> Core<R> {
         };
 
         let disk = run(journal)?;
-        if let Some(covered) = kept.covered().filter(|at| at.index >= kept.next_index()) {
+        if let Some(covered) = durable
+            .covered()
+            .filter(|at| at.index >= durable.next_index())
+        {
             // The voter crashed after it stored a leader's snapshot and before it purged its log.
             // openraft repairs that only if the log does not end with a later term.
             let purge = Change::Purge(covered);
-            kept.apply(purge.clone()).map_err(OpenError::Failed)?;
+            durable.apply(purge.clone()).map_err(OpenError::Failed)?;
+
+            // There is no need to wait: later writes become durable after this one, and the next
+            // start repeats a purge that was lost.
             disk.write(purge, Box::new(|_| ()));
         }
 
@@ -121,7 +129,8 @@ impl<R: AsyncRuntime> Core<R> {
         let applied = Arc::new(applied);
         let links = Arc::new(Links {
             peers,
-            store: kept.store.unwrap_or_default().into(),
+            // The ID 0 means that this voter belongs to no store yet.
+            store: durable.store.unwrap_or_default().into(),
             contacts: Mutex::new(Contacts::new(clock())),
             clock,
             refusals: Mutex::default(),
@@ -131,12 +140,13 @@ impl<R: AsyncRuntime> Core<R> {
             timing,
             bounds,
             commit_delay: COMMIT_DELAY,
-            log: LogStore::new(kept.vote, kept.purged, kept.entries, disk.clone()),
+            log: LogStore::new(durable.vote, durable.purged, durable.entries, disk.clone()),
             machine: Box::new(Machine::new(applied.clone(), disk.clone(), snapshot)),
             transport: links.clone(),
         };
         let group = build(setup).await.map_err(OpenError::Failed)?;
 
+        // This is a placeholder, which `update_status` replaces before the voter is returned.
         let status = Status {
             me,
             role: Role::Empty,
@@ -169,6 +179,8 @@ impl<R: AsyncRuntime> Core<R> {
 
         core.0.update_status();
         core.0.group.raft.run();
+
+        // The tasks hold weak references, so that dropping the last handle stops the voter.
         drop(R::spawn(super::maintenance::run(Arc::downgrade(&core.0))));
         drop(R::spawn(super::maintenance::beat(Arc::downgrade(&core.0))));
         Ok(core)
@@ -178,7 +190,8 @@ impl<R: AsyncRuntime> Core<R> {
         &self.0
     }
 
-    /// Bootstraps a Raft store with the ID `store`. `join` only records that ID durably on this
+    /// Bootstraps a Raft store with these voters and the ID `store`, which must not be 0. Its
+    /// fencing tokens start at `token_base`. Returns once the first log entry is durable on this
     /// voter.
     pub(crate) async fn initialize(
         &self,
@@ -195,6 +208,8 @@ impl<R: AsyncRuntime> Core<R> {
             return Err(InitializeError::NotEmpty);
         }
 
+        // `join` records the ID durably. It precedes the first entry, because every request to
+        // another voter carries the ID, and an empty voter adopts it from there.
         parts
             .join(store)
             .await
@@ -206,12 +221,14 @@ impl<R: AsyncRuntime> Core<R> {
             .collect();
         match parts.group.raft.initialize(members).await {
             Ok(()) => {}
+            // This voter is in the list, so openraft refuses only if it has a vote or an entry.
             Err(RaftError::APIError(_)) => return Err(InitializeError::NotEmpty),
             Err(RaftError::Fatal(error)) => return Err(InitializeError::Failed(error.to_string())),
         }
 
-        // When this call returns, the first entry has been queued for the disk. The write after it
-        // therefore returns only when that entry is durable.
+        // Both calls are repeated only as barriers. When `is_initialized` returns, the first entry
+        // has been queued for the disk. The write of `join` is queued behind it, and therefore
+        // returns only when that entry is durable.
         let failed = |why: String| InitializeError::Failed(why);
         let asked = parts.group.raft.is_initialized().await;
         asked.map_err(|error| failed(error.to_string()))?;

@@ -56,6 +56,7 @@ pub(super) async fn run<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
 /// Proposes the expiry of overdue leases, if this voter leads. Returns the time until the next
 /// check.
 async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
+    // In openraft, a vote is committed once a majority has granted it.
     let server = parts.group.raft.server_metrics().borrow_watched().clone();
     if server.state != ServerState::Leader || !server.vote.committed {
         return IDLE;
@@ -68,6 +69,9 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
     let (overdue, next) = {
         let mut inner = parts.applied.lock();
         let super::applied::Inner { state, timers, .. } = &mut *inner;
+
+        // Unless they already belong to this term or a later one, this restarts all timers with
+        // their full TTL, because renewals in earlier terms were not logged.
         timers.begin((term, node_id), now, state, parts.timing());
         if timers.leader_term() != (term, node_id) {
             return BUSY;
@@ -81,18 +85,24 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
             // The expiry has no effect if a command after this log index has extended the lease.
             touched: overdue.touched,
         };
-        // If this term has ended, the proposal fails and the next leader restarts the timers.
+        // This only submits the proposal. If this term has ended, openraft rejects it and the next
+        // leader restarts the timers. Otherwise `overdue` returns the lease again until its expiry
+        // has been applied.
         let proposed = parts
             .group
             .raft
             .write(Proposal(Arc::new(command)))
             .with_leader(Leader { term, node_id })
             .await;
+
+        // An error means that openraft has stopped, which `run` detects.
         if proposed.is_err() {
             return IDLE;
         }
     }
 
+    // Even if the next timer is far away, a lease that is granted in the meantime may expire
+    // sooner, so the pause is limited to `BUSY`.
     match next {
         None => IDLE,
         Some(next) => next

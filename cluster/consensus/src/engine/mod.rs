@@ -97,6 +97,8 @@ impl Engine {
             must_exist,
         } = options;
 
+        // Only `reopen` counts a missing log as damage. `open` creates an empty one, with which a
+        // voter that has run before would forget its votes and entries.
         let open = move || {
             if must_exist {
                 Journal::reopen(storage, me.0)
@@ -119,6 +121,7 @@ impl Engine {
         if writes_in_task {
             let journal = open()?;
             let core = Core::open(environment, journal, |journal| {
+                // The last argument is the simulated latency of the disk.
                 let (disk, task) =
                     log::run_in_task(journal, tokio::time::sleep, || std::time::Duration::ZERO);
                 TokioRuntime::spawn(task);

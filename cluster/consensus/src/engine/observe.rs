@@ -33,6 +33,9 @@ impl<R: AsyncRuntime> Parts<R> {
     }
 
     /// Recomputes the status, and notifies subscribers if it has changed.
+    ///
+    /// It also detects the loss of the majority, which ends pending proposals, and discards the
+    /// lease timers of an earlier term.
     pub(super) fn update_status(&self) {
         let metrics = self.group.raft.server_metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership().clone();
@@ -42,6 +45,8 @@ impl<R: AsyncRuntime> Parts<R> {
         let disk = self.disk.state();
         let failed = disk.failed().map(ToString::to_string);
         let is_stopped = self.is_stopped();
+
+        // A stalled disk or a resignation as the leader can take a voter out of service.
         let serves = !is_stopped && !self.group.is_out_of_service();
         // The metrics of a voter that is out of service may name a leader that was replaced.
         let leader = metrics.current_leader.filter(|_| serves);
@@ -57,8 +62,11 @@ impl<R: AsyncRuntime> Parts<R> {
             let now = (self.links.clock)();
             let situation = Situation {
                 me: self.me.0,
+                // With no sets of voters, `Contacts` never reports a lost majority.
                 voters: if is_voter { &voters } else { &[] },
                 leader,
+                // After its leader fails, a follower may hear from no voter until an election
+                // starts. The timeout outlasts that, so a failover is not a lost majority.
                 timeout: self.timing().election.1 * 2,
             };
             self.links.contacts.locked().update(now, &situation);
@@ -92,6 +100,8 @@ impl<R: AsyncRuntime> Parts<R> {
                 ServerState::Candidate => Role::Candidate,
                 _ if membership.nodes().next().is_none() => Role::Empty,
                 _ if !is_voter => Role::Learner,
+                // A voter that knows no leader is reported as a candidate even before it campaigns,
+                // and so is a voter that is out of service.
                 _ if leader.is_none() => Role::Candidate,
                 _ => Role::Follower,
             },
@@ -100,6 +110,7 @@ impl<R: AsyncRuntime> Parts<R> {
             is_changing: voters.len() > 1,
             voters: named(voters.into_iter().flatten().collect()),
             learners: named(membership.non_write_voter_ids().collect()),
+            // The status has the number of applied entries, and indexes start at 0.
             applied: applied.map_or(0, |last| last.index + 1),
             no_majority,
             disk: failed.or_else(|| stall.map(String::from)),

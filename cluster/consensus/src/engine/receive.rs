@@ -63,7 +63,11 @@ impl<R: AsyncRuntime> Parts<R> {
         Ok(call)
     }
 
+    /// Passes an admitted request to Raft. An error is the reason for a refusal, which goes back to
+    /// the sender.
     async fn answer(&self, from: VoterId, call: Call) -> Result<Reply, String> {
+        // The commit index of an append tells this voter how far it must get to count as caught up.
+        // It is copied here because the request is moved below.
         let commit = match &call {
             Call::Append(append) => Some((append.vote, append.committed)),
             _ => None,
@@ -81,6 +85,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 length,
                 bytes,
             } => {
+                // A snapshot arrives in pieces, and Raft receives it only when it is complete.
                 let whole = self.add_piece((from, vote, last), (offset, length), &bytes)?;
                 let Some(bytes) = whole else {
                     return Ok(Reply::Piece);

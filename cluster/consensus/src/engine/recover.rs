@@ -58,7 +58,8 @@ pub fn recover(
     }
 }
 
-/// Like [`recover`], for a log that has been read.
+/// Like [`recover`], for a log that has been read. `kept` is its content, which may be only the
+/// readable part of a damaged log.
 pub(crate) fn recover_from(
     kept: DurableState,
     new: impl Storage,
@@ -74,7 +75,8 @@ pub(crate) fn recover_from(
     let token_base = image.state.token_base() + TOKENS_ABOVE;
     image.state.raise_token_base(token_base);
 
-    let before = std::mem::take(&mut image.membership.1);
+    // `membership` is a pair of the entry that set the members, and the members.
+    let old_membership = std::mem::take(&mut image.membership.1);
     let member = Member {
         name: name.to_owned(),
         token_base,
@@ -89,9 +91,10 @@ pub(crate) fn recover_from(
     let bytes = image
         .to_bytes()
         .map_err(|error| OpenError::Failed(error.to_string()))?;
-    let kept = DurableState {
+    let new_log = DurableState {
         // The lowest bit is set because the ID 0 means "no store".
         store: Some(fresh_seed() | 1),
+        // In Raft, a voter's term is never below that of its last entry.
         vote: Some(Vote {
             term: last.term,
             candidate: last.leader,
@@ -104,10 +107,10 @@ pub(crate) fn recover_from(
         }),
         entries: VecDeque::new(),
     };
-    Journal::create(Box::new(new), me.0, kept)?;
+    Journal::create(Box::new(new), me.0, new_log)?;
 
-    let voters = before.voters.into_iter().flatten().map(|id| {
-        let member = before.members.get(&id);
+    let voters = old_membership.voters.into_iter().flatten().map(|id| {
+        let member = old_membership.members.get(&id);
         (
             VoterId(id),
             member.map_or(String::new(), |member| member.name.clone()),

@@ -28,6 +28,8 @@ pub struct VoterChange {
 }
 
 impl<R: AsyncRuntime> Core<R> {
+    /// Adds the new voters as learners, waits until they have nearly caught up, and then makes all
+    /// additions and removals in one membership change.
     pub(crate) async fn change_voters(&self, change: VoterChange) -> Result<(), Refusal> {
         let parts = self.parts();
         // Two concurrent changes could both report success and leave a third result.
@@ -70,7 +72,8 @@ impl<R: AsyncRuntime> Core<R> {
             };
             let result = parts.add_learner(*id, member).await;
             if let Err(refusal) = result {
-                // If the learner stays, it only costs the leader some connection attempts.
+                // If the learner stays, it only costs the leader some connection attempts. The flag
+                // of `change_membership` concerns removed voters, and this change removes none.
                 let forget = ChangeMembers::RemoveNodes(BTreeSet::from([id.0]));
                 if let Err(error) = parts.group.raft.change_membership(forget, true).await {
                     tracing::warn!(%error, voter = %id, "failed to remove the learner after an abandoned change");
@@ -80,6 +83,8 @@ impl<R: AsyncRuntime> Core<R> {
         }
 
         let voters: BTreeSet<u64> = voters.into_iter().map(|id| id.0).collect();
+
+        // With `false`, the removed voters leave the group instead of staying as learners.
         let changed = parts.group.raft.change_membership(voters, false).await;
         changed.map_err(|error| parts.change_refused(error))?;
         Ok(())

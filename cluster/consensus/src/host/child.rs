@@ -75,6 +75,9 @@ where
     let (kill, killed) = watch::channel(false);
     let unfinished = killed.clone();
     let child = child(Stop { cx, killed });
+
+    // The future is stored in `running` instead of being awaited directly. If this function is
+    // dropped, the destructor of `running` can then move the future to a task.
     let mut running = Running {
         dir,
         kill,

@@ -234,7 +234,8 @@ impl Journal {
         Ok(())
     }
 
-    /// Durably starts a new file with the whole content of the log.
+    /// Durably starts a new file with the whole content of the log. The older files are obsolete
+    /// afterwards, and the caller removes them.
     fn begin_file(&mut self) -> Result<(), StorageError> {
         let head = HeadOf {
             version: VERSION,
@@ -249,9 +250,11 @@ impl Journal {
 
         self.number += 1;
         let file = file_of(self.number);
-        let length = self.storage.create(&file)?;
+        let preferred_length = self.storage.create(&file)?;
         let written = self.storage.append(&file, 0, &buffer);
         if let Err(error) = written {
+            // Only a write to a full disk is retried, and the retry creates another file. After any
+            // other error, the journal is not written again.
             if error.kind == StorageErrorKind::Full {
                 self.storage.remove(&file)?;
             }
@@ -264,7 +267,9 @@ impl Journal {
         self.frame += 1;
         self.file = file;
         self.offset = buffer.len() as u64;
-        self.full_at = length.max(GROWTH * self.offset);
+
+        // Each new file repeats the whole log, so its limit grows with the log to bound that cost.
+        self.full_at = preferred_length.max(GROWTH * self.offset);
 
         // `prove` appends an empty frame, which records that the first frame was synced.
         // This precedes the removal of older files, so that a damaged first frame cannot be

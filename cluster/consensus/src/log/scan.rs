@@ -70,6 +70,9 @@ impl Scan {
 
     /// Reads the valid part of a file. Returns `None` if it has none, which is no damage if the
     /// file was still being created.
+    ///
+    /// Damage is recorded in `self` and is not an error, so that a recovery can still use the valid
+    /// part. This fails only if the file cannot be read or has a newer format.
     fn read_file(
         &mut self,
         reader: &dyn Reader,
@@ -82,6 +85,8 @@ impl Scan {
 
         let Some(first) = format::frame_at(&bytes, 0) else {
             // A frame is proven if a later frame records its sync, which rules out a torn write.
+            // The number of the first frame is unreadable, so the lowest number, 1, stands in for
+            // it. That is enough, because no other frame is written before the first is synced.
             if format::is_proven(&bytes, 0, 1) {
                 note_damage(0, &"its first frame is corrupt");
             }
@@ -112,6 +117,8 @@ impl Scan {
             return Ok(None);
         }
 
+        // The first frame, the head, has the whole log at the creation of the file. Each later
+        // frame has changes to it, and their numbers are consecutive.
         let mut next = first.number + 1;
         let mut offset = first.end;
         while let Some(frame) = format::frame_at(&bytes, offset).filter(|f| f.number == next) {

@@ -156,6 +156,8 @@ impl Writer {
     }
 
     /// Writes the pending changes. Returns `false` if the disk is full and they must be retried.
+    ///
+    /// `true` does not imply success: it means that each callback has received its result.
     fn write(&mut self) -> bool {
         if self.changes.is_empty() {
             return true;
@@ -174,6 +176,7 @@ impl Writer {
         let result = match written {
             Ok(()) => Ok(()),
             Err((error, changes)) if error.kind == StorageErrorKind::Full => {
+                // Only the first of the repeated attempts logs a warning.
                 if !self.state.is_full.swap(true, Ordering::Relaxed) {
                     tracing::warn!(%error, "the disk of this voter is full; it waits for free space");
                 }
@@ -244,8 +247,11 @@ fn work(mut writer: Writer, jobs: &Receiver<Job>) {
     writer.end();
 }
 
-/// Returns a task that writes the log and blocks its thread while it does. `latency` simulates a
-/// slow disk.
+/// Returns a task that writes the log and blocks its thread while it does. `pause` is the runtime's
+/// sleep function, and `latency` simulates a slow disk.
+///
+/// Unlike the thread, the task has no idle timer, so it [proves](Journal::prove) the last frame
+/// only when it stops.
 pub(crate) fn run_in_task<P>(
     journal: Journal,
     pause: impl Fn(Duration) -> P + Send + 'static,
@@ -277,6 +283,8 @@ where
                 writer.take(job);
             }
 
+            // A full disk is retried indefinitely. Jobs are received in between, because a request
+            // to close must end the retries.
             while !writer.write() && writer.closed.is_none() {
                 pause(FULL_PAUSE).await;
                 while let Ok(job) = jobs.try_recv() {

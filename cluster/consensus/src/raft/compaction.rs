@@ -52,7 +52,12 @@ impl Compaction {
         self.is_early = true;
     }
 
-    /// Returns the next step. A snapshot is due after `snapshot_every` entries, or if `is_large`.
+    /// Returns the next step, if one is due. `is_large` means that the log exceeds
+    /// [`LogBounds::bytes`].
+    ///
+    /// A snapshot is due after `snapshot_every` entries, if `is_large`, or after
+    /// [`snapshot_early`](Self::snapshot_early). Only a large log needs a purge from here, because
+    /// openraft purges all but [`LogBounds::kept_behind`] entries after each snapshot.
     pub(super) fn poll(
         &mut self,
         now: Duration,
@@ -80,12 +85,14 @@ impl Compaction {
             return Some(Work::Purge(covered - 1));
         }
 
-        let grown = applied.saturating_sub(covered);
-        let is_due = grown >= snapshot_every || is_large || is_early;
-        if grown == 0 || !is_due {
+        let uncovered = applied.saturating_sub(covered);
+        let is_due = uncovered >= snapshot_every || is_large || is_early;
+        if uncovered == 0 || !is_due {
             return None;
         }
 
+        // The snapshot is built in the background. While `covered` has not moved since the request,
+        // it is still pending, and is requested again only after the timeout.
         let is_requested =
             |(behind, at)| behind == covered && now.saturating_sub(at) < SNAPSHOT_TIMEOUT;
         if self.requested.is_some_and(is_requested) {

@@ -415,12 +415,14 @@ fn config(timing: &Timing, kept_behind: u64) -> Config {
     let election_max = millis(timing.election.1);
 
     let lease = election_max.div_ceil(2);
-    // A vote must be requested, synced and returned in this time.
-    let vote = election_min.saturating_sub(lease).max(lease / 3);
+    // This is what remains of our shortest timeout after the lease. It has a lower bound, because a
+    // vote must be requested, synced and returned in this time.
+    let vote_timeout = election_min.saturating_sub(lease).max(lease / 3);
 
     Config {
         cluster_name: "treewarden".into(),
-        election_timeout_min: vote.max(heartbeat + 1),
+        // openraft rejects a timeout that does not exceed the heartbeat interval.
+        election_timeout_min: vote_timeout.max(heartbeat + 1),
         election_timeout_max: lease,
         heartbeat_interval: heartbeat,
         install_snapshot_timeout: 5_000.max(election_max),
@@ -430,12 +432,19 @@ fn config(timing: &Timing, kept_behind: u64) -> Config {
         // `Group::compact` requests snapshots.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: kept_behind,
+        // A new learner counts as caught up when it is at most this many entries behind.
         replication_lag_threshold: kept_behind,
+        // A leader that has removed itself serves a little longer, so that the followers learn that
+        // the change is committed.
         removed_leader_step_down: StepDownPolicy::After(heartbeat),
+        // A leader without a majority alternates between silence and sending, so that the others
+        // can hold an election. openraft requires at least the lease plus `election_timeout_max`.
         quorum_loss_probe_interval: Some(2 * lease),
         // The leader and its followers write to their disks in parallel.
         broadcast_submitted_on_append: Some(true),
+        // A member that cannot win an election does not raise its term and disrupt the leader.
         enable_pre_vote: Some(true),
+        // A member that has lost acknowledged entries must not continue under its old ID.
         allow_log_reversion: Some(false),
         // A leader times leases from its election, and its state is behind after a restart.
         enable_leader_restore: Some(false),

@@ -136,6 +136,8 @@ impl LogStore {
         has_voted || log.purged.is_some() || !log.entries.is_empty()
     }
 
+    /// Returns the entries whose indexes are in `range`, up to a total size of `bytes_max`. Indexes
+    /// that were purged or do not exist yet are skipped.
     fn entries(&self, range: impl RangeBounds<u64>, bytes_max: usize) -> Vec<RaftEntry> {
         let log = self.memory.locked();
         let Some(first) = log.entries.front().map(|entry| entry.at.index) else {
@@ -152,6 +154,9 @@ impl LogStore {
             Bound::Excluded(end) => *end,
             Bound::Unbounded => u64::MAX,
         };
+
+        // The entries have consecutive indexes from `first`, so an index gives a place in the
+        // queue.
         let skip = start.saturating_sub(first) as usize;
         let count = end.saturating_sub(start.max(first)) as usize;
 
@@ -162,6 +167,7 @@ impl LogStore {
             .skip(skip)
             .take(count)
             .take_while(|entry| {
+                // No entry has the size 0, because each size includes a fixed overhead.
                 let is_first = bytes == 0;
                 bytes += entry.size();
                 is_first || bytes <= bytes_max

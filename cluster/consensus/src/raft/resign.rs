@@ -66,23 +66,30 @@ impl<R: AsyncRuntime> Group<R> {
         self.disk.is_out_of_service.load(Ordering::Relaxed)
     }
 
-    /// Checks the disk once in each heartbeat interval.
+    /// Checks the disk, updates whether this member is out of service, and makes a stalled leader
+    /// try to resign. Call it once in each heartbeat interval.
+    ///
+    /// `machine` identifies the operation of the state machine that is waiting for the disk, if
+    /// any.
     pub(super) async fn watch_disk(&self, machine: Option<u64>) {
         let should_resign = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
+
+            // From the time since each follower's last response, the detector learns which of them
+            // respond steadily enough to take over.
             let heard = metrics.heartbeat.iter().flatten();
             let silences = heard.filter_map(|(id, at)| Some((*id, at.as_ref()?.elapsed())));
 
             let mut detector = self.disk.detector.locked();
             // A disk is on probation while it is stalled, and for a short time afterwards.
-            let had_stalled = detector.is_on_probation();
+            let was_on_probation = detector.is_on_probation();
             detector.beat(self.log.pending_write(), machine, silences);
             let is_stalled = detector.is_stalled();
-            let has_stalled = detector.is_on_probation();
+            let is_on_probation = detector.is_on_probation();
             drop(detector);
 
-            match (had_stalled, has_stalled) {
+            match (was_on_probation, is_on_probation) {
                 (false, true) => tracing::warn!(
                     "a Raft member waits for a full or hanging disk; another member leads if possible"
                 ),
@@ -90,10 +97,13 @@ impl<R: AsyncRuntime> Group<R> {
                 _ => {}
             }
 
-            // A stalled leader stays in service while a majority acknowledges it, because it can
-            // still confirm reads.
+            // openraft calls a member that has resigned the leader until the transfer completes.
             let has_resigned = metrics.state.is_leader()
                 && metrics.current_term == self.disk.resigned_in.load(Ordering::Relaxed);
+
+            // A stalled leader stays in service while a majority acknowledges it, because it can
+            // still confirm reads. Only a leader is acknowledged, so any other stalled member is
+            // out of service.
             let acked = metrics.last_quorum_acked.as_ref();
             let has_majority = acked.is_some_and(|at| at.elapsed() <= 2 * self.timing.election.1);
             let is_out = has_resigned || is_stalled && !has_majority;
@@ -102,6 +112,8 @@ impl<R: AsyncRuntime> Group<R> {
         };
 
         if should_resign {
+            // The health of nodes is unknown here, so none is excluded. `resign` still asks each
+            // voter whether its disk is fit.
             self.resign(|_| true).await;
         }
     }

@@ -174,6 +174,8 @@ impl fmt::Display for Refused {
 /// Returns the standing of the node `me`, whose greeting is `own`. `heard` holds the greetings of
 /// other nodes, which need not be voters.
 pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeting>) -> Standing {
+    // If any node has a store, the newest view of it decides, because this node's own view may
+    // predate a change of the voters or a recovery.
     let stores = heard
         .values()
         .chain([own])
@@ -189,6 +191,8 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
         return Standing::Waits(Waits::Survivor { witness });
     }
 
+    // All nodes that responded are empty. With different lists, two of them could each bootstrap a
+    // store.
     let others = || own.list.iter().filter(|voter| *voter != me);
     let differing = others().find(|voter| {
         let theirs = heard.get(*voter);
@@ -218,8 +222,8 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
             by: first.to_owned(),
         });
     }
-    let others = others().map(|voter| (heard[voter].id, voter.clone()));
-    Standing::Bootstraps(others.chain([(own.id, me.to_owned())]).collect())
+    let other_voters = others().map(|voter| (heard[voter].id, voter.clone()));
+    Standing::Bootstraps(other_voters.chain([(own.id, me.to_owned())]).collect())
 }
 
 /// Returns the standing of a node when a store exists.

@@ -78,6 +78,11 @@ impl Client {
         with(&mut self.known.locked())
     }
 
+    /// Tries voters until one serves the call, the search gives up, or `within` has passed.
+    ///
+    /// A call that is not safe to repeat is never sent again after an attempt with an unknown
+    /// outcome. If the call runs out of attempts after such a write, it fails with
+    /// [`ConsensusError::Unknown`].
     pub(crate) async fn call(
         &self,
         consensus: &Consensus,
@@ -100,6 +105,7 @@ impl Client {
             None => why.into(),
         };
 
+        // These voters did not respond to their latest attempt in this call.
         let mut silent = HashSet::default();
         loop {
             let voter = match search.next() {
@@ -112,11 +118,13 @@ impl Client {
                 Step::GiveUp(why) => return Err(give_up(doubt, why)),
             };
 
-            // Only a call that is safe to repeat can abandon a slow voter and try another.
             let left = deadline.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 return Err(give_up(doubt, search.best_error()));
             }
+
+            // Only a call that is safe to repeat can abandon a slow voter and try another. A long
+            // poll also gets the time for which the voter may hold it.
             let limit = if can_repeat {
                 left.min(ATTEMPT_MAX + call.wait())
             } else {
@@ -157,9 +165,12 @@ impl Client {
                 Asked::Not(rejection) => search.record(&voter, rejection),
                 Asked::Refused(error) => return Err(error),
                 Asked::Unknown(why) if can_repeat => {
+                    // A read has no effect, so a lost response leaves no doubt.
                     if call.is_write() {
                         doubt = Some(format!("{voter}: {why}"));
                     }
+
+                    // Only membership declares a voter lost, so the search keeps trying this one.
                     let rejection = Rejection::Unreachable {
                         why,
                         is_lost: false,
@@ -245,8 +256,12 @@ impl Client {
         }
     }
 
+    /// Sends a call to one voter, and waits for at most `limit` for its response.
     async fn ask(&self, consensus: &Consensus, voter: &str, call: &Call, limit: Duration) -> Asked {
         let node = &consensus.inner.node;
+
+        // The voter of this node is called directly. A timeout leaves the outcome unknown even
+        // then, because its proposal may already be in the log.
         if *voter == *node.id().name.as_str() {
             return match consensus.voter() {
                 Some(here) => match tokio::time::timeout(limit, here.serve(call.clone())).await {
@@ -272,6 +287,7 @@ impl Client {
             // wait for the connection attempt to time out.
             let greeted = remote.ask(|reply| Message::Greet { reply });
             if let Err(error) = greeted.timeout(GREET_MAX.min(limit)).await {
+                // The call itself was not sent, so even a write can go to another voter.
                 return Asked::Not(Rejection::Unreachable {
                     why: error.to_string(),
                     is_lost: false,
@@ -295,10 +311,13 @@ impl Client {
         match answer {
             Ok(Ok(answer)) => Asked::Served(answer),
             Ok(Err(refusal)) => refusal.into(),
+            // The node has responded, but exposes no actor for the Raft store.
             Err(RemoteAskError::NotOpened(_)) => Asked::Not(Rejection::NotReady {
                 why: "its voter is not running; add `consensus.child()` to its supervision tree"
                     .into(),
             }),
+            // The call certainly had no effect. `is_lost` is left to `locate`, which asks
+            // membership.
             Err(error) if error.is_safe_to_retry() => Asked::Not(Rejection::Unreachable {
                 why: error.to_string(),
                 is_lost: false,

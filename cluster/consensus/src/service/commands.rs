@@ -90,12 +90,14 @@ fn shows_change(status: &Status, old: Option<&str>, new: Option<VoterId>) -> boo
 }
 
 impl Voter {
-    /// Returns the voter ID of a node that is to be added. The node must be running and empty.
+    /// Returns the voter ID and the name of a node that is to be added. The node must be running,
+    /// and must be empty or already a learner. The error is a message for the operator.
     async fn newcomer(&self, node: &str) -> Result<(u64, String), String> {
         let start = format!(
             "start {node} with its name in the list of voters and an empty directory, then retry"
         );
 
+        // `greet` skips this node, so it needs its own messages.
         if node == self.name() {
             return if self.engine.status().voters.contains_key(&self.id) {
                 Err(format!("{node} is a voter and still has its disk"))
@@ -109,6 +111,9 @@ impl Voter {
         if let Err(Rejection::Unreachable { why, .. }) = locate(&self.node, node) {
             return Err(format!("{node} can't be reached: {why}; {start}"));
         }
+
+        // A greeting has the ID of a node's data directory, and the store that it belongs to. Only
+        // a node that is configured as a voter sends one.
         let Some(greeting) = self.greet(vec![node.to_owned()]).await.remove(node) else {
             return Err(format!(
                 "{node} is running, but is not configured as a voter; {start}"
@@ -131,7 +136,8 @@ impl Voter {
         }
     }
 
-    /// Changes the voters, if this voter is the leader.
+    /// Changes the voters, if this voter is the leader. `remove` is the name of a node, and `add`
+    /// is a result of [`newcomer`](Self::newcomer).
     pub(crate) async fn change_voters(
         &self,
         remove: Option<String>,
@@ -139,6 +145,9 @@ impl Voter {
     ) -> Result<Served, NotServed> {
         let invalid = |why: String| Err(NotServed::Invalid { why });
         let status = self.engine.status();
+
+        // This check comes first, because a follower could reject a valid change on the basis of an
+        // outdated list of voters. The refusal sends the client to the leader instead.
         if status.leader != Some(self.id) {
             let leader = status.leader;
             return Err(self.not_served(crate::engine::Refusal::NotLeader { leader }));
@@ -162,6 +171,7 @@ impl Voter {
         };
 
         if let Some((id, name)) = &add {
+            // A node has one voter, so it can get a new one only in exchange for its old one.
             if find(name).is_some() && remove.as_ref() != Some(name) {
                 return invalid(format!(
                     "{name} votes already; if it has lost its disk: `treewarden voters replace \
@@ -194,15 +204,18 @@ impl Voter {
 
         // The version of a store consists of the token base and the applied index.
         let applied = |greeting: &Greeting| greeting.store.as_ref().map(|store| store.version.1);
-        let newest = heard.values().filter_map(applied).max();
-        let newest = newest.max(Some(status.applied)).unwrap_or_default();
+        let most_applied = heard.values().filter_map(applied).max();
+        let most_applied = most_applied.max(Some(status.applied)).unwrap_or_default();
         let voter = |(id, node): (&VoterId, &String)| VoterReport {
             node: node.clone(),
             id: id.0,
-            state: self.state_of(&status, (*id, node), &heard, newest),
+            state: self.state_of(&status, (*id, node), &heard, most_applied),
         };
 
         let mut problems: Vec<String> = self.why_not_ready().into_iter().collect();
+
+        // During a change, the status has both the old and the new voters, so a correct
+        // configuration need not match it.
         if !status.is_changing {
             let lists = heard.iter().map(|(node, greeting)| (node, &greeting.list));
             let me = self.name();
@@ -239,15 +252,18 @@ impl Voter {
         }
     }
 
+    /// Returns the state of the voter `id` on `node`. `heard` has the greetings of the other nodes
+    /// that responded, and `most_applied` is the highest number of applied entries among the
+    /// voters.
     fn state_of(
         &self,
         status: &Status,
         (id, node): (VoterId, &str),
         heard: &BTreeMap<String, Greeting>,
-        newest: u64,
+        most_applied: u64,
     ) -> VoterState {
         let follows = |applied: u64| VoterState::Follows {
-            behind: newest.saturating_sub(applied),
+            behind: most_applied.saturating_sub(applied),
         };
         let missing = |why: String| VoterState::Missing { why };
 
@@ -261,6 +277,8 @@ impl Voter {
 
             // The ID belongs to a data directory, so another ID is another voter on the same node.
             if greeting.id != id.0 {
+                // A node that replaces its damaged voter reports a store without voters until it
+                // has joined. It is then a member itself. Neither case needs an operator.
                 let is_damaged = greeting.store.is_some() && greeting.known_store().is_none();
                 if is_damaged || members(status).contains_key(&greeting.id) {
                     return missing("a new voter on its node is replacing it".into());
@@ -278,6 +296,7 @@ impl Voter {
             }
         }
 
+        // Only the leader and this voter itself get here.
         if status.leader == Some(id) {
             VoterState::Leads
         } else {

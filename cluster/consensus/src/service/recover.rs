@@ -127,8 +127,11 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
         Found::Damaged(damage) => return Err(RecoverError::Folder(identity::unusable(&damage))),
     };
 
-    // `salvage` claims each log, and fails if its voter is running.
-    // The claims last until the recovery is complete, so that the voter cannot start meanwhile.
+    // While a node replaces its damaged voter, it has two logs: that of the successor, and the
+    // damaged one, which `replaces` names.
+    //
+    // `salvage` claims each log, and fails if its voter is running. The claims last until the
+    // recovery is complete, so that the voter cannot start meanwhile.
     let ids = [Some(identity.id), identity.replaces].into_iter().flatten();
     let logs = ids.map(|id| log_dir(dir, id)).filter(|log| log.is_dir());
     let mut logs: Vec<Files> = logs.map(Files::at).collect();
@@ -140,11 +143,15 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
     // A successor that has not caught up may have less than is readable of the damaged log.
     let last = |log: &Salvaged| log.kept.as_ref().and_then(DurableState::last);
     let best = salvaged.into_iter().max_by_key(|(log, _)| last(log));
-    let (Salvaged { kept, damage }, old) = best.ok_or_else(nothing)?;
+    let (Salvaged { kept, damage }, old_log_dir) = best.ok_or_else(nothing)?;
+
+    // Without any entry, there is nothing to recover. Damage, if there is any, is the reason.
     let Some(kept) = kept.filter(|kept| kept.last().is_some()) else {
         return Err(damage.map_or_else(nothing, RecoverError::Log));
     };
 
+    // The intact log of an unfinished successor also gets a warning, because it may lack writes
+    // that the damaged voter acknowledged.
     let damage = match damage {
         Some(OpenError::Damaged { file, offset, why }) => {
             Some(format!("{file} at byte {offset}: {why}"))
@@ -168,7 +175,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
         voters_before: recovered.voters.into_values().collect(),
         leases: recovered.leases,
         entries: recovered.keys,
-        kept: old,
+        kept: old_log_dir,
         damage,
     })
 }

@@ -76,6 +76,7 @@ pub(super) async fn open(
         Found::Identity(identity) => identity,
         Found::Nothing => store(consensus, Identity::new(&name, fresh_seed())).await?,
         Found::Damaged(damage) if is_alone => return Err(identity::unusable(&damage).into()),
+        // The ID of the damaged voter was lost with the identity file, hence `None`.
         Found::Damaged(damage) => retire(consensus, None, &damage).await?,
     };
 
@@ -99,6 +100,7 @@ pub(super) async fn open(
     if identity.is_new {
         identity.is_new = false;
         if let Err(failure) = store(consensus, identity.clone()).await {
+            // Closing releases the files, so that the next attempt can open them.
             engine.close().await;
             return Err(failure);
         }
@@ -144,11 +146,17 @@ async fn store(consensus: &Consensus, identity: Identity) -> Result<Identity, Fa
 impl Voter {
     /// Returns when this voter has replaced its damaged predecessor, or its engine has stopped.
     /// Returns immediately if there is no such predecessor.
+    ///
+    /// It fails only if the identity file cannot be written. The caller detects a stopped engine
+    /// itself.
     pub(super) async fn rejoin(&self, consensus: &Consensus) -> Result<(), Failure> {
         let Some(replaces) = self.recovery.locked().as_ref().map(|one| one.replaces) else {
             return Ok(());
         };
 
+        // The recovery ends only when this voter also has the committed entries. Until then,
+        // `treewarden voters recover` may need the damaged log, which the identity file still
+        // names.
         let replaced = async {
             while !(self.engine.is_confirmed_voter() && self.engine.has_caught_up()) {
                 if self.engine.status().role == Role::Stopped {
@@ -172,6 +180,8 @@ impl Voter {
         *self.recovery.locked() = None;
 
         let dir = &consensus.inner.dir;
+
+        // The ID of the predecessor is unknown if its identity file was damaged.
         let unused = match replaces {
             Some(id) => log_dir(dir, id).display().to_string(),
             None => format!(

@@ -82,6 +82,8 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A lost majority takes precedence, because a voter may still name a leader that cannot
+        // commit anything.
         match (&self.leader, self.no_majority_for) {
             (_, Some(since)) => writeln!(
                 f,

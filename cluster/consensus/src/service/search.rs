@@ -155,6 +155,9 @@ impl Search {
     /// Returns the most informative reason why the call has not been served.
     pub(crate) fn best_error(&self) -> Unserved {
         let all = || self.voters.iter().map(|one| (&one.name, &one.rejection));
+
+        // These two rejections state a cause, so they take precedence over a missing leader or
+        // response, which may be only its effect.
         let minority = all().find_map(|(_, rejection)| match rejection {
             Some(Rejection::NoMajority { since, waiting_for }) => Some(Unserved::NoMajority {
                 since: *since,
@@ -173,6 +176,7 @@ impl Search {
             return known;
         }
 
+        // A follower has responded, so the store is reachable, but no leader has served the call.
         let has_follower =
             all().any(|(_, rejection)| matches!(rejection, Some(Rejection::Follows { .. })));
         if has_follower {
@@ -182,6 +186,7 @@ impl Search {
         let tried = all().map(|(voter, rejection)| {
             let why = match rejection {
                 Some(Rejection::Unreachable { why, .. }) => why.clone(),
+                // All other rejections were handled above, so this voter has not been asked.
                 _ => "no response yet".to_owned(),
             };
             (voter.clone(), why)

@@ -57,7 +57,12 @@ impl Voter {
         served.map_err(|refusal| self.not_served(refusal))
     }
 
-    /// Waits until a key with this prefix has changed. Any voter that has a leader can serve this.
+    /// Waits until a key with this prefix has changed after the revision `after`. Any voter that
+    /// has a leader can serve this.
+    ///
+    /// After `wait`, but at most a minute, it returns no entries. [`Served::Forgotten`] means that
+    /// this voter does not know all changes since `after`, so the client must list the entries
+    /// again.
     async fn changes(
         &self,
         prefix: &str,
@@ -73,12 +78,18 @@ impl Voter {
             // wait.
             changes.borrow_and_update();
             let leader = status.borrow_and_update().leader;
+
+            // A voter without a leader receives no changes. The refusal makes the client try
+            // another voter, instead of taking the silence for an unchanged map.
             if leader.is_none() {
                 return Err(self.not_served(Refusal::NotLeader { leader }));
             }
 
             let found = self.engine.read_stale(|state| news(state, prefix, after));
             match found {
+                // Skipping the changes to other keys keeps `after` within the changes that the
+                // voter remembers. It never decreases, although this voter may lag behind the
+                // client.
                 News::Nothing { revision } => after = after.max(revision),
                 News::Forgotten => return Ok(Served::Forgotten),
                 News::Changes { entries, revision } => {
@@ -98,6 +109,8 @@ impl Voter {
         }
     }
 
+    /// Converts a refusal of the engine into the reply to a client, which knows voters by the names
+    /// of their nodes and not by their IDs.
     pub(crate) fn not_served(&self, refusal: Refusal) -> NotServed {
         let names = |ids: Vec<VoterId>| {
             let status = self.engine.status();
@@ -116,6 +129,8 @@ impl Voter {
             } => NotServed::Follows {
                 leader: names(vec![leader]).pop(),
             },
+            // A voter that has not joined the store reports why. For any other, an election is
+            // assumed, and the client waits for it.
             Refusal::NotLeader { leader: None } => match self.why_not_ready() {
                 Some(why) => NotServed::NotReady { why },
                 None => NotServed::Follows { leader: None },
@@ -125,9 +140,11 @@ impl Voter {
                 waiting_for: names(waiting_for),
             },
             Refusal::Unknown { why } => NotServed::Unknown { why },
+            // The client tries another voter after `NotReady`.
             Refusal::Stopped { why } => NotServed::NotReady { why },
             Refusal::Held { .. } => NotServed::Held,
             Refusal::Changed { revision } => NotServed::Conflict { found: revision },
+            // The client does not retry these, such as an exceeded limit or an impossible change.
             other => NotServed::Invalid {
                 why: other.to_string(),
             },

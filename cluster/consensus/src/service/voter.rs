@@ -56,6 +56,7 @@ pub(crate) struct Voter {
 /// itself with backoff: the other voters continue, so a broken disk need not stop the rest of the
 /// tree.
 pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure> {
+    // A node that is not in the list of voters is only a client, which needs no task.
     if !consensus.is_voter() {
         return Ok(());
     }
@@ -69,6 +70,8 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
                 let Some(failure) = vote(&stop, &consensus, Arc::new(voter)).await else {
                     return Ok(());
                 };
+
+                // A voter that has run for a while starts with the shortest backoff again.
                 if begun.elapsed() > BACKOFF_MAX {
                     pause = BACKOFF_MIN;
                 }
@@ -113,14 +116,18 @@ async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<F
     };
     #[cfg(unix)]
     let _socket = open_admin_socket(consensus);
+
+    // Callers on this node find the voter in this slot, until `registration` is dropped.
     *consensus.voter_slot() = Some(voter.clone());
     // This comes last, because the caller may use the admin socket as soon as the tree has started.
     stop.cx.ready();
 
-    let ended = match exposed {
+    let failure = match exposed {
         Ok(()) => tokio::select! {
             failure = voter.track_standing(consensus) => Some(failure),
             () = stop.requested() => {
+                // A transfer of the leadership spares the others an election timeout. A killed
+                // child only releases its files, for which its replacement may be waiting.
                 if !stop.is_killed() {
                     voter.engine.hand_over().await;
                 }
@@ -133,7 +140,7 @@ async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<F
     // New calls must stop arriving before the engine closes.
     drop(registration);
     voter.engine.clone().close().await;
-    ended
+    failure
 }
 
 async fn open(consensus: &Consensus) -> Result<Voter, Failure> {
@@ -229,15 +236,18 @@ impl Voter {
         }
     }
 
-    /// Joins or bootstraps the store, and tracks this voter's standing. Returns only when the
-    /// engine has stopped.
+    /// Joins or bootstraps the store, and tracks this voter's standing: whether it votes, waits or
+    /// needs an operator. Returns only when the engine has stopped, or the end of a recovery cannot
+    /// be recorded.
     async fn track_standing(&self, consensus: &Consensus) -> Failure {
+        // The successor of a damaged voter first takes that voter's place. Its standing would
+        // otherwise be that of a node with a lost disk, which needs an operator.
         if let Err(failure) = self.rejoin(consensus).await {
             return failure;
         }
 
         let mut changes = self.engine.status_changes();
-        let mut warned = None;
+        let mut last_warning = None;
         let mut log = StatusLog::default();
         let mut wait_log = WaitLog::default();
         loop {
@@ -252,14 +262,17 @@ impl Voter {
             // A voter that was removed while it was away still remembers its last leader.
             if is_member && status.leader.is_some() && status.no_majority.is_none() {
                 self.set_standing(Standing::Votes);
+
+                // During a change, the status has both the old and the new voters, so a correct
+                // configuration need not match it.
                 if !status.is_changing {
                     let problem = list_mismatch(&self.name(), &self.list, &status);
-                    if problem != warned
+                    if problem != last_warning
                         && let Some(problem) = &problem
                     {
                         tracing::warn!("{problem}");
                     }
-                    warned = problem;
+                    last_warning = problem;
                 }
                 if changes.changed().await.is_err() {
                     return Failure::msg("the voter has stopped");
@@ -267,6 +280,9 @@ impl Voter {
                 continue;
             }
 
+            // Without a working leader, the local status may be empty or outdated, so the greetings
+            // of the other nodes decide. They must be polled, because they do not change the
+            // status.
             let standing = self.poll_standing().await;
             let pause = match &standing {
                 Standing::Refused(_) => ROUND_REFUSED,
@@ -460,6 +476,8 @@ impl Actor for Ingress {
                 }
 
                 // The request may wait for the disk, which must not delay other messages.
+                // Unlike the calls of clients, it does not count toward `CALLS_MAX`, so busy
+                // clients cannot block replication or elections.
                 tokio::spawn(erased(async move {
                     let answer = voter.engine.receive(VoterId(from), &request).await;
                     reply.send(Some(answer.into()));

@@ -125,6 +125,8 @@ impl Seen {
         }
     }
 
+    /// Queues the events that follow from the response to [`request`](Self::request). Fails if the
+    /// response belongs to another kind of call.
     fn receive(&mut self, answer: Served) -> Result<(), ConsensusError> {
         match answer {
             Served::Entries { entries, revision } => {
@@ -151,11 +153,14 @@ impl Seen {
             Served::Changes { entries, revision } => {
                 self.take(entries);
                 self.revision = self.revision.max(Some(revision));
+
+                // A listing always ends with `Current`, but changes do so only after a `CutOff`.
                 if std::mem::take(&mut self.is_cut) {
                     self.pending.push_back(Change::Current);
                 }
             }
-            // The next full listing is compared with the known keys.
+            // The voter does not remember all changes since `revision`. The next request is a full
+            // listing, which is compared with the known keys.
             Served::Forgotten => self.revision = None,
             other => return Err(unexpected(&other)),
         }

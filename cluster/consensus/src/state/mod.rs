@@ -178,6 +178,8 @@ impl State {
         Outcome::Granted { token }
     }
 
+    /// Writes a value, with the log index as its revision. Nothing changes if the key does not have
+    /// the expected revision, or if the map would exceed a limit.
     fn put(&mut self, index: u64, key: &str, value: &[u8], expected: Expected) -> Outcome {
         let is_full = self.items.len() >= ENTRIES_MAX;
         let found = self.items.get_mut(key);
@@ -186,10 +188,10 @@ impl State {
             return Outcome::Changed { revision };
         }
 
-        let before = found
+        let replaced_bytes = found
             .as_ref()
             .map_or(0, |item| key.len() + item.value.len());
-        let bytes = self.items_bytes - before as u64 + (key.len() + value.len()) as u64;
+        let bytes = self.items_bytes - replaced_bytes as u64 + (key.len() + value.len()) as u64;
         if bytes > ITEMS_BYTES_MAX {
             return Outcome::Full(Limit::Bytes);
         }
@@ -200,6 +202,7 @@ impl State {
                 item.value.extend_from_slice(value);
                 item.revision = index;
             }
+            // Only a new key adds an entry, so a full map still accepts overwrites.
             None if is_full => return Outcome::Full(Limit::Entries),
             None => {
                 let item = Item {
@@ -210,6 +213,7 @@ impl State {
             }
         }
 
+        // Watches read this record. It needs the previous revision, so it precedes the update.
         self.recent.note(self.revision, index, key);
         self.items_bytes = bytes;
         self.revision = index;

@@ -116,8 +116,13 @@ impl Client {
     }
 
     /// Acquires and renews leases. Each is then released, left to expire, or forgotten in a crash.
+    ///
+    /// `history` receives each period in which this client believes that it holds a lease. The
+    /// periods of different fencing tokens must not overlap.
     async fn own(mut self, history: Arc<Mutex<History>>) {
         let timing = Timing::default();
+
+        // The number of the life is part of the owner's name, so each life is another owner.
         let mut life = 0;
         while !self.world.is_over() {
             let owner = format!("{}/{life}", self.number);
@@ -152,6 +157,9 @@ impl Client {
                     if holding.as_ref().is_some_and(|last| last.token != token) {
                         history.locked().leases.extend(holding.take());
                     }
+
+                    // A new token has ended the previous period above. A grant that arrives after
+                    // its TTL starts no period.
                     match &mut holding {
                         Some(holding) => holding.until = holding.until.max(until),
                         None if until > now => {
@@ -169,6 +177,7 @@ impl Client {
                     }
                 }
 
+                // A client without the lease either keeps trying or gives up on it.
                 if holding.is_none() && self.world.lock().random.one_in(2) {
                     break;
                 }
@@ -232,6 +241,7 @@ impl Client {
                     owner: owner.clone(),
                     token,
                     from: now,
+                    // The client stops its work at once, because it releases the lease next.
                     until: now,
                 });
             }
@@ -243,6 +253,8 @@ impl Client {
 
     /// Writes unique values, and reads keys.
     async fn write(mut self, history: Arc<Mutex<History>>) {
+        // Each client has its own range of values, because the check of linearizability identifies
+        // a put by its value.
         let mut value = self.number as u64 * 1_000_000;
         let mut last_seen: Option<(String, u64)> = None;
         while !self.world.is_over() {
@@ -251,6 +263,9 @@ impl Client {
                 let random = &mut self.world.lock().random;
                 (format!("{turn}/{}", random.below(2)), random.below(10))
             };
+
+            // `choice` selects both the operation and its precondition. Puts get all three kinds of
+            // precondition, and deletions get none.
             let expected = match &last_seen {
                 Some((seen, revision)) if *seen == key && choice % 2 == 0 => {
                     Expected::Revision(*revision)
@@ -290,6 +305,7 @@ impl Client {
                 let operation = Operation {
                     client: self.number,
                     invoked,
+                    // Without a response, the operation may take effect at any later time.
                     returned: (seen != Seen::Nothing).then(|| self.world.now()),
                     action,
                     seen,

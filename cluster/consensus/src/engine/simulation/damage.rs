@@ -14,14 +14,20 @@ use crate::log::{self, Journal};
 
 const SECTOR: u64 = 512;
 
-/// Kills a voter, damages its files and restarts its node, unless that would leave too few intact
-/// voters.
+/// Kills a voter, damages its files and checks that its log detects any loss. A voter that reports
+/// damage is replaced, and any other is restarted.
+///
+/// This does nothing if it would leave too few intact voters.
 pub(super) async fn damage_a_voter(world: &World) {
+    // `since` is the log index of this set of voters. Only a later set shows a replacement.
     let Some((since, voters)) = world.confirmed_voters() else {
         return;
     };
     let (id, mut random) = {
         let mut inner = world.lock();
+
+        // A replacement commits only with a majority of the old voters, so at most a minority may
+        // be damaged.
         if inner.damaged.len() >= (voters.len() - 1) / 2 {
             return;
         }
@@ -30,12 +36,15 @@ pub(super) async fn damage_a_voter(world: &World) {
         (id, Random::new(inner.random.next_u64()))
     };
 
-    // A power cut may lose the high-water mark, and damage behind the mark is undetectable.
+    // The high-water mark records how far the log was synced, and the loss of later data is
+    // undetectable. The mark may lag if the voter is down after a power cut or its disk has failed,
+    // so such a voter is spared.
     if !world.is_running(id) || world.has_failed(id) {
         return;
     }
 
-    world.kill(id, false);
+    let cuts_power = false;
+    world.kill(id, cuts_power);
     let disk = world.lock().voters[&id].disk.clone();
     let acknowledged = log::salvage(&mut disk.storage()).expect("the disk is readable");
     let how = damage(&disk, &mut random);
@@ -48,16 +57,20 @@ pub(super) async fn damage_a_voter(world: &World) {
             let why = format!("voter {id} {how}, and starts without data that it acknowledged");
             world.lock().broken.get_or_insert(why);
         }
-        // The damage hit bytes that hold no data.
+        // The damage hit bytes that hold no data. A storage error is an injected sync failure,
+        // which can strike because opening an intact log writes a new file.
         Ok(_) | Err(OpenError::Storage(_)) => {}
         Err(error) => panic!("voter {id} {how}: {error}"),
     }
     world.start(id).await;
 }
 
+/// Damages the newest log file or deletes the whole log, and returns a description for the output.
 fn damage(disk: &SimulatedDisk, random: &mut Random) -> String {
     let files = disk.contents();
     let (file, bytes) = files.last().expect("a running voter has a log file");
+
+    // The zeros at the end of a file are preallocated space, where damage would have no effect.
     let used = bytes.iter().rposition(|&byte| byte != 0).unwrap_or(0) as u64;
 
     // The end is where damage looks like a torn write.
@@ -89,6 +102,9 @@ fn damage(disk: &SimulatedDisk, random: &mut Random) -> String {
             for (file, _) in &files {
                 disk.delete(file);
             }
+
+            // The high-water mark is stored outside the files, and would be lost with the
+            // directory.
             disk.delete_end();
             "loses its log directory".into()
         }

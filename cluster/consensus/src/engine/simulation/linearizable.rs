@@ -68,6 +68,8 @@ struct Search<'o> {
     tried: HashSet<(Vec<u64>, Option<u64>)>,
 }
 
+/// Checks that some order of the operations on one key respects their times and explains all their
+/// results. The error describes the violation.
 pub(super) fn check(operations: &[Operation]) -> Result<(), String> {
     let mut sorted = operations.to_vec();
     sorted.sort_by_key(|operation| operation.invoked);
@@ -93,6 +95,8 @@ pub(super) fn check(operations: &[Operation]) -> Result<(), String> {
         revisions,
         tried: HashSet::new(),
     };
+
+    // `done` is a bit set of the operations that have been ordered. The key starts out absent.
     let mut done = vec![0; sorted.len().div_ceil(64)];
     if search.explains(&mut done, None) {
         return Ok(());
@@ -138,7 +142,8 @@ impl Search<'_> {
         false
     }
 
-    /// Returns the value after an operation, or `None` if its observed result is impossible.
+    /// Returns the value after an operation, or `None` if its observed result is impossible. In
+    /// `value` and inside the result, `None` is an absent key.
     fn step(&self, operation: Operation, value: Option<u64>) -> Option<Option<u64>> {
         let (expected, next) = match operation.action {
             Action::Read => {
@@ -162,7 +167,9 @@ impl Search<'_> {
             Expected::Revision(expected) => revision == Some(Some(expected)),
         };
 
-        let fits = match operation.seen {
+        let is_possible = match operation.seen {
+            // Any outcome is possible without a response. `explains` covers the case that the
+            // request never arrived, because it need not order such an operation.
             Seen::Nothing => true,
             Seen::Written(_) => is_met,
             Seen::Changed(None) => !is_met && value.is_none(),
@@ -176,9 +183,10 @@ impl Search<'_> {
                         Some(None) => !is_known(),
                     }
             }
+            // Only a read returns a value, and reads were handled above.
             Seen::Value(_) => false,
         };
-        fits.then_some(if is_met { next } else { value })
+        is_possible.then_some(if is_met { next } else { value })
     }
 }
 

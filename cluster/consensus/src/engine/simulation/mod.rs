@@ -68,24 +68,26 @@ fn number(name: &str) -> Option<u64> {
 #[test]
 fn leases_are_exclusive_and_keys_linearizable_under_faults() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
-        let history = run(seed, LASTS, true);
-        match history {
+        let prints = true;
+        match run(seed, LASTS, prints) {
             Ok((history, _)) => println!("{history}"),
             Err(why) => panic!("seed {seed}: {why}"),
         }
         return;
     }
 
+    // The environment may select other seeds than the default ones.
     let range = treewarden_test_support::seeds::seeds(SEEDS);
-    let seeds = range.end - range.start;
+    let runs = range.end - range.start;
     let mut grants = 0;
     let mut writes = 0;
     let mut replacements = 0;
     for seed in range {
-        if seeds > SEEDS {
+        if runs > SEEDS {
             println!("seed {seed}");
         }
-        match run(seed, LASTS, false) {
+        let prints = false;
+        match run(seed, LASTS, prints) {
             Ok((history, replaced)) => {
                 replacements += replaced;
                 grants += history.granted();
@@ -95,10 +97,10 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
         }
     }
 
-    // The checks would be vacuous if the clients never succeeded.
-    assert!(grants > 5 * seeds, "{grants} grants in {seeds} runs");
-    assert!(writes > 20 * seeds, "{writes} writes in {seeds} runs");
-    assert!(replacements >= seeds / 4, "{replacements} replacements");
+    // The checks would be vacuous if the clients never succeeded, or if no voter was ever damaged.
+    assert!(grants > 5 * runs, "{grants} grants in {runs} runs");
+    assert!(writes > 20 * runs, "{writes} writes in {runs} runs");
+    assert!(replacements >= runs / 4, "{replacements} replacements");
 }
 
 #[cfg(tokio_unstable)]

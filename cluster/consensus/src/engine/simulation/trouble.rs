@@ -11,8 +11,11 @@ use super::runtime::SimRuntime;
 use super::world::World;
 use crate::engine::{VoterChange, VoterId};
 
-/// Injects one fault after another. Faults often overlap.
+/// Injects one fault after another until the simulated time reaches `lasts`. Faults often overlap,
+/// and the last ones remain until the caller heals the world.
 pub(super) async fn cause(world: &World, lasts: Duration) {
+    // Some voters lose power right after they have granted a vote, which tests that votes are
+    // durable.
     world.lock().hits_votes = true;
     while world.now() < lasts {
         let (kind, pause) = {
@@ -23,10 +26,13 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
             )
         };
 
+        // The number of values that select a fault is its weight.
         match kind {
             0 | 1 => cut(world),
             2 => {
                 let mut inner = world.lock();
+
+                // One in this many messages is lost. With 0, none is.
                 inner.lost_in = [0, 3, 10][inner.random.below(3)];
                 inner.delay = Duration::from_millis([5, 50, 700][inner.random.below(3)]);
                 let lost_in = inner.lost_in;
@@ -41,8 +47,9 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
             6 => restart(world, world.leader()).await,
             7 => {
                 world.print("all lose power");
+                let cuts_power = true;
                 for id in ids(world) {
-                    world.kill(id, true);
+                    world.kill(id, cuts_power);
                 }
                 for id in ids(world) {
                     world.start(id).await;
@@ -61,6 +68,8 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
                     let most = [1, 4, 12][random.below(3)];
                     random.duration_below(Duration::from_secs(most))
                 };
+
+                // Half of the pauses target the leader, if there is one.
                 let leader = world.leader().filter(|_| kind == 10);
                 world.pause(leader.unwrap_or_else(|| pick(world)), time);
             }
@@ -72,10 +81,12 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
         }
         SimRuntime::sleep(pause).await;
 
-        // A stopped voter may stay down, so that its absence overlaps the next fault.
+        // A voter whose disk has failed must be killed before it can start again. A stopped voter
+        // may stay down, so that its absence overlaps the next fault.
         for id in ids(world) {
             if world.has_failed(id) {
-                world.kill(id, false);
+                let cuts_power = false;
+                world.kill(id, cuts_power);
             }
             if world.lock().random.one_in(2) {
                 world.start(id).await;

@@ -180,7 +180,8 @@ impl World {
         self.lock().voters.get(&id)?.running.clone()
     }
 
-    /// Starts a voter, if it isn't running.
+    /// Starts a voter, unless it is running or has been destroyed. The voter stays down if its disk
+    /// fails while the log is opened.
     pub(super) async fn start(&self, id: u64) {
         let (disk, rate, sync_time, has_log) = match self.lock().voters.get(&id) {
             Some(voter) if voter.running.is_none() => (
@@ -215,6 +216,7 @@ impl World {
             build: Group::<Processes>::build,
         };
 
+        // As on a real node, a missing log counts as damage once the log has been created.
         let journal = if has_log {
             Journal::reopen(Box::new(disk.storage()), id)
         } else {
@@ -222,7 +224,7 @@ impl World {
         };
         let journal = match journal {
             Ok(journal) => journal,
-            // The power was cut again.
+            // A failure that `fail_sync` has injected was still pending.
             Err(OpenError::Storage(_)) => return,
             Err(error) => panic!("voter {id} does not open: {error}"),
         };
@@ -235,6 +237,8 @@ impl World {
             Processes::spawn(task);
             Ok(disk)
         });
+
+        // The voter's futures run in a simulated process, so that `pause` can suspend them all.
         let process = Process::default();
         let core = match process.run(opened).await {
             Ok(core) => core,
@@ -433,12 +437,14 @@ impl World {
         }
     }
 
-    /// Waits until a write succeeds again.
+    /// Waits until a write succeeds again. After `limit`, it fails with the status of each voter.
     pub(super) async fn answers_again(&self, limit: Duration) -> Result<(), String> {
         let until = self.now() + limit;
-        let mut last = None;
+        let mut last_failure = None;
         while self.now() < until {
             let ids: Vec<u64> = self.lock().voters.keys().copied().collect();
+
+            // Only the leader accepts the write, so each voter is tried in turn.
             for id in ids {
                 let request = Request::Put {
                     key: "last".into(),
@@ -450,7 +456,7 @@ impl World {
                     .await
                 {
                     Ok(Answer::Written { .. }) => return Ok(()),
-                    other => last = Some((id, other)),
+                    other => last_failure = Some((id, other)),
                 }
             }
 
@@ -465,7 +471,7 @@ impl World {
         };
         let states: String = inner.voters.iter().map(status).collect();
         Err(format!(
-            "no answer {limit:?} after everything was repaired; the last was {last:?}{states}"
+            "no answer {limit:?} after everything was repaired; the last was {last_failure:?}{states}"
         ))
     }
 

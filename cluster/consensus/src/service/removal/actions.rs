@@ -49,6 +49,7 @@ pub(crate) fn register(consensus: &Consensus) {
         timeout: consensus.timeout,
     };
     consensus.inner.node.system().actions().add(move || {
+        // Returning `None` unregisters the actions permanently.
         weak.inner.upgrade()?;
 
         let starting = |verb, effect: &str| {
@@ -62,6 +63,8 @@ pub(crate) fn register(consensus: &Consensus) {
         let replaces = "Replaces this node or a dead one permanently. Its voter moves to the new \
                         node, and its replicas and ranges to any running nodes.";
 
+        // `treewarden nodes` polls this action with the name of the old node. It is hidden from
+        // operators, so it has no description.
         let polled = weak.clone();
         let progress = Action::new(PATH, "progress", "", move |order| {
             ready(
@@ -71,6 +74,7 @@ pub(crate) fn register(consensus: &Consensus) {
             )
         });
 
+        // The second argument of `input` is the current value, which these actions do not have.
         Some(vec![
             starting("remove", removes).input("the node's name", ""),
             starting("replace", replaces)
@@ -80,10 +84,13 @@ pub(crate) fn register(consensus: &Consensus) {
     });
 }
 
+/// Checks and starts a removal, and leaves its remaining steps to a task. `verb` is `remove` or
+/// `replace`, and the value of `order` has the names of the nodes.
 async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<String, Failure> {
     let names: Vec<&str> = order.value.split_whitespace().collect();
     let (old, new) = match (verb, &names[..]) {
         ("remove", &[old]) => (old, None),
+        // The node stays, and only its lost disk is replaced.
         ("replace", &[old]) => (old, Some(old)),
         ("replace", &[old, new]) => (old, Some(new)),
         _ => {

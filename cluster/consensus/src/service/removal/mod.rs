@@ -155,13 +155,17 @@ impl Removing<'_> {
         started.map_err(|error| error.to_string())
     }
 
-    /// Takes the next step. An error may be temporary, so the caller tries again.
+    /// Takes the next step. An error may be temporary, so the caller tries again, whereas
+    /// [`Progress::Failed`] ends the removal.
     async fn advance(&self) -> Result<Progress, String> {
         let node = &self.consensus.inner.node;
-        // `is_leaving` means that this node is removing itself.
+        // `start` has drained a node that removes itself. An operator cancels the removal by
+        // returning the node to service.
         if self.is_leaving() && !node.agent().metadata().is_draining() {
             return Ok(Progress::Failed("the node was returned to service".into()));
         }
+
+        // This is checked in each step, because the old node may return or the new one may fail.
         if let Err(why) = self.check_members() {
             return Ok(Progress::Failed(why));
         }
@@ -176,6 +180,9 @@ impl Removing<'_> {
         let is_due = !self.is_leaving() || remaining.as_ref().is_ok_and(Vec::is_empty);
         if is_due && voters.must_change(self.removal, &self.me())? {
             let new = self.consensus.newcomer(self.removal.new.as_deref()).await?;
+
+            // If the leaving node leads, it first transfers the leadership, so that the next leader
+            // makes the change. On a follower, this does nothing.
             if let Some(voter) = self.consensus.voter().filter(|_| self.is_leaving()) {
                 voter.engine.hand_over().await;
             }

@@ -36,27 +36,30 @@ impl Voters {
             Some(_) => {}
         }
 
-        let others = self
+        let running_others = self
             .0
             .iter()
             .filter(|(name, is_up)| *name != old && **is_up);
-        let others: Vec<&str> = others.map(|(name, _)| &**name).collect();
+        let running_others: Vec<&str> = running_others.map(|(name, _)| &**name).collect();
 
         match &removal.new {
             None if self.0.len() <= VOTERS_MIN => Err(format!(
                 "{old} is a voter, and a cluster needs {VOTERS_MIN} voters to tolerate a failure; \
                  start another node, and run `treewarden nodes replace {old} NEW`"
             )),
-            None if 2 * others.len() < self.0.len() => Err(format!(
+            // One voter fewer remains, so half of the current number is a majority of the rest.
+            None if 2 * running_others.len() < self.0.len() => Err(format!(
                 "without {old}, the running voters would not be a majority; first remove or \
                  restart the missing ones"
             )),
             Some(new) if new != old && self.0.contains_key(new) => Err(format!(
                 "{new} is a voter already; name a new node, or run `treewarden nodes remove {old}`"
             )),
+            // The ID of the new voter is obtained through the voter of the node that carries out
+            // the removal. A plain removal needs no such ID.
             Some(_) if self.0.get(me) != Some(&true) => Err(format!(
                 "only a voter can replace a voter; send this command to one of {}",
-                others.join(", ")
+                running_others.join(", ")
             )),
             _ => Ok(true),
         }
