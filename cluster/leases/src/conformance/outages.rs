@@ -34,6 +34,8 @@ async fn deleted(bench: &Bench<'_>) -> Result<(), TooSlow> {
     Ok(())
 }
 
+/// Stops and restarts the server while `a` holds a lease. [`TooSlow`] means that the run was
+/// inconclusive.
 async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let a = bench.asker("a");
     let b = bench.asker("b");
@@ -62,13 +64,13 @@ async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
 
     // The responses after the restart prove nothing if the lease may have expired by then.
     assert!(bench.subject.set_running(true).await);
-    let other = bench.ask(&b, &name, ttl).await;
-    let kept = bench.ask(&a, &name, ttl).await;
+    let grant_to_b = bench.ask(&b, &name, ttl).await;
+    let renewal = bench.ask(&a, &name, ttl).await;
     if first.since.elapsed() >= ttl {
         return Err(TooSlow);
     }
-    assert!(other.is_none(), "the server has forgotten who has it");
-    assert_eq!(kept.map(|kept| kept.token), Some(first.token));
+    assert!(grant_to_b.is_none(), "the server has forgotten who has it");
+    assert_eq!(renewal.map(|grant| grant.token), Some(first.token));
 
     // Fencing tokens must keep increasing, even for a lease that had no owner during the restart.
     let after = bench.take(&b, &released).await;

@@ -51,6 +51,8 @@ async fn scripted(bench: &Bench<'_>) -> Result<(), TooSlow> {
     }
 }
 
+/// Sends one random sequence of requests to both the model and the provider under test. About a
+/// tenth of the steps lets all leases expire, a fifth releases a lease, and the rest acquire one.
 async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
     let mut random = Random::new(seed);
 
@@ -62,44 +64,48 @@ async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
     };
     let mut expected = Side::new(bench, OWNERS.iter().map(in_memory).collect());
     let asker = |owner: &&str| bench.asker(owner);
-    let mut found = Side::new(bench, OWNERS.iter().map(asker).collect());
+    let mut tested = Side::new(bench, OWNERS.iter().map(asker).collect());
     let names: Vec<String> = LEASES
         .iter()
         .map(|lease| bench.name(&format!("{seed} {lease}")))
         .collect();
 
     // Expiries are limited, because each one has to wait for a TTL.
-    let mut ends_left = ENDS_MAX;
+    let mut expiries_left = ENDS_MAX;
     for step in 0..STEPS {
         let owner = random.next_u64() as usize % OWNERS.len();
         let lease = random.next_u64() as usize % LEASES.len();
         let name = &names[lease];
 
         match random.next_u64() % 10 {
-            0 if ends_left > 0 => {
-                ends_left -= 1;
+            0 if expiries_left > 0 => {
+                expiries_left -= 1;
                 // Waiting owners keep polling, because some providers count the TTL from a poll.
                 for (lease, name) in names.iter().enumerate() {
                     if let Some(&(holder, _)) = expected.last.get(&lease) {
                         for waiting in (0..OWNERS.len()).filter(|&owner| owner != holder) {
                             expected.acquire(waiting, lease, name).await?;
-                            found.acquire(waiting, lease, name).await?;
+                            tested.acquire(waiting, lease, name).await?;
                         }
                     }
                 }
                 bench.run_out().await;
+
+                // `last` has the holder and the latest grant of each lease. `acquire` would take a
+                // grant that has expired for a sign that the test is too slow.
                 expected.last.clear();
-                found.last.clear();
+                tested.last.clear();
             }
 
             1..=2 => {
+                // The owner need not be the holder, in which case the release must have no effect.
                 expected.release(owner, lease, name).await;
-                found.release(owner, lease, name).await;
+                tested.release(owner, lease, name).await;
             }
 
             _ => {
                 let wanted = expected.acquire(owner, lease, name).await?;
-                let answer = found.acquire(owner, lease, name).await?;
+                let answer = tested.acquire(owner, lease, name).await?;
                 assert_eq!(
                     answer, wanted,
                     "seed {seed}, step {step}: {} asks for {}",

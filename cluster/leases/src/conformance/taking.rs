@@ -113,7 +113,8 @@ async fn dropped(bench: &Bench<'_>) -> Result<(), TooSlow> {
 
 async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     // These names would collide or break a request if a provider normalized them, truncated them or
-    // failed to escape them.
+    // failed to escape them. The two long ones differ only at the end, and leave room below
+    // `NAME_MAX` for the prefix that `bench.name` adds.
     let long = "long/".repeat(NAME_MAX / 5 - 20);
     let longer = format!("{long}-");
     let names = [
@@ -156,6 +157,7 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let owner = |at: usize| match at % 3 {
         0 => format!("owner {at}: {}", names[at]),
         1 => names[at].to_owned(),
+        // The index excludes the long names, so that this long owner stays within `OWNER_MAX`.
         _ => "'\"\\\n/日本?&%00".repeat(OWNER_MAX / 30) + names[at % 20],
     };
     let askers: Vec<Asker> = (0..names.len()).map(|at| bench.asker(&owner(at))).collect();
@@ -183,6 +185,7 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
         assert_eq!(kept, Some(taken.token), "{name:?} is not kept");
     }
 
+    // Every lease must still be held after all the others were acquired.
     let other = bench.asker("somebody else");
     for name in &leases {
         let taken = bench.ask(&other, name, bench.ttl).await;

@@ -105,6 +105,8 @@ impl Exchange for Agent {
         let transaction = |operation: Value| json!([{ "KV": operation }]);
 
         match request {
+            // `consistent` makes the leader confirm its leadership. A deposed leader may still
+            // renew sessions, so a renewal is only valid after such a read.
             Request::Read => {
                 let body = transaction(json!({ "Verb": "get", "Key": key }));
                 replies::entry(&self.put("/v1/txn?consistent", Some(body), time).await?)
@@ -116,7 +118,10 @@ impl Exchange for Agent {
                 let body = json!({
                     "Name": "treewarden",
                     "TTL": format!("{seconds}s"),
+                    // Consul ends a session early if its agent leaves the cluster. The delay then
+                    // keeps other owners out for as long as the holder may rely on the lease.
                     "LockDelay": format!("{seconds}s"),
+                    // The key is deleted with its session, which is how a lease expires.
                     "Behavior": "delete",
                     "NodeChecks": [],
                 });
@@ -124,6 +129,7 @@ impl Exchange for Agent {
             }
 
             Request::Create { owner, session } => {
+                // The transaction API takes values in Base64.
                 let value = BASE64.encode(owner);
                 let lock =
                     json!({ "Verb": "lock", "Key": key, "Value": value, "Session": session });
@@ -133,12 +139,16 @@ impl Exchange for Agent {
             Request::Renew { session, ttl } => {
                 let path = format!("/v1/session/renew/{session}");
                 let reply = self.put(&path, None, time).await?;
+
+                // A renewal cannot change a session's TTL, so the reply is checked against the
+                // requested one.
                 replies::renewed(&reply, seconds(ttl, TTL_MIN))
             }
 
             Request::Close(session) => self.close(&session, time).await,
             Request::Remove { session, revision } => {
-                // A session that ends with a key in it would start the lock delay.
+                // A session that ends with a key in it would start the lock delay, so the key is
+                // deleted first. The revision protects a key that a later owner has locked.
                 let delete = json!({ "Verb": "delete-cas", "Key": key, "Index": revision });
                 replies::removed(&self.put("/v1/txn", Some(transaction(delete)), time).await?)?;
                 self.close(&session, time).await

@@ -51,6 +51,9 @@ pub async fn hold(
     ttl: Duration,
 ) -> Held {
     let mut machine = Machine::new(ttl);
+
+    // With some providers, a repeated request would only queue behind the slow one, so the machine
+    // gets longer timeouts.
     if lease.awaits_slow_requests() {
         machine.await_slow_requests();
     }
@@ -58,6 +61,7 @@ pub async fn hold(
         lease,
         name: name.into(),
         owner: owner.into(),
+        // The machine applies the same minimum, and the provider must get the TTL that it assumes.
         ttl: ttl.max(TTL_LEAST),
         start: Moment::now(),
         machine: Mutex::new(machine),
@@ -69,6 +73,7 @@ pub async fn hold(
     let token = loop {
         match shared.step(&mut log).await {
             Change::Began(token) => break token,
+            // Only a lease that has begun can end, so `Ended` does not occur here.
             Change::None | Change::Ended(_) => {}
         }
     };

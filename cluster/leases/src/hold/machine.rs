@@ -163,6 +163,7 @@ impl Machine {
         }
 
         match (self.phase, answer) {
+            // An earlier call of `look` has detected and reported the end.
             (Phase::Ended(_), _) => Change::None,
             (Phase::Waits, Ok(token)) => {
                 if now < self.asked_at + self.timing.granted_within {
@@ -186,7 +187,8 @@ impl Machine {
             }
 
             (Phase::Waits | Phase::Holds(_), Err(_)) => {
-                // A request that took longer than the pause is retried immediately.
+                // A failed renewal does not end the lease; only `look` does, when its time is up. A
+                // request that took longer than the pause is retried immediately.
                 self.ask_again_at = self.asked_at + (self.ttl / 16).min(PAUSE_MAX);
                 Change::None
             }
