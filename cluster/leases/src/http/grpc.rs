@@ -96,21 +96,30 @@ impl Grpc {
     }
 }
 
+/// Sends `message` on a new HTTP/2 stream, and reads the whole response.
 async fn exchange(
     mut sender: SendRequest<Bytes>,
     request: Request<()>,
     message: &[u8],
 ) -> Result<Response, String> {
     let failed = |error: h2::Error| explain(&error);
+
+    // gRPC prefixes a message with five bytes: a compression flag and the length.
     let mut frame = BytesMut::with_capacity(5 + message.len());
     frame.put_u8(0); // Not compressed.
     frame.put_u32(message.len() as u32);
     frame.put_slice(message);
+
+    // The boolean arguments mean "end of stream": the request ends with its one message, and not
+    // with its headers.
     let (response, mut stream) = sender.send_request(request, false).map_err(failed)?;
     // If the server has already closed the stream, its response has the reason.
     let _ = stream.send_data(frame.freeze(), true);
 
     let (head, mut body) = response.await.map_err(failed)?.into_parts();
+
+    // An address that serves only HTTP responds with another content type. The etcd provider then
+    // switches to the JSON gateway.
     let content_type = head.headers.get(CONTENT_TYPE);
     if !content_type.is_some_and(|value| value.as_bytes().starts_with(GRPC.as_bytes())) {
         return Ok(Response::NotGrpc);
@@ -122,6 +131,8 @@ async fn exchange(
         if bytes.len() > RESPONSE_BYTES_MAX {
             return Err(format!("the response exceeds {RESPONSE_BYTES_MAX} bytes"));
         }
+
+        // The server stops sending when the HTTP/2 flow control window is used up.
         body.flow_control()
             .release_capacity(chunk.len())
             .map_err(failed)?;

@@ -16,6 +16,8 @@ pub(super) struct Endpoint {
 }
 
 impl Endpoint {
+    /// Parses `http[s]://host[:port][/prefix]`. The caller has already rejected addresses with
+    /// credentials or a query.
     fn parse(url: &str) -> Result<Self, String> {
         let refused = |cause: &str| Err(format!("invalid server address {url:?}: {cause}"));
         let uri: Uri = match url.parse() {
@@ -37,6 +39,7 @@ impl Endpoint {
         }
 
         // `Uri` reports an invalid port as absent, which would silently select the default port.
+        // Without credentials, anything in the authority besides the host is a port.
         let has_port = authority.as_str().trim_end_matches(':') != host;
         if has_port && uri.port_u16().is_none() {
             return refused("the port must be a number up to 65535");

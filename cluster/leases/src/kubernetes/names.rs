@@ -67,9 +67,12 @@ pub(super) fn object(prefix: &str, name: &str) -> String {
         write!(hash, "{byte:02x}").expect("writing to a string does not fail");
     }
     object.truncate(LENGTH_MAX - hash.len());
+
+    // The cut may leave a dot or a hyphen at the end, and an escape may be at the start. No part of
+    // a DNS name can start with a hyphen, so `x` stands in if nothing precedes the marker.
     match object.trim_matches(['.', '-']) {
         "" => format!("x{hash}"),
-        begin => format!("{begin}{hash}"),
+        stem => format!("{stem}{hash}"),
     }
 }
 

@@ -44,6 +44,8 @@ impl Link {
             return Ok(client.clone());
         }
 
+        // The task takes the lock guard with it. It thus stores the connection, and holds back the
+        // other callers, even if this caller is cancelled.
         *current = None;
         let pool = self.pool.clone();
         let connecting = task::spawn(async move {
@@ -59,7 +61,9 @@ impl Link {
             Ok(Err(error)) => {
                 let why = format!("{place}: {error}");
                 let is_refused = matches!(error, PoolError::Connect(error) if error.kind() != ConnectErrorKind::Transient);
-                // A refusal needs an operator only if no connection has ever succeeded.
+
+                // A refusal needs an operator only if no connection has ever succeeded. After a
+                // success, the address is known to be right, so the request can be retried.
                 let is_outage = !is_refused || self.has_connected.load(Relaxed);
                 Err(if is_outage {
                     Failure::passing(why)
@@ -67,6 +71,8 @@ impl Link {
                     Failure::Lasting(why)
                 })
             }
+
+            // The task panicked, or its runtime is shutting down.
             Err(_) => Err(Failure::passing(format!(
                 "{place}: the attempt to connect was interrupted"
             ))),

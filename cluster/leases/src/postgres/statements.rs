@@ -78,12 +78,21 @@ pub(super) struct Statements {
 }
 
 impl Statements {
+    /// Builds the SQL for the lease table in `schema`.
+    ///
+    /// In `keep` (renew) and `take` (acquire), `$1` is the name of the lease, `$2` the owner and
+    /// `$3` the TTL in microseconds. In `take`, `$4` is the highest token that this process has
+    /// had. Both return the token, or no row if they grant nothing.
     pub(super) fn new(schema: &Schema) -> Self {
         let add_column =
             format!("ALTER TABLE {schema}.lease ADD COLUMN IF NOT EXISTS renewed timestamptz");
+
+        // This name goes into an SQL string literal, where quotes must be doubled.
         let table = format!("{schema}.lease").replace('\'', "''");
 
         // Rows are updated constantly. The low fill factor keeps these updates within their page.
+        // The `DO` block upgrades a table that lacks `renewed`. It checks the catalog first,
+        // because `ALTER TABLE` locks the table even if the column exists.
         let setup = format!(
             "CREATE SCHEMA IF NOT EXISTS {schema};
 CREATE TABLE IF NOT EXISTS {schema}.lease (
@@ -117,7 +126,7 @@ $$;
 
         // `keep` and `take` each have a second form, for a table that lacks the column `renewed`.
         // `DURABLY` filters no rows. It turns on `synchronous_commit` for the transaction if that
-        // is off.
+        // is off. `greatest` keeps a renewal with a shorter TTL from shortening the earlier grant.
         let keep = |ends: &str, renew: &str| {
             format!(
                 "UPDATE {schema}.lease SET ends = greatest({ends}, clock_timestamp() + $3 * interval '1 microsecond'){renew} \
@@ -125,12 +134,15 @@ $$;
             )
         };
 
-        // A renewal time in the future shows that the server's clock was set back.
+        // A renewal time in the future shows that the server's clock was set back. This part of
+        // `take` moves the end back by as much, so that a dead owner's lease does not last longer.
         let correct = format!(
             "corrected AS (UPDATE {schema}.lease SET ends = {CORRECTED}{RENEW} \
              WHERE name = $1 AND owner IS NOT NULL AND clock_timestamp() < least(renewed, ends)),"
         );
 
+        // `taken` acquires an existing row that is free, and `made` inserts a missing row.
+        //
         // A locked row is being acquired, or is in use by a transaction that called
         // `require_token`. `SKIP LOCKED` then refuses the request instead of waiting. The
         // wall-clock time keeps tokens increasing if the row is deleted or a backup is restored.
@@ -160,6 +172,8 @@ $$;
 
         Self {
             setup,
+            // `ALTER TABLE` waits for open transactions on the table, and blocks renewals while it
+            // waits. After the timeout, `grant` uses the statements without the column.
             add_column: format!("SET LOCAL lock_timeout = '100ms'; {add_column}"),
             lacks_column: AtomicBool::new(false),
             keep: [keep(CORRECTED, RENEW), keep("ends", "")],

@@ -94,7 +94,8 @@ impl Acquire {
     ) -> Next<V> {
         match answer {
             Answer::Stored(None) => {
-                // After too many rounds, the lease is reported as held.
+                // This counts as a round too, because a record that is deleted after each creation
+                // would otherwise cause an endless loop.
                 if self.spend_round() {
                     Next::Done(Err(Failure::Held))
                 } else {
@@ -103,8 +104,10 @@ impl Acquire {
             }
 
             Answer::Stored(Some(stored)) => {
-                let unchanged_for = unchanged_for(&stored.version);
-                let time_left = stored.record.ttl.saturating_sub(unchanged_for);
+                // Each renewal changes the version, so the grant cannot outlast one TTL from when
+                // this process first saw the version.
+                let age = unchanged_for(&stored.version);
+                let time_left = stored.record.ttl.saturating_sub(age);
                 self.write(stored, time_left)
             }
 
@@ -128,6 +131,9 @@ impl Acquire {
         }
     }
 
+    /// Returns the write that acquires or renews the lease, or [`Failure::Held`] if the grant of
+    /// another owner may still be valid.
+    ///
     /// `time_left` is the longest time for which the stored grant may still be valid.
     fn write<V>(&mut self, stored: Stored<V>, time_left: Duration) -> Next<V> {
         let has_run_out = time_left.is_zero();
@@ -142,8 +148,13 @@ impl Acquire {
             Some(owner) if !has_run_out && *owner != self.owner => {
                 return Next::Done(Err(Failure::Held));
             }
-            // A program that writes no tokens may hold the lease under the same name.
+
+            // This owner holds the lease. A token of 0 means that a program that writes no tokens
+            // acquired it under the same owner name, and the next arm then chooses a token.
             Some(_) if !has_run_out && record.token > Token(0) => record.token,
+            // The lease is free, has run out, or has no token. The record's token is lost if the
+            // record is deleted, so the token also exceeds the server's revision, and the highest
+            // token that this process has had.
             _ => {
                 let revision = self.tokens_from.saturating_add(revision);
                 let highest = record.token.0.max(self.highest.0).max(revision);

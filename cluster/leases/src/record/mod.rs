@@ -34,6 +34,9 @@ use treewarden_base::sync::MutexExt;
 use crate::provider::{Ask, Exchange, Failure, give_back};
 
 /// Acquires or renews a lease. `tokens_from` is added to the server's revisions.
+///
+/// `sightings` remembers when this process first saw the version of each record. It outlives the
+/// call, because a record expires only over several attempts.
 pub(crate) async fn acquire<V, E>(
     server: &E,
     sightings: &Mutex<Sightings<V>>,
@@ -53,6 +56,7 @@ where
         };
 
         // Only a write can grant the lease, so only its outcome can leave the caller in doubt.
+        // `request_grant` records that doubt in `ask`, unless the server has refused the write.
         let answer = match request {
             Request::Write { .. } => {
                 let is_refusal = |answer: &Answer<V>| matches!(answer, Answer::Changed);

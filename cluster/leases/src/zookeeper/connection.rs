@@ -161,6 +161,9 @@ impl Connection {
 }
 
 /// Sends requests and delivers responses until either side closes the connection.
+///
+/// A ping is sent after `idle` without traffic. No error is returned: the end of this task drops
+/// the reply channels, which fails all pending calls.
 async fn serve<S>(stream: S, mut requests: mpsc::Receiver<Sent>, idle: Duration)
 where
     S: AsyncRead + AsyncWrite,
@@ -174,12 +177,14 @@ where
     loop {
         tokio::select! {
             read = incoming.read_buf(&mut buffer) => {
+                // A read of 0 bytes means that the server has closed the connection.
                 if !matches!(read, Ok(1..)) || !answer(&mut buffer, &mut pending) {
                     return;
                 }
             }
 
             sent = requests.recv() => {
+                // `None` means that the `Connection` was dropped.
                 let Some(mut sent) = sent else { return };
                 let frame = std::mem::take(&mut sent.frame);
                 pending.push_back(sent);
@@ -188,7 +193,8 @@ where
                 }
             }
 
-            // The server expires a session that stays silent.
+            // The server expires a session that stays silent. A ping is not added to `pending`,
+            // because `answer` skips its response.
             () = sleep(idle) => {
                 let ping = Operation::Ping.encode(PING);
                 if outgoing.write_all(&ping).await.is_err() || outgoing.flush().await.is_err() {

@@ -140,6 +140,8 @@ impl Exchange for Nodes {
     type Request = Request<Version>;
     type Answer = Answer<Version>;
 
+    /// Executes one request on the node of the lease `name`. `time` is the timeout of each round
+    /// trip.
     async fn request(
         &self,
         name: &str,
@@ -154,6 +156,8 @@ impl Exchange for Nodes {
         );
         let path = &*path;
 
+        // `?` returns a failure of the connection. The inner `Err` is an error code from the
+        // server, which can be a normal outcome.
         match request {
             Request::Read => match self.call(Operation::Read { path }, time).await? {
                 Ok(mut reply) => {
@@ -162,6 +166,8 @@ impl Exchange for Nodes {
                     Ok(Answer::Stored(Some(Stored {
                         record: node::read(path, &data)?,
                         version: Version::of(&stat),
+                        // Unlike the node's version, the transaction ID does not restart when the
+                        // node is deleted.
                         revision: stat.modified as u64,
                     })))
                 }
@@ -185,6 +191,7 @@ impl Exchange for Nodes {
                 };
                 match self.call(operation, time).await? {
                     Ok(mut reply) => Ok(Answer::Written(Version::of(&reply.stat()?))),
+                    // Another client has deleted or written the node since it was read.
                     Err(Refusal::NO_NODE | Refusal::BAD_VERSION) => Ok(Answer::Changed),
                     Err(refusal) => Err(refusal.failure(path)),
                 }
@@ -200,11 +207,11 @@ impl Nodes {
     /// acquire the same lease.
     async fn create(&self, path: &str, data: &[u8], time: Duration) -> Result<(), Failure> {
         let chroot = &self.servers.chroot;
-        let ends = path
+        let ancestor_ends = path
             .match_indices('/')
             .map(|(at, _)| at)
             .filter(|at| *at > chroot.len());
-        let mut missing: Vec<&str> = ends.map(|end| &path[..end]).collect();
+        let mut ancestors: Vec<&str> = ancestor_ends.map(|end| &path[..end]).collect();
 
         let is_owned = self.servers.has_user();
         let create = |path, data| Operation::Create {
@@ -214,18 +221,24 @@ impl Nodes {
         };
 
         // The ancestors usually exist, so they are created only after the first attempt has failed.
-        let mut above = Vec::new();
+        // The loop runs at most twice: `to_create` is empty only during the first attempt.
+        let mut to_create = Vec::new();
         loop {
             match self.call(create(path, data), time).await? {
+                // Another client's node is as good, because the caller reads the node next.
                 Ok(_) | Err(Refusal::NODE_EXISTS) => return Ok(()),
-                Err(Refusal::NO_NODE) if above.is_empty() => above = std::mem::take(&mut missing),
+                Err(Refusal::NO_NODE) if to_create.is_empty() => {
+                    to_create = std::mem::take(&mut ancestors)
+                }
                 Err(refusal) => return Err(refusal.failure(path)),
             }
 
             // Parents come first. Another client may be creating the same nodes.
-            for path in &above {
+            for path in &to_create {
                 match self.call(create(path, b""), time).await? {
                     Ok(_) | Err(Refusal::NODE_EXISTS) => {}
+
+                    // Every other parent has just been created or found, so the chroot is missing.
                     Err(Refusal::NO_NODE) if !chroot.is_empty() => {
                         return Err(Failure::Lasting(format!(
                             "the chroot {chroot} does not exist; correct the address, or run \

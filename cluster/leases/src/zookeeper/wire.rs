@@ -55,7 +55,8 @@ pub(super) struct Stat {
 }
 
 impl Operation<'_> {
-    /// Encodes the request as a frame.
+    /// Encodes the request as a frame. The server echoes `number` (the `xid` of the protocol) in
+    /// its response.
     pub(super) fn encode(&self, number: i32) -> Vec<u8> {
         let mut frame = Vec::new();
 
@@ -88,7 +89,8 @@ impl Operation<'_> {
                 put(&mut frame, path.as_bytes());
                 put(&mut frame, data);
 
-                // The access control list has one entry.
+                // The access control list has one entry. The scheme `auth` stands for the user who
+                // is logged in on this connection, so it needs no ID.
                 let (scheme, id) = if is_owned {
                     ("auth", "")
                 } else {
@@ -112,7 +114,7 @@ impl Operation<'_> {
             }
             Self::Ping => {}
             Self::Login { user, password } => {
-                frame.put_i32(0);
+                frame.put_i32(0); // The authentication type, which the server ignores.
                 put(&mut frame, b"digest");
                 put(&mut frame, format!("{user}:{password}").as_bytes());
             }
