@@ -34,6 +34,8 @@ pub(super) fn log(event: &Event) {
         } => tracing::warn!(
             "this node is down: another process with the same name has a newer boot; stop one of the two"
         ),
+        // A boot identifies one run of a node, and is derived from the wall clock. Only the
+        // greatest boot of a name counts, so this process must overtake the remembered one.
         Event::PredecessorAhead { id } => tracing::warn!(
             remembered = %id,
             "the clock of an earlier process of this node was ahead; switching to a greater boot"

@@ -156,6 +156,10 @@ impl Agent {
         }
     }
 
+    /// Starts the driver task and its helper tasks, and returns the handle.
+    ///
+    /// `socket` is the UDP socket behind `transport`, which the agent closes when it stops. It is
+    /// `None` if the caller has supplied its own transport.
     fn spawn<T: DatagramTransport>(
         transport: T,
         socket: Option<Closable<UdpSocket>>,
@@ -179,16 +183,21 @@ impl Agent {
         // Only the handle gets a strong sender. The helper tasks get weak ones, so that the channel
         // closes when the last handle is dropped.
         let (commands, inbox) = mpsc::channel(COMMANDS_WAITING_MAX);
+
+        // A broadcast channel panics if its capacity is 0.
         let (events, _) = broadcast::channel(config.events_waiting_max.max(1));
         let (notices, _) = broadcast::channel(config.events_waiting_max.max(1));
-        let changing: Vec<Seed> = config
+
+        // The state machine already has the fixed addresses. Host names and files can yield other
+        // addresses over time, so a task resolves them repeatedly.
+        let seeds_to_resolve: Vec<Seed> = config
             .seeds
             .into_iter()
             .filter(|seed| seed.addr().is_none())
             .collect();
-        if !changing.is_empty() {
+        if !seeds_to_resolve.is_empty() {
             tokio::spawn(erased(seeds::look_again_and_again(
-                changing,
+                seeds_to_resolve,
                 config.resolver,
                 config.resolve_interval,
                 commands.downgrade(),
@@ -219,6 +228,9 @@ impl Agent {
                 commands: commands.downgrade(),
             },
         };
+
+        // The driver holds the only strong senders of events and notices, so that subscriptions end
+        // when it stops, even if handles remain.
         let handle = AgentHandle::new(
             commands,
             events.downgrade(),

@@ -49,6 +49,7 @@ impl Prepared {
         let advertised = advertised(&config, local)?;
         let id = NodeId {
             name,
+            // This is the first boot of the process, so there is no earlier one to exceed.
             boot: fresh_boot(BootUid(0))?,
         };
         let identity = Identity {
@@ -57,6 +58,8 @@ impl Prepared {
             metadata: config.metadata,
         };
         let mut membership = config.membership;
+
+        // Sessions are kept by address, also for addresses without a member, such as seeds.
         let peers_max = membership.members_max.saturating_mul(2);
         let sessions = match config.security {
             Security::Keyring(keyring) => {
@@ -84,16 +87,21 @@ impl Prepared {
             random_u64()?,
         )
         .map_err(AgentError::Settings)?;
+
+        // The first record that other members receive must already state that this member is a
+        // candidate for no singleton, so this precedes the join.
         machine.start_without_candidacies();
 
-        let known = config.seeds.iter().filter_map(Seed::addr).map(canonical);
-        let known: Vec<SocketAddr> = known.collect();
+        // Only fixed addresses are known yet. `Agent::spawn` starts a task that resolves the other
+        // seeds.
+        let fixed_seeds = config.seeds.iter().filter_map(Seed::addr).map(canonical);
+        let fixed_seeds: Vec<SocketAddr> = fixed_seeds.collect();
 
         // `Solitude` only logs a warning if this node finds no other member within this time.
-        let patience = machine.config().contact_interval * ALONE_INTERVALS;
-        let solitude = Solitude::new(patience, !config.seeds.is_empty());
+        let warn_after = machine.config().contact_interval * ALONE_INTERVALS;
+        let solitude = Solitude::new(warn_after, !config.seeds.is_empty());
         machine
-            .join(clock.now(), &known)
+            .join(clock.now(), &fixed_seeds)
             .map_err(AgentError::Settings)?;
         Ok(Self {
             machine,

@@ -89,6 +89,7 @@ impl<T: DatagramTransport> Driver<T> {
     /// Runs until the member has left, the agent is shut down, or all handles are dropped.
     pub(super) async fn run(mut self, mut commands: mpsc::Receiver<Command>) {
         loop {
+            // The flush comes first, because it sends the last packets and can itself set `ended`.
             self.flush();
             if self.ended {
                 break;
@@ -103,17 +104,23 @@ impl<T: DatagramTransport> Driver<T> {
                 .flatten()
                 .min()
                 .map_or_else(|| Instant::now() + IDLE, |due| self.clock.instant(due));
+
+            // Commands precede datagrams, so that a flood of packets cannot delay a shutdown.
             tokio::select! {
                 biased;
+
+                // The sockets were closed from outside. A closed socket never wakes this task.
                 () = self.conduct.sockets.0.closed.notified() => break,
                 command = commands.recv() => match command {
                     Some(command) => self.obey(command),
+                    // The last handle was dropped.
                     None => break,
                 },
                 readable = self.transport.readable() => match readable {
                     Ok(()) => self.receive(BATCH),
                     Err(_) => self.stats.receive_errors += 1,
                 },
+                // This only wakes the loop. `run_timers` and `look_around` do the work.
                 () = tokio::time::sleep_until(due) => {}
             }
 
@@ -274,14 +281,20 @@ impl<T: DatagramTransport> Driver<T> {
                 let mut view = lock(&self.view);
                 view.me = id.clone();
                 view.my_state = self.machine.state();
+
+                // A new boot starts with an empty member table, and the state machine emits no
+                // events for the members that it has discarded.
                 view.clear();
                 drop(view);
                 self.conduct.solitude.begin(self.clock.now(), self.stats());
             }
+
+            // `solitude` is the timer of the warning that this node has found no other member.
             Event::Joined { .. } => self.conduct.solitude.end(),
             Event::Paused { late } => self.conduct.solitude.pause(*late),
             // The result returns to the state machine later, as `Command::Lease`.
             Event::LeaseWanted { number, owner } => self.conduct.lease.ask(*number, owner.clone()),
+            // These events change nothing that the view contains.
             Event::Refuted { .. }
             | Event::PredecessorAhead { .. }
             | Event::PartitionUndecided { .. }

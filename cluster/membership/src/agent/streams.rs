@@ -94,6 +94,8 @@ pub(super) struct Streams {
 }
 
 impl Streams {
+    /// Starts a task that accepts the streams from `incoming`. With [`Incoming::None`], the agent
+    /// can still open outgoing streams.
     pub(super) fn start(
         incoming: Incoming,
         cluster: &str,
@@ -108,7 +110,7 @@ impl Streams {
         };
 
         // The agent keeps a handle to its own listener, to close the port without awaiting the
-        // task.
+        // task. A shared port is not the agent's to close.
         let mut tasks = JoinSet::new();
         let (source, listener) = match incoming {
             Incoming::None => (None, None),

@@ -82,7 +82,8 @@ pub(super) fn seal(
     out
 }
 
-/// Opens a datagram, trying each key that has the ID in its header.
+/// Authenticates and decrypts a datagram, trying each key that has the ID in its header. Returns
+/// the header fields and the payload. The caller checks the boots and rejects replays.
 pub(super) fn open(
     keyring: &Keyring,
     cluster: &str,
@@ -94,6 +95,10 @@ pub(super) fn open(
     let (header, sealed) = datagram
         .split_at_checked(HEADER_BYTES)
         .ok_or(Refusal::Malformed)?;
+
+    // The header has the version and the kind (four bits each) at offset 0, the key's ID at 1, the
+    // sender's boot at 2, the receiver's boot at 10, and the nonce at 18. The first eight bytes of
+    // the nonce are the sequence number.
     if header[0] >> 4 != VERSION {
         return Err(Refusal::Version);
     }

@@ -209,6 +209,11 @@ impl SecureSessions {
             })
     }
 
+    /// Implements [`open`](Self::open), without counting refusals.
+    ///
+    /// The handshake has three steps. A *hello* asks for a *challenge*, which contains a cookie for
+    /// the sender's address and boot (one run of its process). A *proof* is a payload with that
+    /// cookie in front, which shows that the sender receives datagrams at its address.
     fn try_open(
         &mut self,
         now: Duration,
@@ -220,6 +225,7 @@ impl SecureSessions {
 
         // The sender of a hello does not know this boot yet, so a hello needs no receiver.
         if envelope.kind == Kind::Hello {
+            // A shorter hello would let a sender with a forged address cause a larger response.
             return match payload.len() {
                 HELLO_BYTES => Ok(Opened::Answer(vec![self.challenge(from, envelope)])),
                 _ => Err((Refusal::Malformed, None)),
@@ -238,6 +244,7 @@ impl SecureSessions {
         }
 
         match envelope.kind {
+            // A hello was handled above.
             Kind::Hello => Err((Refusal::Malformed, None)),
             Kind::Challenge => self
                 .take_challenge(now, from, envelope, &payload)
@@ -268,6 +275,8 @@ impl SecureSessions {
                 Ok(Opened::Payload(rest.to_vec()))
             }
             Kind::Payload => {
+                // A payload without a cookie needs a session with this boot. If there is none, for
+                // example after an eviction, the challenge makes the sender open one.
                 let session = self
                     .peers
                     .get_mut(&from)
@@ -302,6 +311,8 @@ impl SecureSessions {
     }
 
     /// Records that the address belongs to the sender's boot, after a valid proof.
+    ///
+    /// Returns [`Refusal::Replayed`] if the session has already received this sequence number.
     fn admit(
         &mut self,
         now: Duration,
@@ -312,21 +323,25 @@ impl SecureSessions {
         let peer = self.peers.entry(from).or_insert_with(|| Peer::unknown(now));
 
         match peer.boot {
+            // A peer sends proofs until it receives a payload, so further proofs are normal. They
+            // must not reset the window, or a replayed proof would be accepted.
             Some(boot) if boot == envelope.sender => {
                 peer.heard_at = now;
-                let fresh = match &mut peer.received {
+                let is_new = match &mut peer.received {
                     Some(window) => window.accept(envelope.sequence),
                     none => {
                         *none = Some(Window::starting_with(envelope.sequence));
                         true
                     }
                 };
-                if !fresh {
+                if !is_new {
                     return Err(Refusal::Replayed);
                 }
             }
 
-            // The proof of another boot starts a new session.
+            // The proof of another boot starts a new session. `try_open` has already rejected a
+            // smaller boot that may be a replay. The stored cookie came from the previous boot, and
+            // is discarded with it.
             _ => {
                 peer.boot = Some(envelope.sender);
                 peer.received = Some(Window::starting_with(envelope.sequence));
@@ -338,6 +353,9 @@ impl SecureSessions {
     }
 
     /// Handles a challenge, which asks this node to prove its address.
+    ///
+    /// The payload has the sequence number of the datagram that caused the challenge (the echo),
+    /// and then the cookie. Returns the queued payloads, sealed as proofs.
     fn take_challenge(
         &mut self,
         now: Duration,
@@ -353,8 +371,8 @@ impl SecureSessions {
 
         // A host with several addresses may respond from another one than was contacted. The echo
         // must be recent, which rules out a replayed challenge.
-        let asked = self.sent.whither(echo).unwrap_or(from);
-        let peer = self.peers.get_mut(&asked).ok_or(Refusal::Unasked)?;
+        let contacted = self.sent.whither(echo).unwrap_or(from);
+        let peer = self.peers.get_mut(&contacted).ok_or(Refusal::Unasked)?;
         if echo <= peer.challenged_last || echo > peer.sent_last {
             return Err(Refusal::Unasked);
         }
@@ -362,6 +380,9 @@ impl SecureSessions {
         peer.challenged_last = echo;
         peer.cookie = Some(*cookie);
         peer.heard_at = now;
+
+        // The window of an existing session with this boot stays, because it records which
+        // datagrams were already received.
         if peer.boot != Some(envelope.sender) || peer.received.is_none() {
             // The peer echoed a number that was sent to this address, so it was there after that
             // datagram was sent.
@@ -374,7 +395,7 @@ impl SecureSessions {
         Ok(Opened::Answer(
             waiting
                 .into_iter()
-                .map(|payload| self.seal_for_known(asked, &payload))
+                .map(|payload| self.seal_for_known(contacted, &payload))
                 .collect(),
         ))
     }

@@ -168,6 +168,7 @@ impl Config {
     ///
     /// Returns a [`ConfigError`] for the first invalid value.
     pub fn validate(&self) -> Result<(), ConfigError> {
+        // A timer with an interval of zero would be due again at once.
         let intervals = [
             self.probe_interval,
             self.probe_timeout,
@@ -187,11 +188,15 @@ impl Config {
             return Err(ConfigError::TimeoutNotBelowInterval);
         }
 
+        // The upper limit keeps a packet within the 65,507 bytes of a UDP payload.
         if !(PACKET_BYTES_MIN..=65_000).contains(&self.packet_bytes_max) {
             return Err(ConfigError::PacketSize {
                 bytes: self.packet_bytes_max,
             });
         }
+
+        // `suspicion_bounds` multiplies durations by these factors, which panics if one is negative
+        // or not finite. A beta below 1 would put the maximum timeout below the minimum.
         if !(self.suspicion_alpha.is_finite()
             && self.suspicion_alpha > 0.0
             && self.suspicion_beta.is_finite()

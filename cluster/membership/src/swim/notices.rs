@@ -125,15 +125,20 @@ impl Notices {
         }
     }
 
-    /// Handles a notice from a received packet.
+    /// Handles a notice from a received packet. Returns whether it was accepted, and how many other
+    /// notices were evicted for it.
     pub(super) fn arrive(&mut self, now: Duration, notice: &Notice) -> (Arrival, GaveWay) {
         let none = GaveWay::default();
+
+        // At the limit, a new origin is refused, because evicting a known one would let its
+        // duplicates be accepted.
         let is_stranger = !self.heard.contains_key(&notice.origin.name);
         if is_stranger && self.heard.len() >= ORIGINS_MAX {
             return (Arrival::NoRoom, none);
         }
 
-        // Each boot of an origin numbers its notices from the start.
+        // Each boot of an origin numbers its notices from 1. The window starts at 0, and not at
+        // this notice, so that earlier notices are still accepted if they arrive later.
         let new = || Heard {
             boot: notice.origin.boot,
             numbers: Window::starting_with(0),
@@ -159,6 +164,8 @@ impl Notices {
             return (Arrival::Superseded, none);
         }
 
+        // The notice goes into two queues: one for forwarding, where `false` marks it as another
+        // member's, and one for the driver.
         let mut gave_way = self.queue(notice.clone(), false);
         if self.arrived.len() >= ARRIVED_MAX {
             self.arrived.pop_front();

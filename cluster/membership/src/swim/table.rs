@@ -247,6 +247,7 @@ impl Table {
             claim: update.claim.clone(),
             record,
             unknown: update.unknown.clone(),
+            // If the claim is `Suspect`, the caller starts the suspicion together with its timer.
             suspicion: None,
             agreed_at: None,
             answered_at: None,
@@ -258,6 +259,8 @@ impl Table {
         };
 
         self.groups[group as usize].push(slot);
+
+        // A bucket is the XOR of its rows' digests, so it does not depend on their order.
         self.buckets[bucket_of(&update.name)] ^= member.digest();
         self.rows[slot.index()] = Some(member);
 

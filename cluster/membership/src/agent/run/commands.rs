@@ -45,11 +45,15 @@ pub(in crate::agent) enum Command {
 }
 
 impl<T: DatagramTransport> Driver<T> {
+    /// Executes one command. The packets and events that it causes are left to the next `flush`.
     pub(super) fn obey(&mut self, command: Command) {
         let now = self.clock.now();
         match command {
             Command::SetMetadata(metadata, answer) => {
                 let outcome = self.machine.set_metadata(now, metadata);
+
+                // The view is updated before the reply, because `AgentHandle::change_metadata`
+                // bases the next change on it.
                 let mut view = lock(&self.view);
                 view.my_metadata = self.machine.record().metadata.clone();
                 view.my_metadata_changed.send_replace(());
@@ -64,6 +68,7 @@ impl<T: DatagramTransport> Driver<T> {
                 let _ = answer.send(outcome.map_err(CallError::Refused));
             }
 
+            // `run` replies to a leave only when the task stops and the port is free.
             Command::Leave(answer) => match self.machine.leave(now) {
                 Ok(()) => self.leaving.push(answer),
                 // A second caller waits for the leave that is already in progress.
@@ -91,6 +96,7 @@ impl<T: DatagramTransport> Driver<T> {
                 let _ = answer.send(self.machine.is_silent(now, &id, within));
             }
 
+            // The member's host has refused a connection, which shows that its process is gone.
             Command::Refused(id) => self.machine.handle_refused(now, &id),
             Command::Epoch(epoch) => {
                 self.machine.note_epoch(now, epoch);
@@ -102,10 +108,10 @@ impl<T: DatagramTransport> Driver<T> {
             Command::Lease(number, answer) => self.machine.handle_lease(now, number, answer),
             Command::Heard(from, packets, answer) => {
                 // The state machine counts invalid packets itself.
-                let said = packets
+                let responses = packets
                     .iter()
                     .filter_map(|packet| self.machine.handle_stream(now, from, packet).ok());
-                let _ = answer.send(said.flatten().collect());
+                let _ = answer.send(responses.flatten().collect());
             }
             Command::Keyring(answer) => drop(answer.send(self.keyring())),
             Command::Seeds(found) => {

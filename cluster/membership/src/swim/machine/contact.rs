@@ -79,7 +79,8 @@ fn remember(known: &mut Vec<SocketAddr>, addresses: &[SocketAddr]) {
 }
 
 impl Machine {
-    /// Handles the contact timer.
+    /// Handles the contact timer: forgets expired state, pings addresses at which no live member is
+    /// known, and sets the timer again.
     pub(super) fn contact(&mut self) {
         self.forget_the_departed();
         self.forget_silent_origins();
@@ -88,6 +89,7 @@ impl Machine {
         // A member outside the cluster has no other work, so it retries more often.
         let interval = match (&self.life, self.table.group(Group::Live).len()) {
             (Life::Downed(_), _) => self.try_to_come_back(),
+            // The table does not include this member, so 0 means that it is alone.
             (_, 0) => {
                 self.try_some(if has_new_seeds {
                     BURST_FIRST
@@ -96,7 +98,10 @@ impl Machine {
                 });
                 self.config.probe_interval.min(self.config.contact_interval)
             }
-            // No side of a partition goes down, and the cluster may not serve until they meet.
+
+            // Under an advisory policy, another authority decides which members serve. No side of a
+            // partition goes down, and the cluster may not serve until the sides meet again, so
+            // unreachable members are tried more often.
             (_, live) if self.policy.is_advisory() => {
                 for _ in 0..BURST_ALONE {
                     self.try_one_by_chance(live, &[Group::Unreachable]);
@@ -188,10 +193,12 @@ impl Machine {
         );
     }
 
+    /// Removes the rows of members that have been down for `tombstone_for`. Until then, a row keeps
+    /// late updates from reviving its member.
     fn forget_the_departed(&mut self) {
         let now = self.now;
-        let over = |since: Duration| since + self.config.tombstone_for <= now;
-        let crowded = self.table.group(Group::Down).len() > self.config.members_max / 2;
+        let has_expired = |since: Duration| since + self.config.tombstone_for <= now;
+        let is_crowded = self.table.group(Group::Down).len() > self.config.members_max / 2;
 
         // A member that was declared down may be behind a partition. Its address is still needed to
         // heal that, so it is forgotten only if the table is crowded.
@@ -201,11 +208,11 @@ impl Machine {
             .iter()
             .filter(|slot| {
                 self.table.get(**slot).is_some_and(|member| {
-                    let for_good = matches!(
+                    let never_returns = matches!(
                         member.state(),
                         State::Down(DownReason::Left | DownReason::Replaced)
                     );
-                    over(member.since.into()) && (for_good || crowded)
+                    has_expired(member.since.into()) && (never_returns || is_crowded)
                 })
             })
             .copied()
@@ -217,6 +224,8 @@ impl Machine {
                     id: member.id.clone(),
                 });
             }
+
+            // The table reuses the slot for another member, so no queue may still refer to it.
             self.table.forget(slot);
             self.probes.remove(slot);
             self.broadcasts

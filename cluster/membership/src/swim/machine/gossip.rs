@@ -81,6 +81,9 @@ impl Machine {
     }
 
     /// Builds the packet that `send` would send.
+    ///
+    /// `receiver` is the row of the member at `to`. With `None`, the packet has no claim about the
+    /// receiver in front of the gossip.
     pub(super) fn compose(
         &mut self,
         to: SocketAddr,
@@ -101,14 +104,16 @@ impl Machine {
         let receiver = receiver.and_then(|slot| self.table.get(slot));
         // A receiver that is down gets its own verdict and no gossip. A sender that is down sends
         // no updates about other members.
-        let is_over = receiver.is_some_and(|member| member.state().is_down());
+        let is_receiver_down = receiver.is_some_and(|member| member.state().is_down());
         if let Some(member) = receiver.filter(|_| self.takes_part()) {
-            let tell = match member.state() {
+            // The receiver must learn of a claim against it, to refute it or to go down. It has its
+            // own record, so `update(false)` omits that.
+            let needs_own_claim = match member.state() {
                 State::Alive => false,
                 State::Suspect => self.config.lifeguard.buddy,
                 State::Unreachable | State::Down(_) => true,
             };
-            if tell {
+            if needs_own_claim {
                 packet.push(&member.update(false));
             }
         }
@@ -118,7 +123,7 @@ impl Machine {
             packet.push(&self.own_update(true));
         }
         if self.takes_part() {
-            if !is_over {
+            if !is_receiver_down {
                 self.fill(&mut packet);
                 self.fill_with_notices(&mut packet);
             }

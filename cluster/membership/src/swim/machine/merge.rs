@@ -103,6 +103,10 @@ impl Machine {
         }
     }
 
+    /// Merges an update about the boot that the row `slot` already has.
+    ///
+    /// A newer record and a winning claim are stored and gossiped. Any other claim can at most
+    /// confirm a suspicion, or reduce the remaining gossip about the member.
     fn hear_about(&mut self, slot: RowIndex, update: &Update) {
         let Some(member) = self.table.get_mut(slot) else {
             return;
@@ -137,6 +141,8 @@ impl Machine {
             // One member's verdict does not bind the others. Until the minimum suspicion timeout
             // has passed locally, `doubt` treats the verdict as a suspicion with that timeout.
             if let Claim::Unreachable { accuser } = &update.claim {
+                // A local suspicion of an older incarnation does not count, because the member has
+                // refuted it since.
                 let suspicion = member
                     .suspicion
                     .as_ref()
@@ -150,17 +156,17 @@ impl Machine {
         } else if update.incarnation == member.incarnation {
             // An update that repeats the local claim counts as one of its transmissions (`heard`),
             // because another member is gossiping it too.
-            let known = update.claim.state() == member.state();
-            let confirmed = match &update.claim {
+            let is_repeat = update.claim.state() == member.state();
+            let is_new_confirmation = match &update.claim {
                 Claim::Suspect { accuser } => self.confirm_suspicion(slot, accuser),
                 _ => false,
             };
 
             // A suspicion gets all its transmissions. A member that misses it would start its
             // suspicion timeout only when the verdict arrives.
-            let to_the_end =
+            let needs_all_transmissions =
                 matches!(update.claim, Claim::Suspect { .. }) && !self.is_flapping(slot);
-            if known && !confirmed && !to_the_end {
+            if is_repeat && !is_new_confirmation && !needs_all_transmissions {
                 let allowed = self.config.retransmits(self.live_count());
                 self.broadcasts.heard(Subject::Member(slot), allowed);
             }
@@ -230,6 +236,8 @@ impl Machine {
     }
 
     /// Emits the events and sets the timers for the claim that is now in the table.
+    ///
+    /// `before` is the member's previous state, or `Alive` for a boot that has just become known.
     fn follow_claim(&mut self, slot: RowIndex, before: State) {
         let Some(member) = self.table.get(slot) else {
             return;
@@ -243,6 +251,8 @@ impl Machine {
                 State::Alive | State::Down(_) => {}
             },
             Claim::Suspect { accuser } => {
+                // A suspicion beats *unreachable* only with a greater incarnation, so the member
+                // has refuted the verdict in between.
                 if before == State::Unreachable {
                     self.events
                         .push_back(Event::MemberReachable { id: id.clone() });
@@ -305,6 +315,8 @@ impl Machine {
     }
 
     /// Counts an accuser of a suspect member, and returns whether that is a new confirmation.
+    ///
+    /// A new confirmation is gossiped. Otherwise nothing changes.
     pub(super) fn confirm_suspicion(&mut self, slot: RowIndex, accuser: &NodeName) -> bool {
         let Some(member) = self.table.get_mut(slot) else {
             return false;
@@ -319,6 +331,9 @@ impl Machine {
             return false;
         }
         let after = suspicion.ends_at();
+
+        // Gossip reads its updates from the table, so the row must name the new accuser for other
+        // members to count the confirmation.
         member.claim = Claim::Suspect {
             accuser: accuser.clone(),
         };
@@ -337,7 +352,7 @@ impl Machine {
         };
 
         // `add_to` takes the number of transmissions that count as already made, which leaves
-        // `times` of them.
+        // `times` of them. Its last argument gives the update low priority.
         self.broadcasts.add_to(
             Subject::Member(slot),
             allowed.saturating_sub(times),
@@ -349,13 +364,14 @@ impl Machine {
 
     /// Handles an update about this member. A suspicion is refuted, and a down verdict is final.
     fn hear_about_myself(&mut self, update: &Update) {
+        // An update about a smaller boot concerns a predecessor with this member's name.
         match update.boot.cmp(&self.id.boot) {
             std::cmp::Ordering::Less => return,
             std::cmp::Ordering::Greater => return self.hear_of_greater_boot(update),
             std::cmp::Ordering::Equal => {}
         }
         if !matches!(self.life, Life::Up) {
-            return; // A leaving member has nothing to refute.
+            return; // A member that is leaving or down has nothing to refute.
         }
 
         // Other members keep the greatest version, so the true record must overtake this one.
@@ -375,11 +391,14 @@ impl Machine {
         }
         match &update.claim {
             Claim::Down { reason, decider } => self.go_down(*reason, decider.clone()),
+            // An accusation of an older incarnation has already been refuted.
             Claim::Suspect { accuser } | Claim::Unreachable { accuser }
                 if update.incarnation >= self.incarnation =>
             {
                 self.refute(update.incarnation, accuser.clone());
             }
+
+            // Other members would prefer this claim to the member's own, until it is overtaken.
             Claim::Alive if update.incarnation > self.incarnation => {
                 self.raise_incarnation(update.incarnation)
             }

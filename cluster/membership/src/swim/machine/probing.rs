@@ -208,6 +208,8 @@ impl Machine {
         }
     }
 
+    /// Returns the row, ID and address of the member to probe. After `None`, the caller skips this
+    /// probe period.
     fn next_target(&mut self) -> Option<(RowIndex, NodeId, SocketAddr)> {
         if self.table.group(Group::Live).is_empty() {
             return None;
@@ -225,7 +227,8 @@ impl Machine {
         }
 
         // Each member is probed once in a shuffled round, which bounds the time to detect a
-        // failure.
+        // failure. An unreachable member is skipped, because the contact timer pings it instead. It
+        // stays in the list, because it may return.
         for _ in 0..=self.probes.order.len() {
             if self.probes.next >= self.probes.order.len() {
                 let table = &self.table;
@@ -256,6 +259,7 @@ impl Machine {
             return;
         };
 
+        // The helpers are the relays of this probe. The window is the rest of the probe period.
         let helpers = self.choose_live(self.config.indirect_probes, Some(slot));
         let window = self.probes.period_ends_at.saturating_sub(self.now);
         let helpers: Vec<(RowIndex, NodeName, SocketAddr)> = helpers
@@ -274,7 +278,8 @@ impl Machine {
         probe.step = Step::Indirect;
         probe.asked = helpers.iter().map(|(_, name, _)| name.clone()).collect();
 
-        // A helper's nack must arrive before the period ends, or the helper counts as silent.
+        // A helper's nack must arrive before the period ends, or the helper counts as silent. The
+        // last fifth of the window is left for the round trip.
         let nack_after_ms = (window.as_millis() * 4 / 5) as u32;
         let request = Body::PingRequest {
             seq: probe.seq,
@@ -296,6 +301,9 @@ impl Machine {
         }
     }
 
+    /// Ends a probe that got no ack by datagram within its period. Unless the target has responded
+    /// over a stream, this updates the local health, and suspects the target or confirms its
+    /// suspicion.
     fn fail_probe(&mut self) {
         let Some(probe) = self.probes.current.take() else {
             return;
@@ -310,6 +318,7 @@ impl Machine {
         }
 
         // Helpers that did not even send a nack suggest that the fault is on this side (Lifeguard).
+        // Without helpers, the failed probe itself counts as one such sign.
         self.stats.probes_failed += 1;
         let missing = if probe.asked.is_empty() {
             1
@@ -337,6 +346,8 @@ impl Machine {
             State::Suspect => {
                 self.confirm_suspicion(probe.slot, &accuser);
             }
+
+            // A verdict was reached during the probe, and a suspicion would weaken it.
             State::Unreachable | State::Down(_) => {}
         }
     }
@@ -415,6 +426,9 @@ impl Machine {
 
     /// Handles a request for an indirect probe. Only known members are pinged, at the address in
     /// the local table.
+    ///
+    /// The asker gets a relayed ack if the target responds, and a nack if it has not responded
+    /// after `nack_after`. Both echo `asker_seq`, while the ping has this member's own number.
     pub(super) fn handle_ping_request(
         &mut self,
         asker: SocketAddr,
@@ -423,21 +437,22 @@ impl Machine {
         target: &NodeId,
         nack_after: Duration,
     ) {
-        let known = self
+        let target_row = self
             .table
             .find_boot(target)
             .and_then(|slot| Some((slot, self.table.get(slot)?.record.addr)));
 
-        let repeated = self
+        let is_duplicate = self
             .relays
             .iter()
             .any(|relay| relay.asker == asker && relay.asker_seq == asker_seq);
-        if repeated || self.relays.len() >= RELAYS_MAX {
+        if is_duplicate || self.relays.len() >= RELAYS_MAX {
             return;
         }
 
-        // The nack shows the asker that its own network works.
-        let Some((slot, addr)) = known else {
+        // An unknown target cannot be pinged. The immediate nack shows the asker that its own
+        // network works.
+        let Some((slot, addr)) = target_row else {
             self.send(
                 asker,
                 None,

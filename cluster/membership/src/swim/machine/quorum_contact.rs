@@ -64,46 +64,52 @@ impl Machine {
         }
 
         let live = self.table.group(Group::Live).to_vec();
+
         // After a rejoin, this member may know few others, such as only those that rejoined too.
+        // `electorate` is the size of its view before the rejoin, and 0 once that no longer
+        // applies. The table does not include this member, which is why 1 is added.
         if (live.len() + 1) * 2 > self.electorate {
             self.electorate = 0;
         }
-        let all = 1 + live.len() + self.table.group(Group::Unreachable).len();
-        let all = all.max(self.electorate);
-        if all <= 2 {
+        let cluster_size = 1 + live.len() + self.table.group(Group::Unreachable).len();
+        let cluster_size = cluster_size.max(self.electorate);
+        if cluster_size <= 2 {
             return true;
         }
 
-        let needed = (all / 2).min(ENOUGH);
+        // With this member itself, `cluster_size / 2` others are a majority.
+        let needed = (cluster_size / 2).min(ENOUGH);
         let answered_since = |slot: &RowIndex, since: Duration| {
             let member = self.table.get(*slot);
             member.is_some_and(|member| member.answered_at >= Some(since.into()))
         };
-        let ago = self.now.saturating_sub(within);
-        let half_ago = self.now.saturating_sub(within / 2);
+        let period_start = self.now.saturating_sub(within);
+        let period_middle = self.now.saturating_sub(within / 2);
+
+        // A member that has just become known has had no time to respond.
         let is_new = |slot: &RowIndex| {
             let member = self.table.get(*slot);
-            member.is_some_and(|member| member.known_since >= ago.into())
+            member.is_some_and(|member| member.known_since >= period_start.into())
         };
         let count =
             |counts: &dyn Fn(&RowIndex) -> bool| live.iter().filter(|slot| counts(slot)).count();
-        let fresh = count(&|slot| answered_since(slot, half_ago));
-        let valid = count(&|slot| answered_since(slot, ago) || is_new(slot));
+        let answered_lately = count(&|slot| answered_since(slot, period_middle));
+        let in_contact = count(&|slot| answered_since(slot, period_start) || is_new(slot));
 
         // Pings go out after half of the period, so that their responses arrive before it ends.
-        if fresh < needed {
+        if answered_lately < needed {
             let mut silent: Vec<RowIndex> = live
                 .iter()
                 .copied()
-                .filter(|slot| !answered_since(slot, half_ago))
+                .filter(|slot| !answered_since(slot, period_middle))
                 .collect();
             self.rng.shuffle(&mut silent);
-            silent.truncate((needed - fresh) * ASKED_FOR_EACH);
+            silent.truncate((needed - answered_lately) * ASKED_FOR_EACH);
             for slot in silent {
                 self.ping(slot);
             }
         }
-        valid >= needed
+        in_contact >= needed
     }
 
     /// Returns whether a boot that counts as working has responded to no ping that was sent within

@@ -57,6 +57,8 @@ impl Machine {
         Ok(packet)
     }
 
+    /// Handles a packet while this member is up or leaving: merges its updates and notices,
+    /// responds to its body, and compares the two views.
     pub(super) fn receive(&mut self, from: SocketAddr, packet: &Packet) {
         let boot = self.id.boot;
         for update in &packet.updates {
@@ -75,6 +77,8 @@ impl Machine {
 
         // The updates were merged first, because they may have introduced the sender.
         let sender = self.recognise(from, &packet.header, &packet.body);
+
+        // `recognise` takes this member down if the sender is a greater boot with its name.
         if !self.takes_part() {
             return;
         }
@@ -101,6 +105,9 @@ impl Machine {
                     self.handle_ack(&packet.header.from, *seq);
                 }
             }
+
+            // These two need no recognized sender, because their handlers accept them only from a
+            // relay of the current probe.
             Body::Nack { seq } => self.handle_nack(&packet.header.from, *seq),
             Body::RelayedAck { seq } => self.handle_relayed_ack(&packet.header.from, *seq),
             Body::Gossip => {}
@@ -165,6 +172,9 @@ impl Machine {
     /// that is down, replaced or unreachable in the local view is informed of that.
     fn recognise(&mut self, from: SocketAddr, header: &Header, body: &Body) -> Option<RowIndex> {
         let sender = &header.from;
+
+        // The sender is another process with this member's name. The greater boot wins, and `true`
+        // states that it is running, which its packet proves.
         if sender.name == self.id.name {
             if sender.boot > self.id.boot {
                 self.be_replaced(sender, true);
@@ -172,7 +182,8 @@ impl Machine {
             return None;
         }
 
-        // The header has no record, so an unknown name or a newer boot is asked to send one.
+        // The header has no record, so an unknown name or a newer boot is asked to send one. A
+        // sender that is leaving or down is not about to join, and is not asked.
         let Some(slot) = self.table.find(&sender.name) else {
             if header.phase == Phase::Up {
                 self.introduce_to(from, None);
@@ -198,6 +209,7 @@ impl Machine {
         // ping needs no extra packet, because its ack carries the claim against the sender.
         match member.state() {
             State::Down(_) => {
+                // In any other phase, the sender already knows that its boot has ended.
                 if header.phase == Phase::Up && !answers_by_itself(body) {
                     self.send_gossip(from, Some(slot));
                 }

@@ -157,6 +157,10 @@ impl Machine {
     /// rejoin.
     pub(super) fn receive_while_down(&mut self, from: SocketAddr, packet: &Packet) {
         let sender = &packet.header.from;
+
+        // Only news of another process with this member's name is handled, because a rejoin must
+        // exceed its boot. All other updates are ignored: a rejoin discards the member table
+        // anyway. `true` states that the other process is running, which its packet proves.
         if sender.name == self.id.name {
             if sender.boot > self.id.boot {
                 self.be_replaced(sender, true);
@@ -170,7 +174,8 @@ impl Machine {
         }
 
         // A rejoin needs a majority: either a side that is still up, or enough members that are
-        // down too and have been heard recently.
+        // down too and have been heard recently. Only a few addresses are tried at a time, so a
+        // response counts for longer in a larger cluster.
         let intervals = HEARD_INTERVALS + self.table.len() as u32 / 4;
         let heard_since = self
             .now
@@ -178,19 +183,21 @@ impl Machine {
         let Life::Downed(downed) = &mut self.life else {
             return;
         };
-        let chance = match packet.header.phase {
+        let is_quorate = match packet.header.phase {
             Phase::Up => packet.header.quorate,
             Phase::Leaving => false,
             Phase::Downed => {
                 downed.heard.insert(sender.name.clone(), self.now);
                 downed.heard.retain(|_, at| *at >= heard_since);
+
+                // The 1 is this member.
                 (downed.heard.len() + 1) * 2 > downed.electorate
             }
         };
 
         // Any packet, even one that offers no chance, makes `try_to_come_back` retry sooner.
         downed.was_heard = true;
-        if chance {
+        if is_quorate {
             self.note_chance(from);
         }
 

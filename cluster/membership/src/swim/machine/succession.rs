@@ -100,6 +100,9 @@ impl Machine {
 
     /// Starts a new boot. The member table is discarded, and rebuilt by contacting its addresses,
     /// starting with `through`.
+    ///
+    /// `electorate` is the size of the last view. [`is_in_touch`](Self::is_in_touch) requires a
+    /// majority of that size until the table has been rebuilt.
     pub(super) fn begin_boot(
         &mut self,
         boot: BootUid,
@@ -107,6 +110,8 @@ impl Machine {
         through: Option<SocketAddr>,
     ) {
         self.electorate = electorate;
+
+        // The addresses are read from the table, so they are saved before it is discarded.
         self.keep_addresses();
         self.forget_everybody();
 
@@ -121,6 +126,8 @@ impl Machine {
             id: self.id.clone(),
         });
 
+        // `forget_everybody` has cleared all timers. The random offset keeps members that rejoin
+        // together from probing at the same time.
         self.timers.set(
             Timer::Probe,
             self.now + self.rng.duration_below(self.config.probe_interval),

@@ -71,13 +71,18 @@ impl Machine {
     /// Compares a member's fingerprint with the local one. Starts an exchange if they differ and
     /// one is due.
     pub(super) fn compare_digests(&mut self, slot: RowIndex, digest: u32) {
+        // A leaving member is not part of its own fingerprint, and has no use for a repaired view.
         if !matches!(self.life, Life::Up) {
             return;
         }
 
+        // A header carries only the low 32 bits of the fingerprint.
         let agrees = digest == self.digest() as u32;
         self.was_member |= agrees; // Equal views mean that the peer knows this boot.
         let now = self.now;
+
+        // The partition policy counts a member for this side only after such an agreement, so it is
+        // recorded even if no exchange is due.
         if agrees && let Some(member) = self.table.get_mut(slot) {
             member.agreed_at = Some(now.into());
         }
@@ -85,6 +90,8 @@ impl Machine {
         if now < self.sync.next_at {
             return;
         }
+
+        // Equal views make the first exchange unnecessary.
         if agrees {
             self.sync.fresh = false;
             return;
@@ -188,7 +195,10 @@ impl Machine {
         }
     }
 
-    /// Sends the rows of the `wanted` buckets. Returns `false` if they exceed the packet limit.
+    /// Sends the rows of the `wanted` buckets, in at most `sync_packets_max` packets. Returns
+    /// whether all rows were sent.
+    ///
+    /// Each row includes its record, because the receiver cannot add an unknown member without it.
     fn send_rows(&mut self, to: SocketAddr, wanted: &[bool; BUCKETS]) -> bool {
         let mut rows: Vec<Update> = self
             .table
@@ -208,26 +218,30 @@ impl Machine {
         let start = self.rng.below(rows.len());
         rows.rotate_left(start);
 
+        // This responds to a packet from `to`, so `version_for` needs no row to find the version.
+        // `false` means that the receiver is not asked for its record.
         let header = self.header(self.version_for(to, None), false);
         let new_packet = || PacketWriter::new(&header, &Body::Gossip, self.config.packet_bytes_max);
-        let mut full = Vec::new();
+        let mut packets = Vec::new();
         let mut packet = new_packet();
         let mut sent = 0;
         for row in &rows {
             if !packet.push(row) {
-                full.push(std::mem::replace(&mut packet, new_packet()));
-                if full.len() == self.config.sync_packets_max {
+                packets.push(std::mem::replace(&mut packet, new_packet()));
+                if packets.len() == self.config.sync_packets_max {
                     break;
                 }
+
+                // `PACKET_BYTES_MIN` leaves an empty packet enough space for the largest record.
                 packet.push(row);
             }
             sent += 1;
         }
         if packet.updates() > 0 {
-            full.push(packet);
+            packets.push(packet);
         }
 
-        for packet in full {
+        for packet in packets {
             self.transmit(to, packet);
         }
         sent == rows.len()

@@ -68,6 +68,9 @@ impl Machine {
         }
 
         let view = self.view();
+
+        // Only `Ask` and `WaitFor` set the timer. After the other verdicts, the policy runs again
+        // when the set of unreachable members changes or the result of the lease request arrives.
         match self.policy.decide(&view) {
             // The policy needs more members to confirm the current view. `call_the_roll` pings
             // those that have not, and the policy runs again after they had time to respond.
@@ -148,6 +151,8 @@ impl Machine {
         }
     }
 
+    /// Builds the input of the partition policy, which sorts the members by whether they count for
+    /// this side of the partition.
     fn view(&self) -> View {
         let members = |group| {
             self.table
@@ -182,6 +187,8 @@ impl Machine {
 
         // A member counts for this side only if it has shown the same view since the last change.
         for member in members(Group::Live) {
+            // A member that joined after the first loss does not vote. A process could otherwise
+            // count on both sides by restarting.
             let is_newcomer = first_lost_at.is_some_and(|lost_at| member.known_since > lost_at);
             let agrees = member.agreed_at >= Some(self.unreachable_changed_at.into());
             let kind = match (is_newcomer, agrees) {

@@ -138,6 +138,9 @@ impl Packet {
     /// Returns a [`PacketError`] if the packet is invalid or its version is not in `read`.
     pub fn decode_in(read: Versions, bytes: &[u8]) -> Result<Self, PacketError> {
         let mut from = Reader::new(bytes);
+
+        // The first byte is the version of this packet, which determines the rest of the format.
+        // The second is the range of versions that the sender reads.
         let [version, min_and_max] = from.array()?;
         if !read.contain(version) {
             return Err(PacketError::Version { version });
@@ -176,11 +179,12 @@ impl Packet {
         let mut notices = Vec::new();
         while let Some(item) = next_item(&mut from)? {
             // An update starts with the length of a name, which is never 0, so `NOTICE` is
-            // unambiguous.
+            // unambiguous. In a version without notices, `read_update` rejects such an item.
             let is_notice = item.rest().first() == Some(&NOTICE) && version >= VERSION_OF_NOTICES;
             if is_notice {
                 notices.push(read_notice(item)?);
             } else {
+                // An update with a claim from a newer version is `None`, and is skipped.
                 updates.extend(read_update(item)?);
             }
         }
@@ -203,6 +207,8 @@ fn next_item<'a>(from: &mut Reader<'a>) -> Result<Option<Reader<'a>>, PacketErro
     Ok((!item.is_empty()).then_some(item))
 }
 
+/// Decodes a body of the given kind. Bytes that remain in `part` are ignored, so that a newer
+/// version can append fields.
 fn read_body(kind: u8, mut part: Reader<'_>) -> Result<Body, PacketError> {
     Ok(match kind {
         KIND_PING => Body::Ping {
@@ -351,6 +357,8 @@ fn kind_of(body: &Body) -> u8 {
     }
 }
 
+/// Encodes the fields of a body. The caller writes its kind into the header, and its length in
+/// front of it.
 fn put_body(out: &mut Vec<u8>, body: &Body) {
     match body {
         Body::Ping { seq } | Body::Ack { seq } | Body::Nack { seq } | Body::RelayedAck { seq } => {

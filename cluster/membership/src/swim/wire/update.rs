@@ -71,11 +71,14 @@ pub(crate) fn trailing_bytes(epoch: u64, candidacies: Option<&[Candidacy]>) -> B
     bytes.into()
 }
 
+/// Appends an update to a packet, with its length in front.
 pub(super) fn put_update(out: &mut Vec<u8>, update: &Update) {
     let mut bytes = Vec::with_capacity(128);
     put_text(&mut bytes, update.name.as_str());
     bytes.extend_from_slice(&update.boot.0.to_le_bytes());
 
+    // The author is the member that made the claim. `Alive` has none, because only the subject
+    // itself makes that claim.
     let (tag, author) = match &update.claim {
         Claim::Alive => (TAG_ALIVE, None),
         Claim::Suspect { accuser } => (TAG_SUSPECT, Some(accuser)),
@@ -109,6 +112,8 @@ pub(super) fn put_update(out: &mut Vec<u8>, update: &Update) {
         put_varint(&mut bytes, encoded.len() as u64);
         bytes.extend_from_slice(&encoded);
     }
+
+    // `unknown` has the fields of a newer version, which are forwarded unchanged.
     bytes.extend_from_slice(&update.unknown);
     put_varint(out, bytes.len() as u64);
     out.extend_from_slice(&bytes);
@@ -120,6 +125,8 @@ pub(super) fn read_update(mut part: Reader<'_>) -> Result<Option<Update>, Packet
     let boot = part.boot()?;
     let tag = part.u8()?;
     let incarnation = part.varint()?;
+
+    // A member refutes a claim with the next incarnation, which must not overflow.
     if incarnation > INCARNATION_MAX {
         return Err(PacketError::Value);
     }
@@ -148,6 +155,7 @@ pub(super) fn read_update(mut part: Reader<'_>) -> Result<Option<Update>, Packet
             reason: DownReason::Replaced,
             decider: part.name()?,
         },
+        // The item has its own length, so the rest of the packet can still be read.
         _ => return Ok(None),
     };
 
@@ -195,7 +203,10 @@ fn put_record(out: &mut Vec<u8>, record: &Record) {
     out.extend_from_slice(&record.unknown);
 }
 
+/// Decodes a member's addresses and metadata. The trailing bytes are kept unparsed in `unknown`, so
+/// that they are forwarded unchanged. [`epoch_of`] and [`candidacies_of`] read them.
 fn read_record(mut part: Reader<'_>) -> Result<Record, PacketError> {
+    // This version counts the member's changes to its record. It is not a protocol version.
     let version = part.varint()?;
     let addr = part.addr()?;
     let flags = part.u8()?;
@@ -226,7 +237,7 @@ fn read_record(mut part: Reader<'_>) -> Result<Record, PacketError> {
         values,
     };
 
-    // A record of the first protocol version ends here.
+    // The record ends here if its member reads only the first protocol version.
     let versions = if part.is_empty() {
         Versions::FIRST
     } else {
