@@ -41,6 +41,10 @@ impl<M: RemoteMessage> ClusterRef<M> {
         }
     }
 
+    /// Asks the actor with the given deadline and context.
+    ///
+    /// Unlike an awaited [`ClusterAsk`], this can return [`RemoteAskError::NotConnected`], which
+    /// tells a call by name that the request was not sent and can be repeated.
     pub(super) async fn ask_with<T, F>(
         &self,
         terms: AskTerms,
@@ -73,6 +77,8 @@ impl<M: RemoteMessage> ClusterRef<M> {
                 if let Some(deadline) = deadline {
                     ask = ask.deadline(deadline);
                 }
+
+                // Awaiting the builder itself would turn `NotConnected` into `Disconnected`.
                 ask.run().await
             }
         }

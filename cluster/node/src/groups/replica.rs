@@ -127,6 +127,11 @@ impl Replica {
         })
     }
 
+    /// Claims `name` for the local actor `target`. Repeating a claim succeeds and changes nothing.
+    ///
+    /// `claimed_ms` is the wall-clock time of the claim, or [`CLAIMED_BY_SINGLETON`]. Only the
+    /// claims that this replica knows are checked, so another node can claim the name concurrently.
+    /// The oldest claim then wins.
     pub(crate) fn register(
         &mut self,
         name: &str,
@@ -135,7 +140,8 @@ impl Replica {
     ) -> Result<(), GroupError> {
         check_topic(name)?;
 
-        // The entry of a singleton's predecessor may still be visible, and must not block it.
+        // A local claim always blocks, because a node has only one entry for a name. The entry of a
+        // singleton's predecessor on another node may still be visible, and must not block it.
         let rival = match self.local_claimant(name) {
             Some(claimant) => Some(self.at(claimant)),
             None if claimed_ms == CLAIMED_BY_SINGLETON => None,
@@ -523,10 +529,15 @@ impl Replica {
         changes
     }
 
-    /// Applies a delta. Returns `false` if an earlier delta is missing.
+    /// Applies a delta, and queues the resulting changes for subscribers.
+    ///
+    /// Returns `false` only if an earlier delta is missing, which the caller then requests. A delta
+    /// that is ignored returns `true`.
     fn receive_delta(&mut self, delta: Delta) -> bool {
         let node = delta.node.clone();
-        // A node that is down or unknown has no entries. A delayed delta must not restore them.
+
+        // Only this node changes its own entries. A node that is down or unknown has no entries,
+        // and a delayed delta must not restore them.
         if node == self.me || !self.members.contains_key(&node) {
             return true;
         }
@@ -566,6 +577,8 @@ impl Replica {
                 .is_some_and(|entries| entries.entry(&key).is_some());
             let was_there = before.contains(&key);
             match (&key, was_there, is_there) {
+                // A claim can change its target or time while its key stays, and the holder also
+                // depends on the claims of other nodes.
                 (Key::Name { name }, ..) => self.settle_name(&name.clone()),
                 (Key::Group { .. }, true, false) => self.tell_removed(&key, &node),
                 (Key::Group { group, target }, false, true) => {
@@ -588,6 +601,8 @@ impl Replica {
 
     /// Sends local changes to all reachable members, and starts anti-entropy when it is due.
     pub(crate) fn handle_timeout(&mut self, now: Duration) {
+        // `told` advances even if some members get nothing now. Digests repair that later, and
+        // `observe` sends one as soon as an unreachable member returns.
         if self.mine.version() > self.told {
             let deltas = self.mine.deltas(&self.me, self.told);
             self.told = self.mine.version();
@@ -599,7 +614,9 @@ impl Replica {
             }
         }
 
-        // A member responds to a digest with its own if it lacks anything.
+        // A member responds to a digest with its own if it lacks anything, and that is its request
+        // for the next batch. `false` marks a digest that is not itself such a response. The first
+        // call that finds a lagging member starts the delay.
         if !self.lagging.is_empty() && now >= *self.prompt_at.get_or_insert(now + PROMPT_DELAY) {
             self.prompt_at = None;
             for node in std::mem::take(&mut self.lagging) {

@@ -34,7 +34,9 @@ pub(crate) trait Look: Send + 'static {
     fn look(&self) -> Option<(NodeId, Metadata, Vec<MemberInfo>)>;
 }
 
-/// Runs until the node ends.
+/// Drives the replica until the node stops, and then closes the directory.
+///
+/// `actor` is the [`server`] that receives the messages of other nodes, and is stopped at the end.
 pub(crate) async fn run(
     directory: Arc<Directory>,
     actor: ActorRef<Request>,
@@ -54,6 +56,8 @@ pub(crate) async fn run(
                 let standing = Standing::new(is_reachable, &member.record.metadata);
                 (member.id, standing)
             });
+
+            // `true` states that this node is reachable from itself.
             let differs = replica.observe(Standing::new(true, &metadata), alive);
             replica.handle_timeout(began.elapsed());
             let transmits = std::iter::from_fn(|| replica.poll_transmit()).collect::<Vec<_>>();
@@ -67,8 +71,11 @@ pub(crate) async fn run(
         }
         send(&directory, transmits);
 
+        // This is read after `send`, which can mark members as lagging and thus change the timeout.
         let due = directory.with(|state| state.replica.poll_timeout());
         tokio::select! {
+            // An event only wakes the loop, which reads the whole view. Missed events therefore do
+            // no harm.
             event = events.next() => if event.is_none() {
                 break;
             },

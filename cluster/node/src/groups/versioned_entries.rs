@@ -174,6 +174,9 @@ impl VersionedEntries {
 
     /// Returns the next batch of deltas for a replica at version `since`. They must be applied in
     /// order.
+    ///
+    /// `node` is the owner of this set. If the last delta ends below this set's version, the
+    /// receiver must request another batch.
     pub(super) fn deltas(&self, node: &NodeId, since: u64) -> Vec<Delta> {
         if since >= self.version {
             return Vec::new();
@@ -190,23 +193,26 @@ impl VersionedEntries {
         let mut from = since;
         if since < self.horizon {
             // Removals up to the horizon are forgotten, so send all remaining entries from before
-            // it.
+            // it. `None` makes the receiver replace its whole set, which drops the removed ones.
             let mut whole = delta(None, self.horizon);
             let entries = self.entries.iter();
-            let left = entries.filter(|(_, entry)| entry.sequence <= self.horizon);
-            whole.set = left
+            let remaining = entries.filter(|(_, entry)| entry.sequence <= self.horizon);
+            whole.set = remaining
                 .map(|(key, entry)| (key.clone(), entry.clone()))
                 .collect();
             deltas.push(whole);
             from = self.horizon;
         }
 
+        // One more edit than fits shows whether this batch is the last.
         let mut edits = self.edits_after(from, CHANGES_PER_BATCH + 1);
         let is_complete = edits.len() <= CHANGES_PER_BATCH;
         edits.truncate(CHANGES_PER_BATCH);
 
         let mut portions = edits.chunks(CHANGES_PER_DELTA).peekable();
         while let Some(portion) = portions.next() {
+            // Only the very last delta brings the receiver to the current version. Any other ends
+            // at its last edit, so that the next delta or request continues from there.
             let version = if is_complete && portions.peek().is_none() {
                 self.version
             } else {
@@ -227,6 +233,8 @@ impl VersionedEntries {
 
     /// Returns the first `limit` edits after a version, in order.
     fn edits_after(&self, version: u64, limit: usize) -> Vec<Edit<'_>> {
+        // This key sorts before all others, so the range starts with the first entry of a version.
+        // Only the latest change of each remaining entry is indexed.
         let least_key = Key::Group {
             group: String::new(),
             target: String::new(),
@@ -240,12 +248,12 @@ impl VersionedEntries {
             entry: self.entries.get(key),
         });
 
-        let known = self
+        let first_removal = self
             .removed
             .partition_point(|(sequence, _)| *sequence <= version);
         let removed = self
             .removed
-            .range(known..)
+            .range(first_removal..)
             .take(limit)
             .map(|(sequence, key)| Edit {
                 sequence: *sequence,
@@ -253,7 +261,9 @@ impl VersionedEntries {
                 entry: None,
             });
 
-        // A faulty node may have sent its removals out of order.
+        // Either list could supply all of the first `limit` edits, so they are cut again after the
+        // merge. The filter is needed because a faulty node may have sent its removals out of
+        // order.
         let mut edits = Vec::from_iter(set.chain(removed).filter(|edit| edit.sequence > version));
         edits.sort_by_key(|edit| edit.sequence);
         edits.truncate(limit);
@@ -273,6 +283,9 @@ impl VersionedEntries {
         }
 
         let mut changed = Vec::new();
+
+        // A whole set replaces everything. It has no history of removals, so this replica cannot
+        // compute deltas from an earlier version either, and the horizon moves up.
         if delta.since.is_none() {
             changed.extend(self.entries.keys().cloned());
             self.entries.clear();
@@ -281,9 +294,13 @@ impl VersionedEntries {
             self.horizon = delta.version;
         }
 
-        // A delta may overlap with what this replica already has.
-        let had = self.version;
-        let is_new = |sequence: u64| sequence > had || delta.since.is_none();
+        // A delta may overlap with what this replica already has. In a whole set, everything is
+        // new, because the entries were just cleared.
+        let version_before = self.version;
+        let is_new = |sequence: u64| sequence > version_before || delta.since.is_none();
+
+        // Removals come first: a key that is in both lists was set again after its removal. A
+        // removal is remembered even without an entry, because this replica may pass it on.
         for (sequence, key) in delta.removed {
             if !is_new(sequence) {
                 continue;

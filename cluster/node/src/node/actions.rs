@@ -90,6 +90,9 @@ fn retire(weak: &Weak<Inner>) -> Action {
 #[cfg(feature = "file")]
 fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
     let path = file.path().display();
+
+    // `look` reads the file, and compares it with the values in effect. Only the changes in the
+    // `metadata` section apply at once.
     let effect = match file.look() {
         Err(error) => {
             format!("Reads {path} again. The file is invalid, so nothing would change: {error}")

@@ -80,6 +80,8 @@ impl NodeConfig {
             keyring: None,
             key_file: KeyFile(None),
             preset: Preset::Lan,
+            // `into_agent` fills in the membership timing, the policy and the rejoin behavior, so
+            // that their defaults follow a preset that is selected later.
             membership: None,
             policy: None,
             lease: None,
@@ -408,6 +410,9 @@ impl NodeConfig {
     }
 
     /// Converts this into the configuration of the membership agent.
+    ///
+    /// `key` is the sealing key of `keyring`. `AgentConfig::new` requires it, but the result uses
+    /// the whole keyring.
     pub(super) fn into_agent(
         mut self,
         key: Key,
@@ -416,6 +421,9 @@ impl NodeConfig {
     ) -> AgentConfig {
         if let Some(lease) = self.partition_lease.take() {
             let stable_after = self.preset.stable_after();
+
+            // A selected policy that needs a lease is kept. Any other would never request the
+            // lease, and is replaced.
             if !self
                 .policy
                 .as_ref()
@@ -431,8 +439,10 @@ impl NodeConfig {
             self.lease = Some(Arc::new(lease));
         }
 
-        let preset = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
-        let mut policy = self.policy.unwrap_or(preset.policy);
+        let defaults = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
+        let mut policy = self.policy.unwrap_or(defaults.policy);
+
+        // `Admitting` must be the outer wrapper, because `Advisory` does not forward `admits`.
         if let Some(dispensable) = self.dispensable {
             let inner = policy;
             policy = Box::new(Advisory { inner, dispensable });
@@ -445,12 +455,12 @@ impl NodeConfig {
             advertise: self.advertise,
             seeds: self.seeds,
             security: Security::Keyring(keyring),
-            membership: self.membership.unwrap_or(preset.membership),
+            membership: self.membership.unwrap_or(defaults.membership),
             policy,
             lease: self.lease,
-            rejoin: self.rejoin.unwrap_or(preset.rejoin),
+            rejoin: self.rejoin.unwrap_or(defaults.rejoin),
             metadata,
-            ..preset
+            ..defaults
         }
     }
 }

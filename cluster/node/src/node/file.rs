@@ -73,6 +73,9 @@ fn parse(text: &str) -> Result<Field, NodeFileError> {
     Ok(Field::parse(text)?)
 }
 
+/// Builds the configuration from a parsed file. Relative paths start at `folder`.
+///
+/// A [`Section`] records which fields were read, and its `finish` rejects all others as unknown.
 fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
     let mut whole = Section::new(document);
 
@@ -118,6 +121,8 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
         whole.integer("directory_entries_max", 1..=ENTRIES_CEILING)?,
     );
 
+    // This checks the link security against the addresses, so it must follow `listen` and
+    // `advertise`.
     config = secrets(config, &mut whole, folder)?;
     config.metadata = metadata(whole.section_or_empty("metadata")?)?;
     config.membership = Some(membership(
@@ -126,6 +131,9 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
     )?);
     config.links = links(whole.section_or_empty("links")?)?;
     config = partition(config, whole.section_or_empty("partition")?)?;
+
+    // Unlike the sections above, a missing one is not read as empty, because `voters` is required.
+    // Without the section, the node has no Raft store.
     if let Some(section) = whole.section("consensus")? {
         let settings = consensus(section, folder, &config.name)?;
         config = config.consensus(settings);
@@ -161,6 +169,7 @@ fn secrets(
         })?;
     }
 
+    // `field` is the field that an error of the link security is reported for.
     let mut field = "plaintext_links_on_loopback";
     let mut is_plaintext = false;
     set(&mut is_plaintext, switch(whole, field)?);
@@ -189,10 +198,12 @@ fn secrets(
     Ok(config)
 }
 
+/// Reads the metadata that the node publishes, and checks that it fits into a member record.
 fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
     let mut metadata = Metadata {
         zone: section.string("zone")?.unwrap_or_default(),
-        // A role may have several words.
+        // The last argument is an example of a valid name. Its space allows a role to have several
+        // words.
         roles: names(&mut section, "roles", "a role")?.unwrap_or_default(),
         values: section.pairs("values")?.into_iter().flatten().collect(),
         ..Metadata::default()
@@ -202,7 +213,8 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
         section.integer("health_percent", 0..=100)?,
     );
 
-    // Check the size with the longest addresses that a node can have.
+    // The node's addresses and the record's version count toward the size, but are not known yet.
+    // Check it with the longest ones: IPv6 addresses and the greatest version.
     let addr = SocketAddr::from(([0xffff; 8], u16::MAX));
     let record = Record {
         version: u64::MAX,
@@ -239,6 +251,7 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
     Ok(metadata)
 }
 
+/// Overrides the preset's values in `config` with those that the `membership` section has.
 fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFileError> {
     set(
         &mut config.probe_interval,
@@ -312,6 +325,8 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
         section.duration("leave_linger", ZERO_OR_MORE)?,
     );
 
+    // The agent subtracts the overhead of encryption from this limit, and the rest must still be a
+    // valid packet size.
     let packet_bytes_min = PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX;
     set(
         &mut config.packet_bytes_max,
@@ -349,6 +364,7 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
     Ok(config)
 }
 
+/// Reads the `links` section. An omitted field keeps its default.
 fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
     /// The upper bound of sizes and counts.
     const MANY: usize = 1 << 30;
@@ -409,6 +425,7 @@ fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
         section.duration("close_timeout", POSITIVE)?,
     );
 
+    // Each value is within its own range by now, but some also depend on each other.
     section.finish()?;
     links
         .validate()
@@ -458,18 +475,20 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         .word("policy", &policies)?
         .unwrap_or(Policy::KeepMajority);
 
-    let mut patience = StabilityWindow::new(config.preset.stable_after());
+    // Every policy waits until the view has been stable for `stable_after`. `restless` selects what
+    // it does if the view never becomes stable.
+    let mut window = StabilityWindow::new(config.preset.stable_after());
     set(
-        &mut patience.stable_after,
+        &mut window.stable_after,
         section.duration("stable_after", POSITIVE)?,
     );
     let restless = [
         ("decide", OnFlapping::Decide),
         ("down_all", OnFlapping::DownAll),
     ];
-    patience.restless = section
+    window.restless = section
         .word("restless", &restless)?
-        .unwrap_or(patience.restless);
+        .unwrap_or(window.restless);
 
     // A field that the policy does not use stays unread, so that `finish` rejects it.
     let role = match policy {
@@ -495,17 +514,18 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
                 ("both_yield", OfTwo::BothYield),
             ];
             let of_two = section.word("of_two", &choices)?.unwrap_or_default();
-            config.policy(with_role!(KeepMajority::new(patience).of_two(of_two)))
+            config.policy(with_role!(KeepMajority::new(window).of_two(of_two)))
         }
         Policy::StaticQuorum => {
+            // The size of the quorum has no default. Its upper limit is that of `members_max`.
             let size = section.integer("size", 1..=1 << 24)?;
             let size = size.ok_or_else(|| missing("partition.size"))?;
-            config.policy(with_role!(StaticQuorum::new(size, patience)))
+            config.policy(with_role!(StaticQuorum::new(size, window)))
         }
         Policy::KeepOldest => {
             let mut even_if_alone = false;
             set(&mut even_if_alone, switch(&mut section, "even_if_alone")?);
-            let policy = with_role!(KeepOldest::new(patience));
+            let policy = with_role!(KeepOldest::new(window));
             config.policy(if even_if_alone {
                 policy.even_if_alone()
             } else {
@@ -513,16 +533,17 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
             })
         }
         Policy::LeaseMajority => {
+            // A file cannot supply the lease itself. The program adds it, or the start fails.
             let mut minority_waits = Duration::from_secs(2);
             set(
                 &mut minority_waits,
                 section.duration("minority_waits", POSITIVE)?,
             );
-            let policy = LeaseMajority::new(patience).minority_waits(minority_waits);
+            let policy = LeaseMajority::new(window).minority_waits(minority_waits);
             config.policy(with_role!(policy))
         }
-        Policy::DownAll => config.policy(DownAll::new(patience)),
-        Policy::DownAfter => config.policy(DownAfter::new(patience)),
+        Policy::DownAll => config.policy(DownAll::new(window)),
+        Policy::DownAfter => config.policy(DownAfter::new(window)),
     };
 
     section.finish()?;

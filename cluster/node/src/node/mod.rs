@@ -186,6 +186,8 @@ impl Node {
         Box::pin(Self::bind_and_start(system, config))
     }
 
+    /// Binds the port, and starts the membership agent, the links, the directory and the background
+    /// tasks, each of which needs the ones before it.
     async fn bind_and_start(system: &System, config: NodeConfig) -> Result<Self, NodeError> {
         let (keyring, security) = config.checked()?;
         check_runtime().map_err(NodeError::Agent)?;
@@ -199,12 +201,16 @@ impl Node {
             .local_addr()
             .map_err(|error| NodeError::from_bind(config.listen, Protocol::Tcp, error))?;
 
+        // The metadata needs the bound port. `into_agent` consumes the configuration, so everything
+        // else is copied out first.
         let metadata = config.metadata_at(local_addr);
         let is_secondary = config.is_secondary;
         let is_stopped_by_owner = config.is_stopped_by_owner;
         let entries_max = config.directory_entries_max;
         let has_relays = config.has_relays;
         let admission = config.admission.clone();
+
+        // A node without seeds starts a cluster, so it runs singletons without having met a member.
         let founds = config.seeds.is_empty();
         let seeds = setup::Seeds::of(&config.seeds);
         let cluster = config.cluster.clone();
@@ -214,11 +220,14 @@ impl Node {
         let agent_config = config.into_agent(key, keyring.clone(), metadata);
 
         // The links own the TCP listener, and pass the gossip streams on to the agent.
-        let (hand_on, handed) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
-        let handed = Incoming::Handed(handed);
-        let agent = Agent::start_on_socket(socket, gate.clone(), handed, agent_config)
+        let (stream_sender, gossip_streams) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
+        let gossip_streams = Incoming::Handed(gossip_streams);
+        let agent = Agent::start_on_socket(socket, gate.clone(), gossip_streams, agent_config)
             .map_err(NodeError::Agent)?;
-        let port = SharedPort::new(hand_on);
+        let port = SharedPort::new(stream_sender);
+
+        // `tell_links` needs every event since the links were started, so it subscribes before
+        // that.
         let events = agent.subscribe();
 
         let identity = LinkIdentity {
@@ -249,6 +258,7 @@ impl Node {
         let links = match started {
             Ok(links) => links,
             Err(error) => {
+                // A failed start must leave nothing running, and the agent has already started.
                 agent.shutdown().await;
                 return Err(match error {
                     LinksError::Config(error) => NodeError::Links(error),
@@ -303,11 +313,15 @@ impl Node {
         observe::check_health(&inner);
         actions::offer(&inner);
         secrets::watch(&inner, key_file, keyring);
-        let told = inner.agent.subscribe();
-        task::spawn(observe::tell_events(Arc::downgrade(&inner), told));
+        let events_to_report = inner.agent.subscribe();
+        task::spawn(observe::tell_events(
+            Arc::downgrade(&inner),
+            events_to_report,
+        ));
         let suspicions = inner.agent.subscribe();
         task::spawn(look_at_suspects(Arc::downgrade(&inner), suspicions));
 
+        // This makes the node appear in the system's snapshot, and stop when the system shuts down.
         let root: Weak<dyn Root> = Arc::downgrade(&inner) as Weak<dyn Root>;
         Ok(Self {
             attachment: Some(system.attach_root(root)),

@@ -20,7 +20,8 @@ use crate::{
 /// The timeout for reading the agent's counters, because its task may be busy.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// Registers the node's metrics for as long as the node exists.
+/// Registers the node's metrics for as long as the node exists, and the listeners that emit the
+/// events of its links.
 pub(super) fn show_figures(node: Weak<Inner>) {
     let Some(system) = node.upgrade().map(|node| node.system.clone()) else {
         return;
@@ -45,12 +46,15 @@ pub(super) fn show_figures(node: Weak<Inner>) {
             });
     }
 
+    // A scrape may run outside the runtime. The callback returns `None` to unregister itself, once
+    // the node is gone or if a secondary node has no certificate.
     let runtime = Handle::current();
     let stats = Arc::new(Mutex::new(AgentStats::default()));
     system.metrics().add(move || {
         let node = node.upgrade()?;
 
-        // The metrics of a second node would collide with those of the process's main node.
+        // The metrics of a secondary node would collide with those of the process's main node. It
+        // reports only the one sample of its certificate, with a label that distinguishes it.
         if node.is_secondary {
             let mut family = certificate(node.certificate_ends()?);
             family.samples[0]
@@ -64,7 +68,8 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         families.extend(node.certificate_ends().map(certificate));
         families.extend(gossip(&stats.locked()));
 
-        // The counters are fetched in a task, so each scrape reports those from the previous one.
+        // The callback must not block, and the agent's counters need a round trip to its task. They
+        // are fetched in the background, so each scrape reports those from the previous one.
         let agent = node.agent.clone();
         let stats = stats.clone();
         task::spawn_on(&runtime, async move {
@@ -136,6 +141,7 @@ fn certificate(ends: Duration) -> MetricFamily {
     MetricFamily::gauge(keys::certificate_expiry::METRIC, help).sample([], ends.as_secs_f64())
 }
 
+/// Returns the metrics of the links. Every label value is reported, even while its count is 0.
 fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
     let mut events =
         MetricFamily::counter(keys::link_events::METRIC, "Events on links to other nodes.");
@@ -173,6 +179,8 @@ fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
     ]
 }
 
+/// Returns the counters of the membership protocol, and those of the datagrams that the encryption
+/// layer rejected before they reached it.
 fn gossip(stats: &AgentStats) -> [MetricFamily; 2] {
     let membership = &stats.membership;
     let mut gossip = MetricFamily::counter(
@@ -287,11 +295,12 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
         SystemEvent::new(format!("member/{name}"), kind, text)
     };
     let node = |kind, text: String| SystemEvent::new("node", kind, text);
-    let down = |reason: &DownReason| match reason {
+    let label_and_severity = |reason: &DownReason| match reason {
         DownReason::Left => ("left", Severity::Info),
         DownReason::Policy => ("policy", Severity::Error),
         DownReason::Operator => ("operator", Severity::Warn),
         DownReason::Replaced => ("replaced", Severity::Warn),
+        // `DownReason` is non-exhaustive. The arms above cover all of its current variants.
         _ => ("", Severity::Warn),
     };
     Some(match event {
@@ -312,17 +321,17 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
             reason,
             decider,
         } => {
-            let (word, severity) = down(reason);
+            let (label, severity) = label_and_severity(reason);
             let text = match reason {
                 DownReason::Left => "has left".into(),
                 _ => format!("was declared down by {decider}; its work moves to other nodes"),
             };
             member(&id.name, keys::event::MEMBER_DOWN, text)
                 .severity(severity)
-                .reason(word)
+                .reason(label)
         }
         Event::SelfDown { reason, decider } => {
-            let (word, severity) = down(reason);
+            let (label, severity) = label_and_severity(reason);
             let text = match reason {
                 DownReason::Left => "this node has left".into(),
                 _ => format!(
@@ -331,7 +340,7 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
             };
             node(keys::event::SELF_DOWN, text)
                 .severity(severity)
-                .reason(word)
+                .reason(label)
         }
         Event::Rejoined { .. } => node(
             "self.rejoined",

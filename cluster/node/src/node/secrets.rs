@@ -42,6 +42,10 @@ pub(super) fn renewed_until(metadata: &Metadata) -> Option<Duration> {
     Some(Duration::from_secs(seconds.into()))
 }
 
+/// Starts a task for each kind of secret that comes from files, which reloads it until the node is
+/// dropped. Also registers a health check for the expiry of the certificate.
+///
+/// `keys` are the gossip keys in use, with which each version of `key_file` is compared.
 pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyring) {
     if let Some(path) = key_file {
         let mut status = Status::new(node, "gossip keys");
@@ -53,6 +57,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
         });
     }
 
+    // A node with plaintext links has no certificate.
     let Some(credentials) = node.credentials.clone() else {
         return;
     };
@@ -71,6 +76,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
         Some(reason.map(problem).into_iter().collect())
     });
 
+    // Credentials from memory can expire too, but there is nothing to reload.
     if credentials.has_files() {
         let mut status = Status::new(node, "certificates");
         task::spawn(async move {
@@ -188,7 +194,11 @@ impl Status {
         self.node.strong_count() > 0
     }
 
-    fn record(&mut self, has_changed: Result<bool, String>) {
+    /// Reports the result of one reload. `Ok` has whether the secret has changed.
+    ///
+    /// A success clears the health problem. It is set after [`FAILURES_MIN`] consecutive failures,
+    /// and then always shows the latest error.
+    fn record(&mut self, result: Result<bool, String>) {
         let secret = self.secret;
         let Some(node) = self.node.upgrade() else {
             return;
@@ -198,7 +208,7 @@ impl Status {
                 .emit_event(|| SystemEvent::new("node", kind, text).severity(severity))
         };
 
-        match has_changed {
+        match result {
             Ok(has_changed) => {
                 self.failures = 0;
                 *self.problem.locked() = None;

@@ -34,7 +34,9 @@ impl Seeds {
     }
 }
 
+/// Returns the descriptions that the [module](self) lists, starting with this node's own.
 pub(super) fn of(node: &Inner) -> Vec<Setup> {
+    // The expiry of a certificate is stored as the time since the Unix epoch.
     let ends = node.certificate_ends().map(|since| UNIX_EPOCH + since);
     let me = Setup::new(keys::node::KIND, "node")
         .with(keys::node::SEEDS, node.seeds.fixed as u64)

@@ -174,17 +174,24 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
+    /// Asks the holder of the name. If the holder has not handled the request because it has
+    /// stopped or has no link, waits for a holder again and repeats the request.
     pub(super) async fn ask<T: Send + 'static>(
         &self,
         terms: AskTerms,
         question: Question<'_, M, T>,
     ) -> Result<T, RemoteAskError> {
+        // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
+        // which may have no deadline.
         let deadline = deadline_of(&terms).unwrap_or_else(|| Instant::now() + self.wait_time);
         let links = self
             .groups
             .directory
             .links()
             .ok_or(RemoteAskError::ShutDown)?;
+
+        // An attempt consumes its message, so the request is encoded once and decoded for each
+        // attempt. The links are needed only for that, and a waiting call must not keep them alive.
         let request = Repeatable::new(&links, question)?;
         drop(links);
 
@@ -193,6 +200,9 @@ impl<M: RemoteMessage> Named<M> {
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
             let error = match holder.ask_with(terms.clone(), request.attempt()?).await {
                 Ok(answer) => return Ok(answer),
+                // The request was not sent, and `wait_for_holder` waits for the link. A request
+                // cannot be repeated if it carries the replies of other askers, because they have
+                // already received the failure.
                 Err(RemoteAskError::NotConnected) if request.can_repeat() => continue,
                 Err(error) => error,
             };
@@ -205,6 +215,8 @@ impl<M: RemoteMessage> Named<M> {
                     | RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)
                     | RemoteAskError::NodeDown
             );
+
+            // While the stopped holder still has the name, a repeat would go to it again.
             if !(has_stopped && request.can_repeat() && self.loses_name(&holder, deadline).await) {
                 return Err(error);
             }
