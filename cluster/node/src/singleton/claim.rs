@@ -99,6 +99,9 @@ impl Claim {
 
     /// Requests the lease once if it has been another member's turn for long enough, because that
     /// member may be unable to reach the provider.
+    ///
+    /// `elders` is the number of older candidates that are not down, or `None` if this member
+    /// cannot run the singleton. `contact` is the period in which a majority must have responded.
     pub(super) fn ask_out_of_turn(
         &mut self,
         now: Duration,
@@ -106,6 +109,7 @@ impl Claim {
         agent: &AgentHandle,
         contact: Duration,
     ) {
+        // While a request is in flight or the lease is held, `None` resets the timer.
         let is_free = matches!(self.state, State::Free);
         if !self.reserve.observe(now, elders.filter(|_| is_free)) {
             return;
@@ -119,19 +123,21 @@ impl Claim {
         let mut asking = JoinSet::new();
         asking.spawn(task::erased(async move {
             // A member that is cut off from the majority must not stand in.
-            let mut looks = 0..LOOKS;
+            let mut retries = 0..LOOKS;
             while !agent.is_in_touch(contact).await {
-                looks.next()?;
+                retries.next()?;
                 sleep(contact / LOOKS).await;
             }
 
             // There is only one attempt, because an older member normally has the lease.
-            let asked = timeout(ttl / 2, lease.acquire(&name, &owner, ttl)).await;
-            asked.ok()?.ok()?;
+            let acquired = timeout(ttl / 2, lease.acquire(&name, &owner, ttl)).await;
+            acquired.ok()?.ok()?;
             tracing::info!(
                 lease = name,
                 "the oldest member is not running this singleton, so this node stands in"
             );
+
+            // `hold` acquires the lease again for the same owner, and then keeps renewing it.
             Some(hold(lease, name, owner, ttl).await)
         }));
         self.state = State::Asks(asking);
@@ -184,6 +190,7 @@ impl Claim {
 
         // The election may have changed while the request was in flight.
         match (machine.is_working(), held.is_held()) {
+            // It is this member's turn.
             (true, true) => {}
             (true, false) => {
                 // The lease ended before the election was polled, so request it again.
@@ -191,7 +198,10 @@ impl Claim {
                 self.ask(me);
                 return None;
             }
+            // A request out of turn was granted, so this member stands in for an older one.
             (false, true) if machine.is_free() => machine.stand_in(),
+            // This member may not work, or the lease of a request out of turn has already ended.
+            // The lease is put back because `release` takes it from the state.
             (false, _) => {
                 self.state = State::Granted(held);
                 self.release(active_work);

@@ -102,6 +102,9 @@ impl SingletonElection {
             number,
             claim,
         };
+
+        // The other members count this node as a candidate from here on, even before the first call
+        // of `next`.
         election.publish();
         election
     }
@@ -174,6 +177,8 @@ impl SingletonElection {
     /// This method is cancel safe.
     pub async fn next(&mut self) -> Option<SingletonCommand> {
         loop {
+            // A leave can be cancelled, so this is decided in each round. The end of the node
+            // counts as a leave, which makes the state machine stop the work.
             if *self.leaving.borrow_and_update() == 0 && !self.has_ended {
                 self.machine.stay();
             } else {
@@ -207,13 +212,13 @@ impl SingletonElection {
             let events = &mut self.events;
             let rests_until = self.rests_until;
             let claim = &mut self.claim;
-            let right = async {
+            let claim_changed = async {
                 match claim {
                     Some(claim) => claim.changed().await,
                     None => std::future::pending().await,
                 }
             };
-            let news = async {
+            let next_event = async {
                 // A node that is not one of the two oldest candidates handles membership events in
                 // batches.
                 if rests_until.is_some() {
@@ -222,14 +227,14 @@ impl SingletonElection {
                 events.next().await
             };
             let has_ended = tokio::select! {
-                event = news => event.is_none(),
+                event = next_event => event.is_none(),
                 // An error means that the node was dropped. This election would keep its agent
                 // alive.
                 changed = self.leaving.changed() => changed.is_err(),
                 Ok(()) = self.metadata.changed() => false,
                 () = self.contact.changed() => false,
                 () = sleep_until(due) => false,
-                () = right => false,
+                () = claim_changed => false,
             };
 
             if has_ended {
@@ -384,6 +389,9 @@ impl SingletonElection {
                 up.find(|member| self.has_role(Some(member)))
                     .map(|member| member.id.clone())
             })?;
+
+            // If it is the oldest member with the role, it may be running the work, because it does
+            // not publish that.
             return (oldest != first).then(|| {
                 format!(
                     "{} runs an earlier release, and waits for {}; restart either",
@@ -402,7 +410,10 @@ impl SingletonElection {
         ))
     }
 
+    /// Passes the current view of the cluster to the state machine, and returns its command. For an
+    /// exclusive singleton, it also requests the lease out of turn when that is due.
     fn look(&mut self) -> Option<SingletonCommand> {
+        // The view that is read below already reflects the queued events.
         self.events.skip_waiting();
         let me = self.agent.id();
         let state = self.agent.state();
@@ -416,11 +427,16 @@ impl SingletonElection {
         };
         let rests = part == Part::Bystander && !self.machine.is_working();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
+
+        // The part determines what the task that checks the contact monitors.
         self.contact.take(part);
 
+        // Contact with a majority matters only for the member whose turn it is.
         let in_touch = if is_my_turn {
             match self.contact.take_contact() {
                 Some(is_kept) => is_kept,
+                // A member that has just started to stand in has no result yet. It checked the
+                // contact before it requested the lease.
                 None if self.machine.is_working() => true,
                 // The work does not start before the first contact check.
                 None => return None,
@@ -447,8 +463,8 @@ impl SingletonElection {
 
         if let Some(claim) = &mut self.claim {
             let could_work = state == State::Alive && is_candidate && self.machine.is_free();
-            let alive = elders.iter().filter(|elder| !elder.state.is_down());
-            let elders = could_work.then(|| alive.count());
+            let not_down = elders.iter().filter(|elder| !elder.state.is_down());
+            let elders = could_work.then(|| not_down.count());
             let contact = self.machine.config().contact;
             claim.ask_out_of_turn(self.started.elapsed(), elders, &self.agent, contact);
         }
