@@ -129,6 +129,8 @@ pub fn host(name: impl Into<Arc<str>>, node: Arc<Node>, kinds: Kinds) -> Child {
     .shutdown(Shutdown::SUPERVISOR)
 }
 
+/// Runs one incarnation of the host: the tree of the placed children, and the actor that executes
+/// the requests of other nodes.
 async fn serve(
     cx: TaskContext,
     name: Arc<str>,
@@ -217,6 +219,7 @@ impl Actor for HostActor {
     type Error = Infallible;
 
     async fn handle(&mut self, order: Order, cx: &mut Context<Self>) -> Result<(), Infallible> {
+        // A `JoinSet` keeps its finished tasks until they are joined.
         while self.orders.try_join_next().is_some() {}
 
         // Each request gets a task, so that it can time out while it waits for a slow start.
@@ -224,7 +227,7 @@ impl Actor for HostActor {
         let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
         self.orders.spawn(async move {
-            let is_over = || deadline.is_some_and(|deadline| deadline <= Instant::now());
+            let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
             match order {
                 Order::Start { start, reply } => {
                     let turn = turn(books, &starting, &start.id, deadline).await;
@@ -233,7 +236,7 @@ impl Actor for HostActor {
                             // While this start runs, `turn` lets a repeated request for the same
                             // child wait, and rejects other requests after half of their timeout.
                             starting.send_replace(Some(start.id.clone()));
-                            let started = books.start(start, is_over).await;
+                            let started = books.start(start, has_expired).await;
                             starting.send_replace(None);
                             started
                         }
@@ -244,7 +247,7 @@ impl Actor for HostActor {
                     let turn = turn(books, &starting, &id, deadline).await;
                     // Otherwise no reply is sent, and the caller must treat the outcome as unknown.
                     if let Ok(mut books) = turn
-                        && !is_over()
+                        && !has_expired()
                     {
                         reply.send(books.stop(&id).await);
                     }
@@ -253,7 +256,9 @@ impl Actor for HostActor {
                     let turn = turn(books, &starting, &id, deadline).await;
                     reply.send(match turn {
                         Ok(mut books) => {
-                            if !is_over() && books.admits(Some(term)) {
+                            // After the deadline, the controller may have changed its plan, so a
+                            // late stop is refused like one from an earlier term.
+                            if !has_expired() && books.admits(Some(term)) {
                                 Ok(books.stop(&id).await)
                             } else {
                                 Err(Refusal::Outdated)
@@ -309,11 +314,14 @@ impl Books {
         term.is_none_or(|(who, epoch)| self.terms.admit(who, epoch, Instant::now()))
     }
 
+    /// Starts a child, adds it to its groups, and returns its address. `has_expired` returns
+    /// whether the deadline of the request has passed.
     async fn start(
         &mut self,
         start: Start,
-        is_over: impl Fn() -> bool,
+        has_expired: impl Fn() -> bool,
     ) -> Result<Address, Refusal> {
+        // The node has been dropped. Like a draining one, it will accept no more children.
         let Some(node) = self.node.upgrade() else {
             return Err(Refusal::Draining);
         };
@@ -329,7 +337,8 @@ impl Books {
             });
         }
 
-        if is_over() {
+        // The caller has stopped waiting, and may have started the child on another node.
+        if has_expired() {
             let reason = "the request timed out while it was queued".to_owned();
             return Err(Refusal::Failed { reason });
         }
@@ -348,6 +357,9 @@ impl Books {
 
         let kind = self.kinds.get(&start.kind).ok_or(Refusal::UnknownKind)?;
         let child = (kind.make)(&start.id, &start.arguments).ok_or(Refusal::BadArguments)?;
+
+        // The tree has no restart limit, so only the backoff slows down a child that keeps
+        // crashing.
         let backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10));
         let failed = |reason: String| Refusal::Failed { reason };
         let started = self.tree.start_child(child.backoff(backoff)).await;

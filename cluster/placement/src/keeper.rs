@@ -148,6 +148,8 @@ pub fn keeper(
     })
 }
 
+/// Takes part in the election of the controller, and runs the controller during each of this node's
+/// terms.
 async fn serve(
     cx: TaskContext,
     name: Arc<str>,
@@ -170,20 +172,21 @@ async fn serve(
     cx.ready();
 
     loop {
-        let office = async {
+        let controlling = async {
             match &term {
                 Some(term) => keep(&node, &config.pace, &items, term).await,
                 None => std::future::pending().await,
             }
         };
         tokio::select! {
-            () = office => break,
+            // `keep` returns only when the node has stopped.
+            () = controlling => break,
             command = election.next() => match command {
                 Some(SingletonCommand::Begin(begun)) => {
                     term = Some(coordinator_term(&name, begun, is_exclusive));
                 }
-                // Dropping `office` has stopped the planning. Hosts recognize requests that are
-                // still in flight by their term.
+                // Dropping `controlling` has stopped the planning. Hosts recognize requests that
+                // are still in flight by their term.
                 Some(SingletonCommand::Stop) => {
                     term = None;
                     election.stopped();
@@ -201,6 +204,8 @@ async fn serve(
 }
 
 /// Runs the controller for one term, until the node stops.
+///
+/// `term` is the name of the controller and its epoch.
 async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String, u64)) {
     tracing::info!(
         keeper = term.0,
@@ -215,6 +220,8 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
     let mut planner = Planner::new(wanted.collect(), pace.clone());
     let began = Instant::now();
     let groups = node.groups();
+
+    // Changes and events only trigger the next pass, which reads the groups again.
     let mut changes = groups.changes();
     let mut events = node.events();
     let mut orders: JoinSet<(Command, bool)> = JoinSet::new();
@@ -233,6 +240,8 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
         }
 
         let now = began.elapsed();
+
+        // The planner can return a time in the past, which would make this loop spin.
         let due = planner.poll_timeout().filter(|due| *due > now);
         let pause = due.map_or(LOOK_AT_LEAST, |due| (due - now).min(LOOK_AT_LEAST));
         tokio::select! {
@@ -276,6 +285,12 @@ fn placed(groups: &ClusterGroups, items: &[Item]) -> BTreeSet<Assignment> {
     items.iter().flat_map(of_item).collect()
 }
 
+/// Sends a command of the planner to its host, and returns whether it certainly succeeded. After
+/// `false`, the command may still have taken effect.
+///
+/// `term` is the name of the controller and its epoch. A start is repeated while its outcome is
+/// unknown, for up to `started_within`. A stop is sent once, because the planner repeats it if the
+/// replica is still surplus.
 async fn carry_out(
     node: &Node,
     items: &[Item],
@@ -285,9 +300,13 @@ async fn carry_out(
 ) -> bool {
     match command {
         Command::Start { item, node: there } => {
+            // The planner was created from these items, so the item is always found.
             let Some(item) = items.iter().find(|other| other.name == *item) else {
                 return false;
             };
+
+            // With the name as the ID, the host recognizes a repeated start, and a stop finds the
+            // child. With the name as the group, `placed` finds the replica.
             let start = Start {
                 kind: item.kind.clone(),
                 id: item.name.clone(),
@@ -309,6 +328,7 @@ async fn carry_out(
 
         Command::Stop { item, node: there } => {
             match stop_in_term(node, there, item, term, ORDER_TIME_MAX).await {
+                // A replica that was already gone counts as removed.
                 Ok(Ok(was_there)) => {
                     tracing::info!(item, %there, was_there, "removed a replica");
                     true

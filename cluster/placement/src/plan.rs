@@ -212,17 +212,21 @@ impl Planner {
             self.decide(now, &item, sites, placed, &mut commands);
         }
 
-        let visible = now.saturating_add(self.pace.visible_within);
-        let started = visible.saturating_add(self.pace.started_within);
+        // The commands count as pending from here on, so that the next call does not repeat them. A
+        // start also gets the time that the host may take for it.
+        let stop_visible_by = now.saturating_add(self.pace.visible_within);
+        let start_visible_by = stop_visible_by.saturating_add(self.pace.started_within);
         for command in &commands {
             match command {
-                Command::Start { .. } => self.starting.insert(command.place(), started),
-                Command::Stop { .. } => self.stopping.insert(command.place(), visible),
+                Command::Start { .. } => self.starting.insert(command.place(), start_visible_by),
+                Command::Stop { .. } => self.stopping.insert(command.place(), stop_visible_by),
             };
         }
         commands
     }
 
+    /// Appends the next commands for one item. `commands` already has those of the earlier items,
+    /// whose starts count against [`Pace::starts_max`].
     fn decide(
         &self,
         now: Duration,
@@ -237,38 +241,42 @@ impl Planner {
         let holds = |site: &Site| runs(site) || self.starting.contains_key(&at(site));
 
         // A site on which the item has failed may be tried again once its backoff has passed.
-        let may_fail = |site: &Site| {
+        let may_try = |site: &Site| {
             let failed = self.failed.get(&at(site));
             failed.is_none_or(|(_, retry_at)| *retry_at <= now)
         };
-        let lasts = |site: &Site| site.standing != Standing::Draining;
+        let is_staying = |site: &Site| site.standing != Standing::Draining;
 
         // An unreachable site counts as a holder, because it may still run its replica. The replica
         // is replaced only when the node is down.
         let mut holders: Vec<&Site> = sites
             .iter()
-            .filter(|site| holds(site) && lasts(site))
+            .filter(|site| holds(site) && is_staying(site))
             .collect();
         // The number of replicas that are known to be running.
-        let sure = holders
+        let running_count = holders
             .iter()
             .filter(|site| runs(site) && site.standing != Standing::Unreachable)
             .count();
-        let is_settled = sure == holders.len();
+        let is_settled = running_count == holders.len();
+
+        // A site that is still in `placed` is not free even if its replica is being stopped,
+        // because its host could still have a child with that ID.
         let mut free: Vec<&Site> = sites
             .iter()
             .filter(|site| site.standing == Standing::Open)
-            .filter(|site| !placed.contains(&at(site)) && !holds(site) && may_fail(site))
+            .filter(|site| !placed.contains(&at(site)) && !holds(site) && may_try(site))
             .collect();
-        let mut under_way = self.starting.len();
-        under_way += commands
+        let mut starts_under_way = self.starting.len();
+        starts_under_way += commands
             .iter()
             .filter(|command| matches!(command, Command::Start { .. }))
             .count();
+        // This returns `false`, and adds no command, at the limit of concurrent starts.
         let mut start = |site: &Site, commands: &mut Vec<Command>| {
-            let is_allowed = under_way < self.pace.starts_max;
+            let is_allowed = starts_under_way < self.pace.starts_max;
             if is_allowed {
-                under_way += 1;
+                starts_under_way += 1;
                 commands.push(Command::Start {
                     item: item.name.clone(),
                     node: site.node.clone(),
@@ -295,7 +303,9 @@ impl Planner {
             has_started = true;
             holders.push(site);
         }
-        if has_started || sure < item.replicas {
+
+        // Nothing is stopped until the replacements are known to be running.
+        if has_started || running_count < item.replicas {
             return;
         }
 
@@ -307,30 +317,33 @@ impl Planner {
             });
         };
         let mut has_stopped = false;
-        for site in sites.iter().filter(|site| !lasts(site) && runs(site)) {
+        for site in sites.iter().filter(|site| !is_staying(site) && runs(site)) {
             stop(site);
             has_stopped = true;
         }
         let zones = count_by_zone(&holders);
         let crowd = |site: &Site| zones.get(&*site.zone).copied().unwrap_or(0);
-        if sure > item.replicas {
+        if running_count > item.replicas {
             // Too many replicas: stop the lowest-ranked one in the most crowded zone. Only one is
             // stopped at a time, so that the next decision sees the result.
-            let sure = holders
+            let running = holders
                 .iter()
                 .filter(|site| runs(site) && site.standing != Standing::Unreachable);
             let worst =
-                sure.max_by_key(|site| (crowd(site), std::cmp::Reverse(rank(&item.name, site))));
+                running.max_by_key(|site| (crowd(site), std::cmp::Reverse(rank(&item.name, site))));
             if let Some(site) = worst {
                 stop(site);
             }
             return;
         }
+
+        // Balancing waits while replicas are starting, unreachable or leaving a draining site.
         if has_stopped || !is_settled {
             return;
         }
         // The count is right, but the zones are unbalanced. Start a replica in an emptier zone.
-        // Once it runs, the rule above stops one in the crowded zone.
+        // Once it runs, the rule above stops one in the crowded zone. With a difference of only
+        // one, the move would just swap the two counts.
         let most = zones.values().copied().max().unwrap_or(0);
         let roomy = free.iter().filter(|site| crowd(site) + 2 <= most);
         let best =

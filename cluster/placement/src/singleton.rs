@@ -151,6 +151,8 @@ impl LastTree {
     }
 }
 
+/// Follows the election: launches a tree for each term of this node, and stops it when the term
+/// ends. Fails if the tree exits on its own.
 async fn serve(
     cx: TaskContext,
     mut election: SingletonElection,
@@ -168,6 +170,9 @@ async fn serve(
 
     let system = cx.system().clone();
     let mut tree = TreeGuard(None);
+
+    // While this guard exists, the tree's actors can register a name whose entry from the previous
+    // holder is still visible.
     let mut name_precedence = None;
     let mut deposed = Deposed::default();
     let held = Held::show(&system, &election);
@@ -181,6 +186,7 @@ async fn serve(
                         SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
                     });
 
+                    // Each term gets a new flag, because the previous term may have set its own.
                     deposed = Deposed::default();
                     let supervisor = make(term, deposed.clone());
 
@@ -213,6 +219,8 @@ async fn serve(
                 }
             },
             reason = tree.ended() => {
+                // The election is dropped without `resign`, so the singleton stays on this node if
+                // the child is restarted within the margin.
                 tree.0 = None;
                 election.stopped();
                 return Err(Failure::msg(format!("the tree of the singleton ended: {reason}")));

@@ -195,6 +195,8 @@ struct NameHolder {
 }
 
 impl NameHolder {
+    /// Registers the actor's name until the tree shuts down. In a handover, it then delays the
+    /// actor's stop until its mailbox is empty, because the actor stops only after this task.
     async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
         let actor = cx.system().actor::<M>(&format!("/{}/actor", self.name))?;
         self.node.groups().register(&self.name, &actor)?;
@@ -217,6 +219,8 @@ impl NameHolder {
         // The mailbox stays open, unlike in `ActorRef::drain`, because further messages can be
         // waiting in the links for its capacity.
         sleep(GRACE_PERIOD).await;
+
+        // The wait also ends if the actor is not running, because nothing empties its mailbox then.
         let drained = async {
             while actor.queue_depth() > 0 && actor.state() == AddressState::Running {
                 sleep(DRAIN_CHECK_INTERVAL).await;
