@@ -125,12 +125,16 @@ async fn main() -> Result<(), Failure> {
     us.ask(Order::Add("plums")).await?;
     println!("eu:   {}", eu.ask(Order::SendTo("Berlin")).await?);
     println!("us:   {}", us.ask(Order::SendTo("Boston")).await?);
+
+    // The partition lasts a while, so that the report shows a lag.
     tokio::time::sleep(Duration::from_secs(3)).await;
     print!("eu reports of {}", eu.regions.report());
 
     println!("\nit is mended");
     cable.heal_all();
     agree(&eu, &us).await?;
+
+    // The register has kept both concurrent addresses. A later write replaces them.
     println!("alice chooses an address");
     us.ask(Order::SendTo("Boston")).await?;
     agree(&eu, &us).await?;

@@ -138,6 +138,8 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         cx: &mut EntityContext<Self>,
     ) -> Result<(), Failure> {
         let key = cx.key();
+
+        // A restored store may have lost changes. It has a new history ID, and so is a new replica.
         let replica = Replica(self.journal().store().history());
         let mut change = Change {
             key,
@@ -172,6 +174,8 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
                      divide it among several keys"
                 );
                 let bytes_max = STATE_BYTES_MAX as u32;
+
+                // The askers get this error instead of their replies, and the entity keeps running.
                 guest::reject(AskError::TooLarge { bytes_max }, change.replies);
                 return Ok(());
             }

@@ -208,6 +208,7 @@ fn register_metrics(system: &System, shared: &Arc<Shared>) {
         ];
 
         for (name, region) in report(&*weak.upgrade()?).regions {
+            // The values are in the order of `families`.
             let values = [
                 region.lag.as_secs_f64(),
                 region.sent as f64,
