@@ -90,6 +90,8 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         self
     }
 
+    /// Sends attempts with backoff until one is acknowledged, an error is permanent, or the next
+    /// attempt would start after the deadline.
     async fn run(self) -> Result<(), DeliveryError> {
         let deadline = self
             .deadline
@@ -98,6 +100,8 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         let context = self.context.unwrap_or_default().with_deadline(deadline);
 
         let message = self.message;
+
+        // The message is encoded without a context and a note, because each attempt adds its own.
         let encoded = self.target.encode(&message, None, None);
         let payload = match encoded {
             Ok(outgoing) if outgoing.replies().is_empty() => {
@@ -106,10 +110,12 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 outgoing.payload.into_vec()
             }
             Ok(outgoing) => {
+                // A reply can be used only once, so the message could not be resent.
                 outgoing.disarm();
                 return Err(DeliveryError::HasReply);
             }
             Err(error) => {
+                // Only the kind of the error is needed, so `()` stands in for the message.
                 let reason = match RemoteTellError::from_encode((), error) {
                     RemoteTellError::TooLarge { bytes_max, .. } => {
                         RemoteAskError::TooLarge { bytes_max }
@@ -139,6 +145,9 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             // Doubt is never cleared: a later refusal says nothing about an earlier attempt.
             attempts += 1;
             may_have_been_handled |= !reason.is_safe_to_retry();
+
+            // A reference belongs to one boot and each attempt has the same bytes, so these errors
+            // would recur.
             let is_final = match &reason {
                 RemoteAskError::NodeDown
                 | RemoteAskError::ShutDown
@@ -175,6 +184,8 @@ async fn attempt(
     // here.
     let note: Note = Arc::new(OnceLock::new());
     let (answered, answer) = oneshot::channel();
+
+    // The acknowledgement is the reply to this number, which is new for each attempt.
     let number = next_number();
     let sink = Sink::new(
         Box::new(move |outcome| {
@@ -201,6 +212,7 @@ async fn attempt(
     // the wait queue is `Expired`, because the message was certainly not sent.
     let in_flight = InFlight { target, number };
     match target.send(outgoing) {
+        // The message is queued for the link. Otherwise it waits for credit or queue capacity.
         Ok(None) => {}
         Ok(Some(place)) => {
             let waiting = Waiting { target, place };
@@ -211,6 +223,7 @@ async fn attempt(
             }
         }
         Err((unsent, outgoing)) => {
+            // The error is returned here, so the sink must not report another when it is dropped.
             outgoing.disarm();
             return Err(peer.ask_error(unsent));
         }
@@ -221,6 +234,7 @@ async fn attempt(
     match outcome {
         Ok(Ok(Ok(_acknowledged))) => Ok(()),
         Ok(Ok(Err(error))) => Err(note.get().cloned().unwrap_or(error.into())),
+        // The sink was dropped without an outcome.
         Ok(Err(_)) => Err(AskError::NoReply.into()),
         Err(_) => Err(AskError::Timeout.into()),
     }

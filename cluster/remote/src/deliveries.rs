@@ -74,6 +74,9 @@ impl<W> Default for Deliveries<W> {
 
 impl<W> Deliveries<W> {
     /// Records an attempt. The sender makes no further attempts after `deadline`.
+    ///
+    /// `waits` is the destination for the outcome of this attempt. It is stored if the result is
+    /// [`Attempt::Fresh`] or [`Attempt::InHands`].
     pub(crate) fn arrive(
         &mut self,
         now: Instant,
@@ -105,6 +108,7 @@ impl<W> Deliveries<W> {
             Entry::Occupied(mut known) => match known.get_mut() {
                 None => Attempt::Handled,
                 Some(waiting) => {
+                    // The sender has given up the earlier attempt, and waits only for this one.
                     *waiting = waits;
                     Attempt::InHands
                 }

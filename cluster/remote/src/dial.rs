@@ -63,6 +63,8 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
         Ok(mut greeted) => {
             links.counters.add(LinkCount::LinksDialed, 1);
             let served_peer = peer.clone();
+
+            // Each batch that the writer takes frees queue capacity for waiting senders.
             let on_batch_taken = move || served_peer.serve_waiting_senders();
             let reading = async {
                 let receiving = receive(&peer, &mut greeted.reader, greeted.decoder, &links.config);
@@ -104,6 +106,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                 .counters
                 .note_refusal(&peer.id, Refused::ByThem(reason));
         }
+        // A boot that is down never returns. After any other error, the peer can dial again.
         LinkError::NodeDown => peer.end(Unsent::NodeDown),
         _ => {}
     }
@@ -147,14 +150,15 @@ async fn receive(
     let mut timeouts = ReadTimeouts::new(config, Instant::now());
     let mut alarm = Alarm::default();
     loop {
-        let mut has_whole = false;
+        // The frames are handled before the read, because some may have arrived with the handshake.
+        let mut has_whole_frame = false;
         while let Some(frame) = decoder.next(FRAME_BYTES_MAX)? {
-            has_whole = true;
+            has_whole_frame = true;
             peer.handle(frame)?;
         }
 
         let now = Instant::now();
-        timeouts.record_read(now, has_whole, decoder.has_part());
+        timeouts.record_read(now, has_whole_frame, decoder.has_part());
         timeouts.check(now)?;
 
         match alarm

@@ -104,6 +104,8 @@ impl Exposures {
                     // These entries belong to the previous actor.
                     named.also.clear();
                 }
+
+                // The same actor may be exposed again, and then keeps its additional message types.
                 named.target = target;
             }
             Entry::Vacant(entry) => {

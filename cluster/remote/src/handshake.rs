@@ -124,12 +124,13 @@ async fn dial_untimed(
     to: &NodeId,
     call: Call,
 ) -> Result<Greeted, LinkError> {
-    let named = speaks_for(
+    // The certificate is checked first, so that a wrong node does not receive the `Hello`.
+    let certificate_check = speaks_for(
         connection.identity.as_ref(),
         &local.cluster,
         to.name.as_str(),
     );
-    if let Err(reason) = named {
+    if let Err(reason) = certificate_check {
         return Err(refuse(connection.writer, reason).await);
     }
     let hello = Hello {
@@ -145,13 +146,15 @@ async fn dial_untimed(
         message_bytes_max: local.message_bytes_max as u32,
         challenge: random()?,
     };
-    let said = encoded(&hello);
+
+    // Both proofs cover these bytes, so that neither side's claims can be altered in transit.
+    let hello_bytes = encoded(&hello);
     send(&mut connection.writer, &Frame::Hello(hello)).await?;
 
     let mut decoder = Decoder::new();
     let answer = match receive(&mut connection.reader, &mut decoder).await? {
         Frame::Welcome { body, proof } => {
-            let transcript = transcript(&connection.binding, &said, body);
+            let transcript = transcript(&connection.binding, &hello_bytes, body);
             match postcard::from_bytes::<Welcome>(body) {
                 Err(_) => Err(Refusal::NotAHandshake),
                 Ok(_) if !local.keys.verify(Side::Acceptor, &transcript, proof) => {
@@ -175,6 +178,9 @@ async fn dial_untimed(
     // This time must precede all messages of the peer, so it is taken before the send.
     let opened_at = Instant::now();
     send(&mut connection.writer, &Frame::Confirm { proof: &proof }).await?;
+
+    // The acceptor does not reply to a valid `Confirm`. A refusal arrives as the link's first
+    // frame.
     Ok(Greeted {
         reader: connection.reader,
         writer: connection.writer,
@@ -193,10 +199,11 @@ async fn accept_untimed(
     let judged = match receive(&mut connection.reader, &mut decoder).await {
         Ok(Frame::Hello(hello)) => judge_hello(&hello, local, connection.identity.as_ref())
             .map(|caller| (caller, encoded(&hello), hello.message_bytes_max as usize)),
+        // A peer that sends something else gets a refusal. After an I/O error, none could be sent.
         Ok(_) | Err(LinkError::Frame(_)) => Err(Refusal::NotAHandshake),
         Err(error) => return Err(error),
     };
-    let (caller, said, message_bytes_max) = match judged {
+    let (caller, hello_bytes, message_bytes_max) = match judged {
         Ok(judged) => judged,
         Err(reason) => return Err(refuse(connection.writer, reason).await),
     };
@@ -207,7 +214,7 @@ async fn accept_untimed(
         challenge: random()?,
     };
     let body = encoded(&welcome);
-    let transcript = transcript(&connection.binding, &said, &body);
+    let transcript = transcript(&connection.binding, &hello_bytes, &body);
     // The proof is an authentication tag, whose cipher needs a fresh nonce.
     let proof = local.keys.prove(Side::Acceptor, &transcript, random()?);
     let frame = Frame::Welcome {
@@ -223,6 +230,8 @@ async fn accept_untimed(
     let confirmed = match receive(&mut connection.reader, &mut decoder).await {
         Ok(Frame::Confirm { proof }) => {
             if local.keys.verify(Side::Dialer, &transcript, proof) {
+                // `judge` runs only after the proof, so that a dialer without the key learns
+                // nothing about the membership.
                 judge(&caller)
             } else {
                 Err(Refusal::WrongKey)

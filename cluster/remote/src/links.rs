@@ -167,6 +167,7 @@ impl Links {
                 message_bytes_max: config.message_bytes_max,
                 timeout: config.connect_timeout,
             }),
+            // `Semaphore::new` panics above this limit.
             handshakes: Arc::new(Semaphore::new(
                 config.handshakes_max.min(Semaphore::MAX_PERMITS),
             )),
@@ -180,6 +181,7 @@ impl Links {
             callers: Mutex::default(),
             routes: Mutex::default(),
             tunnels: Semaphore::new(tunnel::TUNNELS_MAX),
+            // The number 0 marks a tunnel or a probe.
             next_link: AtomicU64::new(1),
             next_delivery: AtomicU64::new(1),
             deliveries: Arc::default(),
@@ -712,8 +714,12 @@ async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
         shared.spawn(async move {
             let local = links.local();
             let greeted = greet(&links, arriving, &local).await;
+
+            // The limit applies to handshakes, not to established links.
             drop(permit);
             match greeted {
+                // A tunnel is not registered in `callers`, through which `close` stops the links,
+                // so its task must watch for the shutdown.
                 Ok((greeted, caller)) if links.is_tunnel(&caller) => {
                     links.spawn_until_closed(relay(links.clone(), greeted));
                 }
@@ -771,6 +777,8 @@ async fn relay(shared: Arc<Shared>, greeted: Greeted) {
 async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
     let stop = StopSender::new(None);
     let mut told_to_stop = stop.subscribe();
+
+    // Nothing is sent on this channel. Dropping `at_work` signals that this link has ended.
     let (at_work, ended) = watch::channel(());
     let older = match shared.take_over(&caller, stop, ended) {
         Ok(older) => older,

@@ -151,6 +151,8 @@ async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coal
 
 /// Writes until the queue is closed or nothing can be written. `on_batch_taken` is called after
 /// each batch was taken.
+///
+/// Returns [`LinkError::Goodbye`] after the last batch, and otherwise the reason for the failure.
 async fn write(
     of: Arc<impl HasQueue>,
     mut half: Writer,
@@ -169,12 +171,15 @@ async fn write(
         let is_last = match alarm.before(|| after(ping_interval), next).await {
             Some(is_last) => is_last,
             None => {
+                // The link is idle. Without a ping, the peer would close it as silent.
                 batch.push(&Frame::Ping);
                 false
             }
         };
         on_batch_taken();
 
+        // A contiguous batch needs no allocated list of slices. An empty one needs no write, whose
+        // result of 0 would count as an error.
         let mut rest: &mut [IoSlice<'_>] = match batch.as_slice() {
             Some([]) => &mut [],
             Some(all) => &mut [IoSlice::new(all)],
@@ -187,6 +192,9 @@ async fn write(
                 [only] => Pin::new(&mut half).poll_write(cx, only),
                 _ => Pin::new(&mut half).poll_write_vectored(cx, next),
             });
+
+            // The timeout starts again with each write, so a slow link stays open while it makes
+            // progress.
             match alarm.before(silent, written).await {
                 Some(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
                 Some(Ok(written)) => IoSlice::advance_slices(&mut rest, written),
@@ -202,6 +210,7 @@ async fn write(
             None => return LinkError::Silent,
         }
 
+        // Until here, the batch's messages count as unsent if the link ends.
         of.with_queue(Queue::batch_is_written);
         of.signals().drained.notify_waiters();
         if is_last {
@@ -223,6 +232,8 @@ pub(crate) async fn run(
 ) -> LinkError {
     let ping_interval = config.ping_interval;
     let silence_max = config.silence_max;
+
+    // The writer has its own task, so that it continues while the reader is busy.
     let writing = write(of.clone(), half, ping_interval, silence_max, on_batch_taken);
     let mut writing = task::spawn(writing);
 
@@ -234,6 +245,8 @@ pub(crate) async fn run(
         why = stopped(stop) => why,
     };
 
+    // On a shutdown of this node, the writer may still send the remaining frames and a goodbye.
+    // For any other reason, it is aborted at once.
     if let LinkError::ShutDown = why {
         of.close();
         // A peer that does not read within the timeout misses the goodbye.
@@ -241,6 +254,8 @@ pub(crate) async fn run(
     }
 
     writing.abort();
+
+    // The timeout above may have taken the task's result, and a second await would panic.
     if !writing.is_finished() {
         // The socket is closed when the task is gone.
         let _ = writing.await;

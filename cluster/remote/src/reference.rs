@@ -637,6 +637,8 @@ where
                 outgoing.disarm();
                 return Err(peer.ask_error(unsent));
             }
+            // The request waits for credit or queue capacity. A `RemoteTell` withdraws it from the
+            // wait queue on a timeout or cancellation.
             Ok(Some(ticket)) => {
                 let sending = RemoteTell {
                     target,
@@ -650,6 +652,7 @@ where
                     Some(Err(RemoteTellError::ShutDown(_))) => {
                         return Err(RemoteAskError::ShutDown);
                     }
+                    // The link was lost before the request left the wait queue, so it was not sent.
                     Some(Err(_)) => return Err(RemoteAskError::NotConnected),
                     // The request was never sent.
                     None => return Err(AskError::Expired.into()),
@@ -657,13 +660,14 @@ where
             }
         }
 
-        let answered = by(self.deadline, answer).await;
-        if in_flight.more.is_empty() && matches!(answered, Some(Ok(Ok(_)))) {
-            // The ask was already unregistered when its reply arrived.
+        let outcome = by(self.deadline, answer).await;
+        if in_flight.more.is_empty() && matches!(outcome, Some(Ok(Ok(_)))) {
+            // The ask was already unregistered when its reply arrived. Skipping it saves the peer's
+            // lock. With several replies, it is not known which one has arrived.
             in_flight.first = None;
         }
         drop(in_flight);
-        match answered {
+        match outcome {
             Some(Ok(Ok(answer))) => Ok(answer),
             Some(Ok(Err(error))) => Err(note.get().cloned().unwrap_or(error.into())),
             Some(Err(_)) => Err(AskError::NoReply.into()),

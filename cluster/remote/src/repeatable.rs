@@ -63,11 +63,15 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
             match (reply, answer) {
                 (Some(reply), Ok(answer)) => reply.send(answer),
                 (Some(reply), Err(error)) => reply.refuse(error),
+                // No attempt is waiting any more.
                 (None, _) => {}
             }
         }));
 
         let site = links.site();
+
+        // Encoding takes the replies out of the message. No context or note is needed, because each
+        // attempt is a separate ask.
         let outgoing = encode(&original, None, None, links.config.message_bytes_max, site)
             .map_err(RemoteAskError::from_encode)?;
         let Some(originals) = outgoing.cold.map(|cold| cold.replies) else {
@@ -133,6 +137,7 @@ struct Attempt<T: Send + 'static> {
 }
 
 impl<T: Send + 'static> Attempt<T> {
+    /// Passes on the answer to the copy's reply with this number.
     fn answer(self, reply_number: u64, answer: Result<Vec<u8>, AskError>) {
         // A copy that was never queued can be dropped after the next attempt has begun.
         let mut state = self.state.locked();
@@ -152,6 +157,7 @@ impl<T: Send + 'static> Attempt<T> {
             return;
         }
 
+        // A copy has the same reply numbers as the original, because it was decoded from its bytes.
         let is_meant = |original: &Exported| original.number == reply_number;
         let Some(position) = state.originals.iter().position(is_meant) else {
             return;

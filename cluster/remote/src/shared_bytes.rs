@@ -97,14 +97,15 @@ impl<'de> Deserialize<'de> for SharedBytes {
 
                 // A view keeps the whole receive buffer alive, so the bytes are shared only if they
                 // cover at least half of it.
-                let kept = owner_of(bytes, &ARRIVED, 2);
-                Ok(kept.unwrap_or_else(|| Bytes::copy_from_slice(bytes)))
+                let shared = owner_of(bytes, &ARRIVED, 2);
+                Ok(shared.unwrap_or_else(|| Bytes::copy_from_slice(bytes)))
             }
 
             fn visit_byte_buf<E: Error>(self, bytes: Vec<u8>) -> Result<Bytes, E> {
                 Ok(bytes.into())
             }
 
+            // Formats without a type for bytes, such as JSON, encode them as a sequence.
             fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Bytes, A::Error> {
                 let mut bytes = Vec::new();
                 while let Some(byte) = seq.next_element()? {

@@ -135,6 +135,8 @@ impl<M: Send + 'static> Forwarder<M> {
                 (next, state.closed)
             };
             let Some(mut waiting) = next else {
+                // `close` leaves the confirmation to a running forwarder, because `Closed` promises
+                // that all messages have reached the mailbox.
                 if closed {
                     self.mailbox.say_closed();
                 }
@@ -153,6 +155,8 @@ impl<M: Send + 'static> Forwarder<M> {
                             continue;
                         }
                     };
+
+                    // Only the decoding reveals whether the sender waits for a reply.
                     let context = waiting.context.take();
                     waiting.context = context.map(|context| context.from_elsewhere(has_reply));
                     message
@@ -168,6 +172,7 @@ impl<M: Send + 'static> Forwarder<M> {
                         self.mailbox.not_told(error, waiting.sequence);
                     }
                 }
+                // An endpoint has no waiting `tell`, so the message is offered repeatedly.
                 Receiver::Endpoint(endpoint) => {
                     self.offer(&**endpoint, message, waiting.context, waiting.sequence)
                         .await;

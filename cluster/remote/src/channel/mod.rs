@@ -112,8 +112,12 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         bytes: usize,
         context: Option<&WireContext<'_>>,
     ) -> Result<Option<Arrived>, Overrun> {
+        // The sender counts its messages in the same way, so a rejection can name one by this
+        // number.
         let sequence = self.received;
         self.received += 1;
+
+        // This is a batch of one message, with no bytes before its last message.
         self.charge(1, 0, bytes)?;
 
         // Only this reader starts a forwarder, but a running one may stop at any time.
@@ -131,7 +135,11 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         let now = Instant::now();
         let mut context = context_from_wire(wire, now);
         if let Some(attempt) = wire.delivery {
+            // A delivery always has a deadline. It determines how long duplicates are recognized.
             let deadline = now + Duration::from_micros(wire.remaining_us.unwrap_or(0));
+
+            // The receipt acknowledges the message when its handler has returned. Without one,
+            // `receive` has taken care of the reply, and only the credit must be returned.
             let Some(receipt) = self.mailbox().answering.receive(attempt, deadline) else {
                 self.taken(1, bytes);
                 return Ok(None);
@@ -217,6 +225,8 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
+        // Batching gains nothing for one message, and an endpoint takes messages only one at a
+        // time. The messages of a batch have no context.
         if messages.count() == 1 || matches!(self.mailbox().target, Receiver::Endpoint(_)) {
             let mut forwarding = None;
             for payload in messages {
@@ -226,6 +236,9 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         }
         let (before_last, last) = messages.bytes();
         self.charge(messages.count() as u32, before_last, last)?;
+
+        // Credit is returned by encoded size. `lengths` advances by one for each message that is
+        // delivered, added to the backlog or undecodable.
         let mut lengths = messages.iter().map(<[u8]>::len);
         let mut rest = messages.iter();
         let mut forwarding = None;
@@ -239,6 +252,9 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             if let Receiver::Actor(actor) = &self.mailbox().target {
                 self.hand_in(&**actor, &mut decoded);
             }
+
+            // The mailbox has accepted or rejected these messages. The rest go to the backlog, and
+            // the forwarder returns their credit.
             let taken = count - decoded.len();
             self.taken(taken as u32, lengths.by_ref().take(taken).sum());
             if !decoded.is_empty() {
@@ -253,6 +269,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                 forwarding = self.forwarder.line_up(waiting).or(forwarding);
             }
 
+            // The undecodable message comes after those that were decoded, so it is numbered last.
             if let Err(error) = decoding {
                 // Only an endpoint needs the payload, and its messages are not batched.
                 self.mailbox().undecodable(self.received, &[], &error);
@@ -286,7 +303,8 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             }
         };
 
-        // A receipt must enter the mailbox with its message, so such a message skips `try_tell`.
+        // A message must not overtake the backlog. One with a receipt also goes to the forwarder,
+        // because `try_tell` copies the context, and a copy has no receipt.
         let message = if arrived.was_forwarding || arrived.has_receipt {
             message
         } else {
@@ -294,6 +312,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                 .mailbox()
                 .try_tell(message, arrived.context.as_ref(), sequence)
             {
+                // The mailbox is full.
                 Some(message) => message,
                 None => {
                     self.taken(1, bytes);

@@ -128,9 +128,12 @@ impl Answering {
             && queue.bytes() + queue.large_bytes() + bytes <= self.queue_bytes_max
     }
 
+    /// Queues the reply to the ask with this number, or the error that takes its place.
     fn answer(&self, number: u64, answer: Result<Vec<u8>, AskError>) {
         let is_answer = answer.is_ok();
         let is_queued = self.pipe.with_queue(|queue| match answer {
+            // The asker gets an error instead, so that it does not keep waiting. A full queue is
+            // also reported as `TooLarge`.
             Ok(payload) if !self.is_sendable(payload.len(), queue) => {
                 self.counters.add(LinkCount::RepliesUnsent, 1);
                 queue.push(&Frame::ReplyError {
@@ -149,6 +152,8 @@ impl Answering {
                 number,
                 payload: &payload,
             }),
+            // If a channel is discarding the message, `verdict_over` replaces `NoReply` with the
+            // reason.
             Err(error) => queue.push(&Frame::ReplyError {
                 number,
                 error: error_to_wire(verdict_over(error)),

@@ -85,6 +85,9 @@ pub(crate) async fn serve(
             Err(why) => why,
         }
     };
+
+    // The callback is empty, because only an outgoing link has waiting senders to serve after each
+    // batch.
     let why = pipe::run(
         &pipe,
         greeted.writer,
@@ -123,6 +126,8 @@ const TURN_BYTES: usize = 16 * 1024;
 const TURN_MESSAGES: usize = 512;
 
 impl InboundLink<'_> {
+    /// Reads and handles frames until the link fails or the dialer closes it. The timeouts start at
+    /// `opened_at`, which precedes all of the dialer's messages.
     async fn read(
         &mut self,
         half: &mut Reader,
@@ -131,8 +136,8 @@ impl InboundLink<'_> {
     ) -> Result<std::convert::Infallible, LinkError> {
         let mut timeouts = ReadTimeouts::new(self.config, opened_at);
         // Bytes that arrived with the handshake count as a read.
-        let mut has_read = Some(0);
-        let mut has_whole = false;
+        let mut unrecorded_read = Some(0);
+        let mut has_whole_frame = false;
         let mut alarm = Alarm::default();
 
         loop {
@@ -142,17 +147,21 @@ impl InboundLink<'_> {
             timeouts.check(now)?;
 
             // A batch of this size fits a typical mailbox, if the actor runs between batches.
-            let is_more = wire::receive(self.answering.clone(), || {
+            // Inside `wire::receive`, the replies in decoded messages are routed to this link.
+            let may_have_more = wire::receive(self.answering.clone(), || {
                 let mut handled = 0;
                 while handled < TURN_MESSAGES {
                     let Some((frame, memory)) = decoder.next_with_memory(FRAME_BYTES_MAX)? else {
                         return Ok(false);
                     };
-                    has_whole = true;
+                    has_whole_frame = true;
                     handled += match &frame {
                         Frame::Tells { messages, .. } => messages.count(),
                         _ => 1,
                     };
+
+                    // A large frame has its own buffer, which `SharedBytes` can share instead of
+                    // copying from it.
                     match memory {
                         None => self.handle(frame)?,
                         Some(memory) => decoding(memory.clone(), || self.handle(frame))?,
@@ -168,14 +177,16 @@ impl InboundLink<'_> {
                 }
                 Ok::<_, LinkError>(true)
             })?;
-            if is_more {
+            if may_have_more {
                 yield_now().await;
                 continue;
             }
 
-            let has_whole = std::mem::take(&mut has_whole);
-            if let Some(bytes) = has_read.take() {
-                timeouts.record_read(now, has_whole, decoder.has_part());
+            let has_whole_frame = std::mem::take(&mut has_whole_frame);
+
+            // The loop also repeats when a task ends, which must not reset the timeouts.
+            if let Some(bytes) = unrecorded_read.take() {
+                timeouts.record_read(now, has_whole_frame, decoder.has_part());
                 // After a large read, let the receiving actors run before reading more.
                 if bytes >= TURN_BYTES {
                     yield_now().await;
@@ -195,7 +206,7 @@ impl InboundLink<'_> {
                 read = alarm.before(|| timeouts.ends_at(), decoder.read_from(half)) => {
                     match read {
                         Some(Ok(0)) => return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into()),
-                        Some(Ok(read)) => has_read = Some(read),
+                        Some(Ok(read)) => unrecorded_read = Some(read),
                         Some(Err(error)) => return Err(error.into()),
                         None => return Err(timeouts.end()),
                     }
@@ -210,6 +221,7 @@ impl InboundLink<'_> {
         }
     }
 
+    /// Handles a frame from the dialer. An error ends the link.
     fn handle(&mut self, frame: Frame<'_>) -> Result<(), LinkError> {
         match frame {
             // `messages` has the channels on which a large message is still arriving in fragments.
@@ -221,6 +233,7 @@ impl InboundLink<'_> {
                 Err(LinkError::Rules("it sent a message within a message"))
             }
 
+            // In this frame, each message names its own channel.
             Frame::Tells {
                 channel: SHARED_CHANNEL,
                 messages,
@@ -273,6 +286,7 @@ impl InboundLink<'_> {
                 Ok(())
             }
 
+            // A ping only resets the silence timeout, which `read` does for any input.
             Frame::Ping => Ok(()),
             Frame::Goodbye => Err(LinkError::Goodbye),
             Frame::Hello(_)

@@ -32,12 +32,16 @@ impl Awaited {
 
 impl Answering {
     /// Records a delivery attempt. Returns a receipt if the message should enter the mailbox.
+    ///
+    /// Otherwise the attempt is answered here, or when an earlier attempt has finished.
     pub(crate) fn receive(&self, attempt: WireDelivery, deadline: Instant) -> Option<Receipt> {
         let WireDelivery {
             boot,
             delivery,
             number,
         } = attempt;
+
+        // All attempts share `boot` and `delivery`. `number` identifies the reply to this attempt.
         let id = DeliveryId {
             boot: BootUid(boot),
             number: delivery,
@@ -67,11 +71,13 @@ impl Answering {
                     }
                 }));
             }
+            // No reply is sent yet. The receipt of the earlier attempt sends it.
             Attempt::InHands => self.counters.add(LinkCount::DuplicatesDropped, 1),
             Attempt::Handled => {
                 self.counters.add(LinkCount::DuplicatesDropped, 1);
                 self.acknowledge(number, true);
             }
+            // Too many deliveries of this sender are remembered. It retries after a backoff.
             Attempt::Refused => {
                 self.pipe.push(&Frame::ReplyError {
                     number,

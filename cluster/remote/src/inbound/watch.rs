@@ -66,6 +66,8 @@ async fn watch(
                 missed,
                 ..
             } => (Some(*incarnation), *restart_follows, *missed),
+            // A frame without an incarnation tells the other node that the address is gone, and
+            // that this is the last event.
             MonitorEvent::Gone { missed, .. } => (None, false, *missed),
             // A kind of event that this version has no frame for.
             _ => continue,

@@ -360,9 +360,11 @@ impl Peer {
             state.return_unsent_asks(&mut aftermath);
         }
 
+        // On shutdown, an existing link still writes the queue, and `lost` counts what remains.
+        // Otherwise the queue is discarded here.
         let had_link = !matches!(state.phase, Phase::Idle);
         state.phase = Phase::Ended(cause);
-        let messages = if cause == Unsent::NodeDown || !had_link {
+        let unsent_messages = if cause == Unsent::NodeDown || !had_link {
             state.queue.end()
         } else {
             0
@@ -376,7 +378,7 @@ impl Peer {
 
         // Failing an ask can run user code, which must not run under the lock.
         drop(state);
-        self.note_unsent(messages, &why);
+        self.note_unsent(unsent_messages, &why);
         aftermath.settle();
         for inbox in monitors {
             inbox.ended(cause);
@@ -433,6 +435,8 @@ impl Peer {
     }
 
     /// Handles a frame from the acceptor.
+    ///
+    /// An error ends the link.
     pub(crate) fn handle(&self, frame: Frame<'_>) -> Result<(), LinkError> {
         match frame {
             Frame::Reply { number, payload } => self.answered(number, Ok(payload.to_vec()), None),
@@ -487,6 +491,8 @@ impl Peer {
             } => {
                 let mut aftermath = Aftermath::default();
                 let mut state = self.locked();
+
+                // Credit can still arrive for a channel that was refused and has been removed.
                 if let Some(&slot) = state.slot_of_number.get(&channel) {
                     if let Some(open) = state.channels.get_mut(slot) {
                         open.credit.add(messages, bytes);
@@ -515,6 +521,9 @@ impl Peer {
                     // channel.
                     self.close_refused(channel);
                 }
+
+                // A nack names its message by the position on the channel. For a tell, no ask
+                // matches.
                 self.fail_asks(error, note, |ask| {
                     ask.channel == channel && ask.sequence == sequence
                 });
@@ -532,6 +541,9 @@ impl Peer {
                 let nacked = self.close_refused(channel);
                 self.counters.add(LinkCount::MessagesNacked, nacked);
                 let note = RemoteAskError::NotOpened(reason);
+
+                // Replies can carry only an `AskError`. A remote ask returns the more precise note
+                // instead.
                 self.fail_asks(AskError::Dead, Some(note), |ask| ask.channel == channel);
             }
 
@@ -554,6 +566,8 @@ impl Peer {
 
             Frame::Ping => {}
             Frame::Goodbye => return Err(LinkError::Goodbye),
+            // The dialer does not wait after its `Confirm`, so a refusal of the handshake can
+            // arrive here.
             Frame::Refuse { reason } => return Err(LinkError::WasRefused(reason)),
             Frame::Hello(_)
             | Frame::Welcome { .. }

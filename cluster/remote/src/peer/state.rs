@@ -320,9 +320,14 @@ impl State {
         true
     }
 
+    /// Queues a message for the link, charges its credit and registers its asks. The caller must
+    /// have checked the credit and the queue's capacity.
     pub(super) fn send(&mut self, slot: ChannelId, outgoing: Outgoing) {
         let Outgoing { payload, cold } = outgoing;
         let channel = self.channels.get_mut(slot).expect(CHANNEL_LIVES);
+
+        // The first message opens the channel. It follows `Open` without waiting for a reply, on
+        // the initial credit.
         let number = *channel.number.get_or_insert_with(|| {
             let number = self.next_channel_number;
             self.next_channel_number += 1;
@@ -340,6 +345,9 @@ impl State {
         });
 
         let bytes = payload.len();
+
+        // The deadline becomes the remaining time only here, so that time in the wait queue is
+        // subtracted.
         let context = cold.as_ref().and_then(|cold| {
             let context = cold.context.as_ref()?;
             Some(WireContext {
@@ -347,6 +355,9 @@ impl State {
                 ..context_to_wire(context, Instant::now())
             })
         });
+
+        // Whether the queue accepts the frame is ignored. It refuses frames only when the link is
+        // closing or has ended.
         let mut position = None;
         match context {
             context if bytes > FRAGMENT_BYTES => {
@@ -359,6 +370,8 @@ impl State {
                 self.queue
                     .push_large(&begin, LargeKey::Message(number), payload.into_vec())
             }
+            // Small messages to different endpoints share one frame, once the receiver has
+            // announced that it reads such frames.
             None if channel.key.is_endpoint && self.queue.can_share && bytes < UNCOPIED_BYTES => {
                 let message = payload.into_vec();
                 let is_queued = self.queue.push_shared(number, &message);
@@ -380,6 +393,8 @@ impl State {
         };
 
         channel.credit.spend(bytes);
+
+        // The receiver counts messages in the same way, and names this number in a nack.
         let sequence = channel.sent;
         channel.sent += 1;
 
@@ -543,6 +558,7 @@ impl State {
         cause: Unsent,
         aftermath: &mut Aftermath,
     ) -> Vec<Arc<MonitorInbox>> {
+        // This comes first, because it reads the counts of the channels that are reset below.
         self.note_unconfirmed();
 
         self.slot_of_number.clear();
@@ -559,11 +575,15 @@ impl State {
 
         self.idle.clear();
         self.answers.clear();
+
+        // A channel without a reference was kept only because it was open on the link.
         self.channels
             .retain(|channel| channel.target.strong_count() > 0);
         self.slot_of_key
             .retain(|_, slot| self.channels.get(*slot).is_some());
 
+        // These asks may have been handled, so they fail with `Disconnected`. Only the waiting
+        // senders above, whose messages were never queued, get `cause`.
         let asks = std::mem::take(&mut self.asks);
         let failed = asks
             .into_values()

@@ -49,6 +49,8 @@ pub(crate) async fn connect(
     node: &NodeId,
     via: Option<&NodeId>,
 ) -> Result<Connection, LinkError> {
+    // The target is located even if there is a relay, so that a node that is down fails as
+    // `NodeDown`.
     let addr = locate(links, node)?;
     let transport = links.transport().ok_or(LinkError::ShutDown)?;
     let Some(relay) = via else {
@@ -58,6 +60,9 @@ pub(crate) async fn connect(
     let opening = async {
         let connection = transport.dial(locate(links, relay)?).await?;
         let mut tunnel = greet(links, connection, relay).await?;
+
+        // This frame only names the target, and `Ping` confirms the connection to it. See the
+        // module documentation.
         let request = Frame::Monitor {
             number: node.boot.0,
             target: node.name.as_str(),

@@ -149,6 +149,8 @@ impl Credentials {
         Self::of_one_key(authority, chain, vec![key])
     }
 
+    /// Creates credentials from the first of `keys` that belongs to a certificate in `chain`. That
+    /// certificate is the node's, and the others are intermediates.
     fn of_one_key(
         authority: Vec<CertificateDer<'static>>,
         mut chain: Vec<CertificateDer<'static>>,
@@ -156,7 +158,7 @@ impl Credentials {
     ) -> Result<Self, CredentialsError> {
         let provider = Arc::new(ring::default_provider());
         let key = own_first(&provider, &mut chain, keys)?;
-        let (own, between) = chain.split_first().ok_or(CredentialsError::NoCertificate)?;
+        let (own, intermediates) = chain.split_first().ok_or(CredentialsError::NoCertificate)?;
         let identity = Identity::of_certificate(own).map_err(CredentialsError::Identity)?;
 
         let mut roots = RootCertStore::empty();
@@ -167,25 +169,29 @@ impl Credentials {
 
         // Verify the certificate as peers will, as both a server and a client. Otherwise the node
         // could join the cluster while all its links are refused.
-        let called = AnyNodeOfTheCluster::new(roots.clone(), provider.clone());
-        let calling = WebPkiClientVerifier::builder_with_provider(roots, provider.clone())
+        let server_verifier = AnyNodeOfTheCluster::new(roots.clone(), provider.clone());
+        let client_verifier = WebPkiClientVerifier::builder_with_provider(roots, provider.clone())
             .build()
             .map_err(|error| CredentialsError::Authority(error.to_string()))?;
         let now = ends::now();
-        called
-            .verify(own, between, now)
-            .and_then(|()| calling.verify_client_cert(own, between, now).map(drop))
+        server_verifier
+            .verify(own, intermediates, now)
+            .and_then(|()| {
+                client_verifier
+                    .verify_client_cert(own, intermediates, now)
+                    .map(drop)
+            })
             .map_err(|error| CredentialsError::unacceptable(&error))?;
 
-        let known = Ends::new(called.clone(), identity.cluster.clone());
+        let expiries = Ends::new(server_verifier.clone(), identity.cluster.clone());
         let starts_at = ends::start_of(own);
-        let ends_at = known.of(&chain);
-        let client = client_config(&provider, called, &chain, &key)?;
-        let server = server_config(&provider, calling, chain, key)?;
+        let ends_at = expiries.of(&chain);
+        let client = client_config(&provider, server_verifier, &chain, &key)?;
+        let server = server_config(&provider, client_verifier, chain, key)?;
         let loaded = Loaded {
             starts_at,
             ends_at,
-            ends: Arc::new(known),
+            ends: Arc::new(expiries),
             client: Arc::new(client),
             server: Arc::new(server),
         };

@@ -38,6 +38,8 @@ impl<T> GatedLinks<T> {
         Self { inner, gate }
     }
 
+    /// Delays `dialing` until the gate is open for `addr`, and puts both halves of the connection
+    /// behind the gate.
     fn gated<'t>(
         &self,
         addr: SocketAddr,
@@ -45,6 +47,7 @@ impl<T> GatedLinks<T> {
     ) -> Boxed<'t, io::Result<Connection>> {
         let gate = self.gate.clone();
         Box::pin(async move {
+            // A real TCP handshake needs both directions, so a cut in either one stalls the dial.
             for direction in [Direction::In, Direction::Out] {
                 poll_fn(|cx| gate.poll_open(addr, direction, cx)).await;
             }

@@ -151,6 +151,8 @@ impl<'t> Cursor<'t> {
         let end = format!("{DASHES}END {label}{DASHES}");
         let length = self.text[self.at..].find(&end).ok_or_else(unfinished)?;
         let body = self.advance(length);
+
+        // The `END` line that was found belongs to a later block with the same label.
         if body.contains(BEGIN) {
             return Err(unfinished());
         }

@@ -190,6 +190,8 @@ impl<R: AsyncRead + Unpin> AsyncRead for Records<R> {
     }
 }
 
+/// Converts a stream whose TLS handshake has finished into a connection, with the peer's identity
+/// from its certificate.
 fn connection(
     stream: TlsStream<impl AsyncRead + AsyncWrite + Send + Unpin + 'static>,
     ends: &Ends,
@@ -205,7 +207,9 @@ fn connection(
     // The chain is stored so that this node can report when the peer's certificate expires.
     ends.note(&identity, chain);
 
-    // Both ends derive this value, which ties the link's handshake to this TLS session.
+    // Both ends derive this value, which ties the link's handshake to this TLS session. The
+    // branches differ in the type of the session. The array is the output buffer, and the exporter
+    // of RFC 9266 has no context.
     let binding = match &stream {
         TlsStream::Client(end) => {
             let (_, session) = end.get_ref();
