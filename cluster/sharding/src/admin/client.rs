@@ -16,12 +16,15 @@ const BACKOFF_MIN: Duration = Duration::from_millis(5);
 /// The longest pause between two attempts.
 const BACKOFF_MAX: Duration = Duration::from_millis(200);
 
+/// Executes an operation on the owner of `range`, and returns its response. An attempt that was not
+/// started is retried with backoff, and so is an interrupted one, except for a deletion.
 pub(super) async fn call(
     shared: &Arc<Shared>,
     kind: &str,
     range: Range,
     operation: Operation,
 ) -> Result<Response, AdminError> {
+    // `STEP_TIMEOUT` is the limit for the purge of one store, which is the longest operation.
     let delivery_timeout = shared.state.config.delivery_timeout.min(STEP_TIMEOUT);
     let started = Instant::now();
     let mut failures = 0;
@@ -34,11 +37,13 @@ pub(super) async fn call(
 
     let mut unavailable_since = None;
     let cause = loop {
-        let attempt = attempt(shared, kind, range, &operation, started + limit);
-        let cause = match timeout_at(started + limit, attempt).await {
+        let attempting = attempt(shared, kind, range, &operation, started + limit);
+        let cause = match timeout_at(started + limit, attempting).await {
             Ok(Ok(response)) => return Ok(response),
             Ok(Err(Failed::NotStarted(cause))) => cause,
-            // A second deletion could remove an entity that was created after the first.
+            // A second deletion could remove an entity that was created after the first. The other
+            // operations can be repeated: a purge removes only data that was already deleted or
+            // replaced.
             Ok(Err(Failed::Interrupted(cause))) if !matches!(operation, Operation::Delete(_)) => {
                 cause
             }
@@ -50,6 +55,8 @@ pub(super) async fn call(
         failures += 1;
         let retry_at = Instant::now() + grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
         let since = *unavailable_since.get_or_insert(Instant::now());
+
+        // Giving up before the pause reports the last cause instead of a timeout.
         if retry_at >= (since + delivery_timeout).min(started + limit) {
             break cause;
         }
@@ -60,6 +67,7 @@ pub(super) async fn call(
     Err(AdminError::Unavailable(error))
 }
 
+/// Sends the operation once to the current owner of `range`, which may be this node.
 async fn attempt(
     shared: &Arc<Shared>,
     kind: &str,
@@ -83,6 +91,9 @@ async fn attempt(
         limit,
         reply,
     });
+
+    // An owner that is paused or cut off may not reply before the deadline. Once the assignment
+    // shows its loss, the next owner can be tried.
     let reply = tokio::select! {
         reply = ask.deadline(deadline).into_future() => reply,
         () = state.until_lost(&owner) => {

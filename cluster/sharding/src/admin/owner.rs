@@ -91,12 +91,14 @@ fn handle(shared: Arc<Shared>, request: Request) {
     });
 }
 
+/// Executes an operation for the entity type `name`, if this node owns `range`.
 pub(super) async fn execute(
     shared: &Shared,
     name: &str,
     range: Range,
     operation: Operation,
 ) -> Result<Response, Failed> {
+    // The request may come from a node that runs another version of the application.
     let kind = shared.kinds().into_iter().find(|kind| kind.name() == name);
     let stores = kind.as_ref().and_then(|kind| kind.stores());
     let (Some(kind), Some(stores), true) = (&kind, stores, range.index() < range_count()) else {
@@ -110,7 +112,7 @@ pub(super) async fn execute(
     let store = store.map_err(Failed::NotStarted)?;
 
     let mut response = Response::default();
-    let done = match operation {
+    let outcome = match operation {
         Operation::Keys(after, limit) => {
             let keys = stored_keys(&store, name, after.as_deref(), limit).await;
             keys.map(|keys| response.keys = keys)
@@ -119,6 +121,7 @@ pub(super) async fn execute(
             let page = stored_events(&store, &format!("{name}/{key}"), from, limit).await;
             page.map(|page| response.events = page)
         }
+        // The entity is kept stopped during the deletion, so that it cannot write in the meantime.
         Operation::Delete(key) => match kind.suspend(&key).await {
             None => return Err(Failed::NotStarted("the range is moving".into())),
             Some(end_suspension) => {
@@ -136,7 +139,7 @@ pub(super) async fn execute(
 
     // Reads are not fenced by the store, so a former owner would return stale data.
     let has_moved = store.is_closed() || !session.is_held().await;
-    match done {
+    match outcome {
         _ if has_moved => Err(Failed::Interrupted("the range has moved".into())),
         Ok(()) => Ok(response),
         Err(error) => Err(Failed::Error(format!("{error:#}"))),

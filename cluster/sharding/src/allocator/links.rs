@@ -63,6 +63,8 @@ impl BrokenLinks {
         }
     }
 
+    /// Records the reported links, and marks the ends of those that have been broken for
+    /// [`CONFIRM_AFTER`] as affected at `now`.
     fn update(&mut self, now: Duration, reports: &Reports) {
         // The ends are sorted, so that the reports of both name the same link.
         let mut links = BTreeSet::new();
@@ -83,8 +85,8 @@ impl BrokenLinks {
             };
             2 * others.clone().filter(is_cut).count() > others.count()
         };
-        let ends: BTreeSet<&NodeName> = links.iter().flatten().collect();
-        let isolated: BTreeSet<NodeName> = ends
+        let link_ends: BTreeSet<&NodeName> = links.iter().flatten().collect();
+        let isolated: BTreeSet<NodeName> = link_ends
             .into_iter()
             .filter(|end| is_isolated(end))
             .cloned()
@@ -98,6 +100,8 @@ impl BrokenLinks {
                 self.affected.extend(link.map(|end| (end, now)));
             }
         }
+
+        // The ends of a healed link stay affected for the hold time.
         self.affected.retain(|_, at| now - *at <= self.hold);
     }
 }

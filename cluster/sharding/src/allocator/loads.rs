@@ -156,6 +156,9 @@ impl<'v> Loads<'v> {
         self.choose(range, not, |member| member.refuses(range))
     }
 
+    /// Returns the least loaded node that `is_wanted` accepts, and adds the range to its load.
+    /// `not` is the current owner, if any, which is excluded and loses the range's weight. Returns
+    /// `None` if no node qualifies.
     fn choose(
         &mut self,
         range: Range,
@@ -163,6 +166,8 @@ impl<'v> Loads<'v> {
         is_wanted: impl Fn(&Member) -> bool,
     ) -> Option<Owner> {
         let weight = self.weights[range.index()];
+
+        // The total weight of each zone breaks ties between nodes.
         let mut zones: BTreeMap<&str, f32> = BTreeMap::new();
         for node in self.nodes.values() {
             *zones.entry(&node.member.zone).or_default() += node.weight;
@@ -175,6 +180,9 @@ impl<'v> Loads<'v> {
 
         // A node that has the range's data counts as less loaded than it is.
         let average = self.weights.iter().sum::<f32>() / self.nodes.len() as f32;
+
+        // If the range is leaving its primary, the other nodes with its data get the full
+        // preference.
         let primary = self.view.primary(range).filter(|owner| Some(*owner) != not);
         let key = |node: &NodeLoad<'_>| {
             let share = match (primary, node.member.near.contains(&range)) {

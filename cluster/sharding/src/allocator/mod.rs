@@ -113,7 +113,9 @@ impl Allocator {
 
         let mut changes = Vec::new();
         let mut moving = 0;
-        let mut free = Vec::new();
+        let mut unowned = Vec::new();
+
+        // The attempts are collected anew, which drops those of finished moves.
         let mut steps = HashMap::default();
         for (range, place) in table.places() {
             // Rule 3 needs the previous owner after the assignment has stopped naming it.
@@ -129,7 +131,7 @@ impl Allocator {
                     None => Why::Free,
                     Some(_) => Why::Lost,
                 };
-                free.push((range, from, why));
+                unowned.push((range, from, why));
                 continue;
             };
 
@@ -156,11 +158,16 @@ impl Allocator {
                 && let Some(next) = next_to_try(&mut loads, range, owner, &from)
             {
                 let mut from = from;
+
+                // `next` can be an earlier owner that gets another turn, and must not wait for
+                // itself.
                 from.retain(|other| *other != next);
                 from.push(owner.clone());
                 changes.push(give(range, next, from, Why::Overdue));
                 continue;
             }
+
+            // The session of a previous owner has ended, so the owner must stop waiting for it.
             if from.len() < place.from.len() {
                 changes.push(same(range, from));
             }
@@ -168,7 +175,7 @@ impl Allocator {
         self.steps = steps;
 
         // These ranges are unavailable, so the limit on planned moves does not apply to them.
-        for (range, from, why) in free {
+        for (range, from, why) in unowned {
             // If no node has the store, `give_lost` chooses one that refuses it. That node reports
             // the loss, and an operator can accept it there.
             if let Some(next) = loads
@@ -179,6 +186,8 @@ impl Allocator {
             }
         }
 
+        // The limit grows with the duration of a series of moves. A round without moves ends the
+        // series.
         let since = self.moving_since.unwrap_or(now);
         let allowed = self.moves_allowed(view, now.saturating_sub(since));
 
@@ -255,6 +264,9 @@ impl Allocator {
         room: usize,
     ) -> Vec<Change> {
         let mut changes = Vec::new();
+
+        // A range can move only after its previous move has finished. Otherwise this returns
+        // `None`.
         let holder = |range: Range| {
             let place = table.place(range);
             let owner = place.owner.as_ref()?;
@@ -272,7 +284,8 @@ impl Allocator {
             }
         }
 
-        // Rule 4: draining nodes give up their ranges.
+        // Rule 4: draining nodes give up their ranges. Ranges that their owner refuses are left to
+        // rule 3, so that no range gets two changes.
         let settled = |range: Range| {
             let holder = holder(range).filter(|holder| !holder.refuses(range));
             holder.map(|holder| &holder.owner)

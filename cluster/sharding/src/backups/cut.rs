@@ -47,6 +47,7 @@ impl internal::Source for Source {
             let mut limit = PAUSE_FIRST;
 
             loop {
+                // The check pauses no writes, so it can be repeated often.
                 let (cause, wait) = match owners(&shared).await {
                     Err(cause) => (cause, SETTLE_INTERVAL),
                     Ok(owners) => match Cut::make(&shared, owners, limit).await {
@@ -136,9 +137,14 @@ struct Cut {
 impl Cut {
     /// Pauses the writes on all `nodes` and resumes them, to get views of their stores from one
     /// moment.
+    ///
+    /// Each owner ends its pause after `limit` at the latest.
     async fn make(shared: &Shared, nodes: Vec<NodeId>, limit: Duration) -> Result<Self, String> {
+        // The number is random, because other nodes can make cuts on the same owners.
         let number = fresh_seed();
         let state = shared.state.clone();
+
+        // On the control lane, a pause is not prolonged by queued application messages.
         let control = |node: NodeId| (node.clone(), owner::on(&state, &node).on(Lane::Control));
         // Dropping it after an error resumes all owners.
         let mut cut = Self {
@@ -149,6 +155,7 @@ impl Cut {
             keep_alive: JoinSet::new(),
         };
 
+        // The empty contexts keep the asks from inheriting the deadline of the caller's message.
         let pauses = cut.owners.iter().map(|(node, owner)| async move {
             let ask = owner.ask(|reply| Request::Pause(number, limit, reply));
             let reply = ask.context(MessageContext::new()).timeout(limit).await;
@@ -166,6 +173,9 @@ impl Cut {
                 Err(error) => Err(on(node, error)),
             }
         });
+
+        // Unlike the pauses, all requests are completed even if one fails, so that every owner
+        // resumes at once.
         join_all(resumes)
             .await
             .into_iter()
@@ -182,6 +192,7 @@ impl Cut {
         let owners = cut.owners.clone();
         cut.keep_alive.spawn(task::erased(async move {
             loop {
+                // Several messages in a row can be lost before an owner ends the cut.
                 sleep(IDLE_MAX / 6).await;
                 for (_, owner) in &owners {
                     // If too many are lost, a read fails and the backup makes a new cut.

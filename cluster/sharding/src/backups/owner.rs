@@ -96,6 +96,10 @@ impl Cuts {
 
 impl State {
     /// Pauses all stores, and passes their marks to `paused`. The future ends with the cut.
+    ///
+    /// `cut` is the number of the cut, and `limit` is the longest pause. A mark is the position of
+    /// a store in its frozen view. `has_session` returns whether this node still has the session
+    /// that it had before the pause.
     fn begin_cut<P, S, H>(
         self: &Arc<Self>,
         (cut, limit): (u64, Duration),
@@ -108,7 +112,7 @@ impl State {
         H: Future<Output = bool>,
     {
         let (resume, resumed) = oneshot::channel();
-        let (alive, mut kept) = watch::channel(());
+        let (alive, mut renewals) = watch::channel(());
         let state = self.clone();
         let parts = Arc::<OnceLock<LocalCut>>::default();
         let entry = Entry {
@@ -132,6 +136,8 @@ impl State {
             let freezing = async {
                 let pauses = join_all(stores.values().map(|store| pause(store))).await;
                 let stores = stores.clone();
+
+                // The placement is set only if this node takes part in backups.
                 let placement = *state.placement.get()?;
                 let freeze = move || {
                     let mut local = LocalCut::default();
@@ -149,6 +155,9 @@ impl State {
 
             let local = parts.get_or_init(|| local);
             paused(Ok(local.marks()));
+
+            // `Resume` sends the channel for its reply. Without it, the cut is not confirmed, and
+            // returning drops the pauses.
             let Ok(Ok(confirm)) = timeout_at(deadline, resumed).await else {
                 return state.cuts.end(cut);
             };
@@ -177,7 +186,7 @@ impl State {
             let _ = confirm.send(is_intact);
 
             // The frozen views serve reads for as long as the backup keeps the cut alive.
-            while is_intact && matches!(timeout(IDLE_MAX, kept.changed()).await, Ok(Ok(()))) {}
+            while is_intact && matches!(timeout(IDLE_MAX, renewals.changed()).await, Ok(Ok(()))) {}
             state.cuts.end(cut);
         }
     }
@@ -203,12 +212,14 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
 
         // Requests that have to wait run in tasks, so that they do not delay other requests.
         Request::Pause(cut, limit, reply) => {
-            // An expired session never becomes valid again.
+            // An expired session never becomes valid again. This session is captured before the
+            // pause, so if it is still held afterwards, it has lasted throughout.
             let session = node.expiry.locked().clone();
             let paused = move |marks| reply.send(marks);
             task::spawn(state.begin_cut((cut, limit), move || session.is_held(), paused));
         }
         Request::Resume(cut, reply) => {
+            // Only the confirmation is awaited in the task. The pause is told to end at once.
             let resumed = state.resume(cut);
             task::spawn(async move { reply.send(resumed.await) });
         }

@@ -113,6 +113,8 @@ impl Catalog {
     async fn decide(&self) -> Result<Option<RestoreSource>, Failure> {
         let config = &self.state.config;
         let wish = self.backups.restore.wish.locked().clone();
+
+        // Without a Raft store, the nodes cannot agree on an origin, so none of them restores.
         let Some(assignment) = &config.assignment else {
             return match wish {
                 None => Ok(None),
@@ -134,10 +136,13 @@ impl Catalog {
                 break take_from_bytes(&stored.value)?.0;
             }
             let Some(proposed) = proposal.take() else {
+                // An error is kept until after the next read, because it does not matter if another
+                // node has recorded an origin by then.
                 proposal = Some(self.propose(wish.as_ref()).await);
                 continue;
             };
-            // The first write wins. Either way, the next round reads the recorded origin.
+            // The first write wins. Either way, the next round reads the recorded origin. With
+            // `None`, the write succeeds only if the key does not exist.
             match key.write(postcard::to_allocvec(&proposed?)?, None).await {
                 Ok(_) | Err(AuthorityError::Conflict) => {}
                 Err(error) => return Err(error.into()),
@@ -145,6 +150,7 @@ impl Catalog {
         };
 
         match (wish, recorded) {
+            // A node without a setting follows the cluster.
             (None, recorded) => Ok(recorded),
             // This fails if the setting names another backup. Otherwise it returns the recorded
             // backup, in the directory that this node's setting names.
@@ -195,6 +201,7 @@ impl Catalog {
             )));
         }
 
+        // A restore needs empty stores. Existing ones would mix with the data of the backup.
         for stores in &all {
             if stores.has_any_store(self).await? {
                 return Err(wish.refusal("already has stores").into());
@@ -204,6 +211,8 @@ impl Catalog {
     }
 
     /// Restores a store that has just been opened, unless its range has been served before.
+    ///
+    /// `was_served` is whether the catalog records a store for the range.
     pub(crate) async fn restore(
         &self,
         (stores, range): (&Stores, Range),
@@ -212,11 +221,17 @@ impl Catalog {
     ) -> Result<(), Failure> {
         let state = &self.backups.restore;
         let found = RestoreState::of(store).await?;
+
+        // `found` is the store's record of an earlier restore. The source is `None` if the cluster
+        // started empty or the range has been served.
         let source = match (self.origin().await?.filter(|_| !was_served), found) {
             (Some(source), Some(found)) if found.is_finished && found.source.id == source.id => {
                 return Ok(());
             }
+            // `restore_into` continues an unfinished restore, and fails if the store has other
+            // data.
             (Some(source), _) => source,
+            // The store has only a part of a backup, so it must not be served.
             (None, Some(found)) if !found.is_finished => {
                 let source = found.source;
                 return Err(Failure::msg(format!(
@@ -236,6 +251,8 @@ impl Catalog {
             opened.inspect(|_| tracing::info!("restoring the ranges of this node from {source}"))
         };
         let backup = state.backup.get_or_try_init(open).await?;
+
+        // If all entity types of these stores are new, `name` is `None` and nothing is selected.
         let name = name_in(backup, stores)?;
         let select = |stores: &str, other| name == Some(stores) && other == range.0;
         Ok(backup.restore_into(store, select).await?)

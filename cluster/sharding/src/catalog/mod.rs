@@ -105,6 +105,9 @@ impl Catalog {
         mut known: Option<Known>,
         change: impl Fn(Option<Entry>) -> Option<Entry>,
     ) -> Result<Known, AuthorityError> {
+        // Every change increments the entry's own revision, whatever `change` returns for it.
+        // `Known::revision` is a different number: that of the key, on which the write is
+        // conditional.
         let change = |old: Option<Entry>| {
             let revision = old.map_or(0, |old| old.revision + 1);
             change(old).map(|new| Entry { revision, ..new })

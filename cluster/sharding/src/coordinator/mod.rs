@@ -65,7 +65,12 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
 
     loop {
         let name = format!("sharding/{}/planner", config.name);
+
+        // Each term needs a new holder name, or it could get the lease of the previous term back.
         let holder = unique_holder(&state.node.id());
+
+        // The provider from `candidacy` makes waiting for the lease cheap, and serves only one call
+        // of `hold`.
         let leases = match &config.assignment {
             Some(key) => key.authority.candidacy(),
             None => config.leases.clone(),
@@ -96,6 +101,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
         };
 
         let is_stopped = tokio::select! {
+            // The term can issue no more fencing tokens, so the lease is released for a new term.
             () = term.coordinate() => false,
             end = held.ended() => {
                 tracing::info!(sharding = config.name, "this node is no longer the coordinator: {end}");
@@ -161,8 +167,10 @@ impl Term<'_> {
     /// Runs until no more fencing tokens can be issued in this term.
     async fn coordinate(&mut self) {
         let state = &self.shared.state;
+
+        // The assignment and its revision in the Raft store, if there is one.
         let mut current: Option<(Arc<Table>, Option<u64>)> = None;
-        let mut logged = String::new();
+        let mut last_logged_error = String::new();
 
         loop {
             // A failed write leaves `current` empty, so the next round reads what was stored.
@@ -171,12 +179,12 @@ impl Term<'_> {
                 None => match self.read().await {
                     Ok(read) => read,
                     Err(error) => {
-                        if error != logged {
+                        if error != last_logged_error {
                             tracing::info!(
                                 sharding = state.config.name,
                                 "the coordinator cannot read the assignment yet: {error}"
                             );
-                            logged = error;
+                            last_logged_error = error;
                         }
                         sleep(BUSY_INTERVAL).await;
                         continue;
@@ -198,6 +206,8 @@ impl Term<'_> {
             let view = self.view(&table, &disks);
             let now = self.since.elapsed();
             let mut changes = self.allocator.decide(now, &table, &view);
+
+            // The state of the nodes' disks can forbid moves that only balance the load.
             changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
 
             // On a database, a lost range goes to the new session of its previous owner, if there
@@ -222,6 +232,8 @@ impl Term<'_> {
                 let next = table.changed(&changes, token);
                 let written = match &state.config.assignment {
                     Some(key) => key.write(next.encode(), revision).await.map(Some),
+                    // Without a Raft store, the broadcast below is the only record of the
+                    // assignment.
                     None => Ok(None),
                 };
                 match written {
@@ -231,6 +243,8 @@ impl Term<'_> {
                         current = Some((Arc::new(next), revision));
                         pause = BUSY_INTERVAL;
                     }
+                    // The stored assignment has changed since it was read, so it is read again at
+                    // once.
                     Err(AuthorityError::Conflict) => continue,
                     Err(error) => {
                         tracing::warn!(sharding = state.config.name, %error, "failed to write the assignment; retrying");
@@ -242,6 +256,8 @@ impl Term<'_> {
 
             // A failed write skips this, so a lost node cannot start a session in the meantime.
             self.release_sessions().await;
+
+            // A node can end the pause early, to report a change.
             let _ = timeout(pause, state.nudged.notified()).await;
         }
     }
@@ -483,6 +499,9 @@ impl Term<'_> {
 
 /// Returns the newest assignment that any node has. The previous coordinator may have sent it to
 /// only some nodes, so every node that may have a session must respond.
+///
+/// `holder` is the name under which this coordinator acquires the session lease of a node that does
+/// not respond.
 async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
     let state = &shared.state;
     let config = &state.config;
@@ -490,18 +509,24 @@ async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
     // Members that are down are asked too, because they may not know that yet.
     let requests = state.node.members().into_iter().map(|member| async move {
         let control = state.control(&member.id);
+
+        // Version 0 is the empty assignment, so every node that has another one sends it.
         let ask = control.ask(|reply| Control::Newer { than: 0, reply });
+
+        // The empty context keeps the ask from inheriting a deadline.
         let ask = ask.context(MessageContext::new());
-        if let Ok(table) = ask.timeout(GATHER_TIMEOUT).await {
-            return Ok(table);
+        if let Ok(encoded) = ask.timeout(GATHER_TIMEOUT).await {
+            return Ok(encoded);
         }
 
-        // A node without a session owns nothing, whichever assignment it has.
+        // A node without a session owns nothing, whichever assignment it has. Its lease can be
+        // acquired only if it has no session.
         let name = member.id.name.as_str();
         let lease = lease_name(&config.name, name);
         let acquire = config.leases.acquire(&lease, holder, config.session);
         match timeout(config.session / 2, acquire).await {
             Ok(Ok(token)) => {
+                // The node needs the lease for its next session. If this fails, the lease expires.
                 let _ = config.leases.release(&lease, holder, token).await;
                 Ok(None)
             }
@@ -511,9 +536,10 @@ async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
         }
     });
 
+    // `members` does not include this node.
     let mut newest = state.table();
-    for bytes in join_all(requests).await {
-        let Some(bytes) = bytes? else {
+    for response in join_all(requests).await {
+        let Some(bytes) = response? else {
             continue;
         };
         let table = Table::decode(&bytes).map_err(|error| error.to_string())?;

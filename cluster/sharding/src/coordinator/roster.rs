@@ -87,6 +87,8 @@ impl Roster {
             self.record(response);
         }
 
+        // This node is not among those that are asked, so it does locally what a status request
+        // would do.
         let me = state.node.id();
         state.set_coordinator(me.clone());
         self.record((me, Ok(shared.status())));
