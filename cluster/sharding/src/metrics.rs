@@ -49,6 +49,7 @@ const COUNTERS: [(&str, &str, Read); 6] = [
 
 /// Registers the metrics, which last as long as the sharding.
 pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
+    // The reference is weak, so that the system's metrics do not keep the sharding alive.
     let shared = Arc::downgrade(shared);
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
@@ -65,10 +66,10 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             "sharding_ranges_moving",
             "Ranges that are moving to a node.",
         );
-        for (node, has) in &report.nodes {
+        for (node, assigned) in &report.nodes {
             let labels = || [sharding(), ("owner", node.clone().into())];
-            ranges.push(labels(), has.ranges as f64);
-            moving.push(labels(), has.arriving as f64);
+            ranges.push(labels(), assigned.ranges as f64);
+            moving.push(labels(), assigned.arriving as f64);
         }
 
         let unowned = MetricFamily::gauge(keys::ranges_unowned::METRIC, "Ranges without an owner.")
@@ -95,6 +96,8 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             families.push(family);
         }
 
+        // Of the entity types that share their stores, only one reports them, so no store is
+        // counted twice.
         for kind in shared.kinds() {
             if let Some(stores) = kind.reported_stores() {
                 let name = format!("{}/{}", report.name, kind.name());

@@ -86,45 +86,49 @@ impl Sharding {
 /// probe.
 pub(crate) async fn probe(shared: &Shared) {
     let state = &shared.state;
-    let mut last = state.name.clone();
+    let mut last_probed = state.name.clone();
 
     loop {
         let next_round = Instant::now() + INTERVAL;
         let owners = state.table().nodes();
-        let before = state.peers.0.borrow().clone();
+        let previous_failures = state.peers.0.borrow().clone();
         let mut members = state.node.members();
+        // A node that has failed a probe is still probed after it has lost its ranges. Otherwise it
+        // would count as reachable again while its link is still broken.
         members.retain(|member| {
             !matches!(member.state, State::Down(_))
-                && (owners.contains(&member.id) || before.contains_key(&member.id))
+                && (owners.contains(&member.id) || previous_failures.contains_key(&member.id))
         });
 
         // The order starts after the last node of the previous round, and wraps around.
-        members.sort_by_key(|member| (member.id.name <= last, member.id.name.clone()));
+        members.sort_by_key(|member| (member.id.name <= last_probed, member.id.name.clone()));
         let (failed, mut members): (Vec<_>, Vec<_>) = members
             .into_iter()
-            .partition(|member| before.contains_key(&member.id));
+            .partition(|member| previous_failures.contains_key(&member.id));
         members.truncate(PROBES_MAX);
 
         // Taking turns would keep every link open. A node that closes links also relays around a
         // broken one, so it only needs to learn whether it has lost all owners.
-        last = match members.last() {
+        last_probed = match members.last() {
             Some(member) if !state.node.links().closes_unused() => member.id.name.clone(),
             _ => state.name.clone(),
         };
         members.extend(failed);
 
-        let before = &before;
+        let previous_failures = &previous_failures;
         let probes = members.into_iter().map(|member| async move {
+            // The probe also fetches the assignment, if that node has a newer one.
             match shared.fetch_table(&member.id, INTERVAL).await {
                 // A refusal is also a response, so the link works.
                 Ok(()) | Err(RemoteAskError::NotOpened(_)) => None,
                 Err(_) => {
-                    let count = before.get(&member.id).copied().unwrap_or(0);
+                    let count = previous_failures.get(&member.id).copied().unwrap_or(0);
                     Some((member.id, count.saturating_add(1)))
                 }
             }
         });
 
+        // The map is replaced as a whole, so one response resets the count of a node.
         let failures = join_all(probes).await.into_iter().flatten().collect();
         state.peers.0.send_replace(failures);
         sleep_until(next_round).await;

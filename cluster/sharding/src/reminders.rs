@@ -85,6 +85,8 @@ impl<K: RemoteKey> RemoteMessage for Request<K> {
 }
 
 impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
+    /// Creates the reminders of an entity type, and registers a scheduler as background work of
+    /// each range. The returned child executes the commands of other nodes.
     pub(crate) fn new<M>(
         state: Arc<NodeState>,
         entities: &Entities<K, M>,
@@ -111,7 +113,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
                 started,
             };
             let mut here = all.here.locked();
-            // The first scheduler registers the metrics.
+            // The first scheduler registers the metrics, so it starts even without a reminder.
             let is_first = here.is_empty();
             here.insert(Range(range), on_demand);
             drop(here);
@@ -128,6 +130,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
                 let (scheduler, running) = Reminders::spawn(kind, &store, &entities, system);
                 start.send_replace(Some(scheduler));
                 running.await;
+                // An error makes `Stores` start this work again, whereas `Ok` would finish it.
                 Err(Failure::msg("the scheduler has stopped"))
             }
         });
@@ -302,7 +305,12 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         }
     }
 
+    /// Executes a command with the scheduler on this node. Returns `false` only if `Cancel` has
+    /// found no reminder. The sender of the command retries after every error that this function
+    /// returns.
     async fn execute(&self, key: &K, command: Command) -> Result<bool, String> {
+        // This is read first, so that the check below refers to the session in which the command
+        // has started, and not to a later one.
         let expiry = self.state.expiry.locked().clone();
         let scheduler = self.scheduler(Range::of(ShardId::of(key))).await;
         let scheduler = scheduler.ok_or("the store of the range is not open yet")?;
@@ -314,6 +322,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
                 format,
                 message,
             } => {
+                // The decoder is user code, so its panic is turned into an error.
                 let decode = || R::decode(&format.0, format.1, &message);
                 let message = catch_unwind(AssertUnwindSafe(decode))
                     .unwrap_or_else(|_| Err("its decoder panicked".into()))

@@ -114,6 +114,7 @@ pub struct Report {
 /// Formats a table of the owners, followed by the state of the reporting node.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The first column is at least as wide as its heading, "node".
         let width = self.nodes.keys().map(String::len).max().unwrap_or(0).max(4);
         writeln!(f, "{:<width$}  ranges  arriving", "node")?;
         for (name, node) in &self.nodes {
@@ -154,6 +155,7 @@ pub(crate) fn locate(state: &NodeState, shard: ShardId) -> EntityLocation {
     EntityLocation::new(shard, state.table().place(Range::of(shard)))
 }
 
+/// Summarizes the assignment that this node knows, and its own entity types. It asks no other node.
 pub(crate) fn report(shared: &Shared) -> Report {
     let state = &shared.state;
     let table = state.table();
@@ -167,6 +169,7 @@ pub(crate) fn report(shared: &Shared) -> Report {
         };
         let node = nodes.entry(owner.to_string()).or_default();
         node.ranges += 1;
+        // `from` lists the previous owners that have not finished the handoff.
         node.arriving += usize::from(!place.from.is_empty());
     }
 

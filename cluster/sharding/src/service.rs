@@ -50,6 +50,7 @@ fn stall_max(shared: &Shared) -> Duration {
 /// Runs the sharding child. On shutdown, it first tries to move its ranges to other nodes.
 pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
     let state = &*shared.state;
+    // `shared` outlives a restart of this child, so an earlier run may have set the flag.
     shared.is_leaving.store(false, Ordering::Relaxed);
     *state.runtime.locked() = Some(Handle::current());
     let _cleanup = Cleanup(shared.clone());
@@ -57,6 +58,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     state.session.send_replace(None);
     close_all(&shared, Instant::now() + state.config.hand_over).await;
 
+    // The guards below keep their endpoints exposed to other nodes until this function returns.
     let kinds = shared.kinds();
     let ingress: Result<Vec<_>, Failure> = kinds.iter().map(|kind| kind.expose(&kinds)).collect();
     let _ingress = ingress?;
@@ -69,6 +71,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let _backups = backups::expose(&shared.catalog)?;
     let _admin = admin::expose(&shared)?;
     shared.is_running.store(true, Ordering::Relaxed);
+    // The child is ready before it has a session, so later children do not wait for the cluster.
     cx.ready();
 
     let (stop_coordinator, coordinator_stops) = oneshot::channel::<()>();
@@ -95,6 +98,8 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         let _ = stop_coordinator.send(());
         sleep(Duration::MAX).await;
     };
+    // These futures run concurrently. The coordinator keeps running while this node leaves, because
+    // it may be the one that has to move the ranges.
     tokio::select! {
         () = coordinator => {}
         () = sessions => {}
@@ -108,6 +113,8 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         () = leaving => {}
     }
 
+    // The session is no longer renewed. Its lease is released only after the ranges have closed,
+    // because a coordinator that acquires it assumes that the entities have stopped.
     let session = state.session.send_replace(None);
     close_all(&shared, Instant::now() + state.config.hand_over).await;
     if let Some(session) = session {
@@ -239,6 +246,7 @@ async fn reopen_shards(shared: &Shared) {
 /// Watches the assignment in the Raft store. While that is unavailable, it asks other nodes.
 async fn follow_assignment(shared: &Shared) {
     let sharding = &shared.state.config.name;
+    // Without a Raft store or a database, the assignment has no key to watch.
     let Some(key) = &shared.state.config.assignment else {
         // The coordinator sends each assignment, but that message can be lost.
         loop {
@@ -247,12 +255,14 @@ async fn follow_assignment(shared: &Shared) {
         }
     };
 
-    let mut after = None;
+    let mut last_revision = None;
     let mut is_unavailable = false;
     loop {
-        match key.changed(after).await {
+        match key.changed(last_revision).await {
             Ok(stored) => {
-                after = Some(stored.revision);
+                // The revision advances even if decoding fails, so that the same value is not read
+                // again.
+                last_revision = Some(stored.revision);
                 is_unavailable = false;
                 match Table::decode(&stored.value) {
                     Ok(table) => shared.adopt(table),
@@ -262,6 +272,7 @@ async fn follow_assignment(shared: &Shared) {
                 }
             }
             Err(error) => {
+                // An outage is logged only once.
                 if !std::mem::replace(&mut is_unavailable, true) {
                     tracing::info!(sharding, %error, "failed to read the assignment; fetching it from other nodes");
                 }
@@ -308,6 +319,7 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
     shared.is_leaving.store(true, Ordering::Relaxed);
     state.nudge();
 
+    // A node without a session owns no ranges.
     let Some(me) = state.session() else {
         return 0;
     };
@@ -320,13 +332,13 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
             // A range counts until its handoff is complete. Only a new minimum is progress.
             let is_here =
                 |place: &Ownership| place.owner.as_ref() == Some(&me) || place.from.contains(&me);
-            let here = state
+            let ranges_here = state
                 .table()
                 .places()
                 .filter(|(_, place)| is_here(place))
                 .count();
-            if here < fewest {
-                fewest = here;
+            if ranges_here < fewest {
+                fewest = ranges_here;
                 moved_at = Instant::now();
             }
 
@@ -338,6 +350,8 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
         }
     };
 
+    // If no other node can take the ranges, as when the whole cluster stops, there is nothing to
+    // wait for. The loop repeats this check, because a successor can start to leave too.
     if has_successor(shared).await {
         let _ = timeout(limit, emptied).await;
     } else {

@@ -134,6 +134,7 @@ impl Shared {
         in_all.map(|(range, (token, _))| (range, token)).collect()
     }
 
+    /// Returns what the coordinator needs to know about this node in order to assign ranges.
     pub(crate) fn status(&self) -> Status {
         let state = &self.state;
         let version = state.table().version();
@@ -174,6 +175,8 @@ impl Shared {
             ..Member::active(owner)
         };
 
+        // `refused` and `primary` belong to the member, but follow at the end of the message,
+        // because earlier releases do not send them.
         let stores = self.catalog.registry.all();
         let refusals = stores.iter().flat_map(Stores::refusals);
         Status {

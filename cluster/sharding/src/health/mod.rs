@@ -78,12 +78,14 @@ fn problems(shared: &Shared) -> Vec<(Cause, HealthProblem)> {
     problems.into_iter().filter_map(present).collect()
 }
 
+/// Returns the problem of a node that has no session, the lease that it needs to own ranges.
 fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
     let state = &shared.state;
     if state.session().is_some() {
         return None;
     }
 
+    // These are the owners and previous owners in the latest assignment that this node knows.
     let owners = state.table().nodes();
     let is_running = shared.is_running.load(Ordering::Relaxed);
     let has_ranges = owners.iter().any(|node| node.name == state.name);
@@ -93,6 +95,8 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
     let can_forward =
         members.all(|member| member.is_some_and(|member| member.state.is_reachable()));
 
+    // While the sharding child is not running, the lack of a session is expected. It is a problem
+    // only if the assignment still names this node.
     if !is_running {
         let reason = "the sharding child is not running, but this node is assigned ranges";
         return has_ranges.then(|| HealthProblem::not_ready(name, reason));
@@ -100,11 +104,13 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
 
     let reason = "this node has no session and cannot serve its keys";
     let problem = if owners.is_empty() {
+        // No owner is known, so this node cannot forward messages either.
         HealthProblem::not_ready(name, reason)
     } else if !has_ranges && can_forward {
         HealthProblem::degraded(name, "this node has no session and only forwards messages")
     } else if state.config.is_on_database() && reaches_most_owners(state) {
-        // Either the others take its ranges over, or they have lost the database too.
+        // Either the others take its ranges over, or they have lost the database too. An outage of
+        // the database ends all sessions, and must not make all nodes unready.
         HealthProblem::degraded(name, reason)
     } else {
         HealthProblem::not_ready(name, reason)

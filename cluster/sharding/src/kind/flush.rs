@@ -34,6 +34,9 @@ const ATTEMPTS_MAX: u32 = 12;
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// Makes one attempt to flush `old` on behalf of `asker`. Returns `false` if it must be
     /// repeated.
+    ///
+    /// `asker` is the node that waits for the result, so `old` does not flush that node in turn.
+    /// `true` means that the wait is over, which includes the cases without a confirmation.
     pub(super) async fn flush(
         &self,
         range: Range,
@@ -57,6 +60,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             result = ask.timeout(ATTEMPT_TIMEOUT).into_future() => result,
         };
 
+        // The listed errors mean that the link, the ingress or its node is gone. The earlier
+        // messages have then arrived or are lost, so another attempt would confirm nothing.
         match result {
             Ok(())
             | Err(

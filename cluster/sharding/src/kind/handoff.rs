@@ -71,10 +71,12 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Takes a range over from its previous owners, and opens it with the fencing token `token`.
     async fn take(&self, range: Range, token: u64) {
+        // If the session has ended since this task was started, `follow_table` closes the range.
         let Some(me) = self.state.session() else {
             return;
         };
 
+        // The obstacle tells the coordinator that this node is waiting for other nodes.
         self.obstacles.locked().insert(range, Obstacle::Handoff);
         let place = self.state.table().place(range).clone();
         // After a loss there is no order to keep, and a flush could deadlock: an earlier owner may
@@ -110,7 +112,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         self.await_handoff(range, token, &handoffs).await;
         self.obstacles.locked().remove(&range);
         let received = self.received.locked().remove(&(range, token));
-        // They are older than any message of the same sender that is still pending here.
+        // They are older than any message of the same sender that is still pending here. The second
+        // `flatten` drops the `None` of each message that was refused.
         self.prepend_pending(range, received.into_iter().flatten().flatten().collect());
 
         self.open_shards(range, token).await;
@@ -129,6 +132,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     /// Asks each previous owner to close the range, until it has done so or lost its session.
+    ///
+    /// Returns the summary of each owner that has closed it. A lost owner has no summary.
     async fn request_handoffs(
         &self,
         range: Range,
@@ -140,9 +145,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         loop {
             // The assignment is read in each round, because it drops the owners that are lost.
             let table = self.state.table();
-            let is_due =
+            let must_be_asked =
                 |owner: &&Owner| *owner != me && done.iter().all(|(other, _)| *other != **owner);
-            let Some(owner) = table.place(range).from.iter().find(is_due) else {
+            let Some(owner) = table.place(range).from.iter().find(must_be_asked) else {
                 return done;
             };
 
@@ -168,6 +173,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 () = self.state.until_elsewhere(range, owner) => continue,
             };
 
+            // The health check reports a failed request as the reason why the range is stuck.
             let obstacle = match &reply {
                 Ok(_) => Obstacle::Handoff,
                 Err(error) => Obstacle::Failed(format!("the handoff from {owner} fails: {error}")),
@@ -188,6 +194,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     /// Waits for the messages that the previous owners have announced, as long as more arrive.
+    ///
+    /// The messages go to the handoff receiver, a separate endpoint, so they can arrive after the
+    /// reply that announces them.
     async fn await_handoff(&self, range: Range, token: u64, handoffs: &[(Owner, HandoffSummary)]) {
         let expected: u64 = handoffs.iter().map(|(_, summary)| summary.messages).sum();
         let arrived = || {
@@ -196,6 +205,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             messages.map_or(0, |all| all.len() as u64)
         };
 
+        // The timeout starts again with each message, so a long queue is not cut short.
         let idle_max = HANDOFF_IDLE_MIN.max(self.state.config.hand_over);
         let all_arrive = async {
             let mut news = self.news.subscribe();
@@ -290,6 +300,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     /// Stops the task that takes a range, and all its entities. Returns whether its store was open.
+    ///
+    /// The messages that this node has accepted but not handled are pending afterwards.
     async fn close(&self, range: Range) -> bool {
         // The task must have ended first, or it could open a shard after this has closed it.
         let taking = self.taking.locked().remove(&range);
@@ -299,8 +311,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }
         self.obstacles.locked().remove(&range);
 
-        let limit = Instant::now() + self.state.config.hand_over;
-        let deadline = self.state.closes_by().map_or(limit, |by| by.min(limit));
+        // `closes_by` is set after the session has ended, and can leave less time than a handoff.
+        let hand_over_ends = Instant::now() + self.state.config.hand_over;
+        let deadline = self
+            .state
+            .closes_by()
+            .map_or(hand_over_ends, |by| by.min(hand_over_ends));
+
+        // The background work is signaled first, so that it winds down while the entities stop.
         if let Some(stores) = &self.stores {
             stores.announce_leaving(range);
         }
@@ -324,6 +342,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         // The store is left only now, because the entities can write until they have stopped.
         let had_store = match &self.stores {
             Some(stores) => {
+                // `deadline` applies to the background work. Closing the store gets its own time
+                // limit.
                 let limit = self.state.config.hand_over;
                 stores.leave(self.name(), range, deadline, limit).await
             }
@@ -394,9 +414,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let Some(envelope) = self.queue(range).pending().messages.pop_front() else {
                 break;
             };
+            // The handoff receiver ignores the assignment version of a message, so it is 0.
             let (envelope, context) = match self.wrap((next, relation), 0, envelope) {
                 Ok(wrapped) => wrapped,
                 Err(result) => {
+                    // The next owner cannot take this message type or version. `Ok` means that an
+                    // asker has received that error. A tell has no caller left to inform, so it is
+                    // lost.
                     self.counts
                         .lost
                         .fetch_add(u64::from(result.is_err()), Ordering::Relaxed);

@@ -44,6 +44,9 @@ struct Exposure<K, M> {
 }
 
 /// Exposes the endpoints of an entity type.
+///
+/// They stay exposed until the result is dropped. `all` lists the entity types of the sharding,
+/// including `kind`.
 pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
     kind: &Arc<ShardedKind<K, M>>,
     all: &[Arc<dyn AnyKind>],
@@ -59,12 +62,14 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
 
     let receiver = exposure.clone();
     let ranges = ingresses.clone();
-    // Every version is accepted, because commands do not depend on it.
+    // This chooses the endpoint when another node opens a channel. `segment` is the number of a
+    // range, or `HANDOFF_SEGMENT`. Every version is accepted, because commands do not depend on it.
+    // `Foreign` decodes the channel of a sender with another message type or version.
     let resolve = move |segment: &str, message: &str, version: u32| {
-        let is_own = (message, version) == (M::NAME, IngressMsg::<K, M>::VERSION);
+        let is_same_version = (message, version) == (M::NAME, IngressMsg::<K, M>::VERSION);
         let ingress = (segment.parse::<usize>().ok()).and_then(|index| ranges.get(index));
         let ingress = ingress.cloned();
-        Ok(match (ingress, is_own) {
+        Ok(match (ingress, is_same_version) {
             (None, _) if segment != HANDOFF_SEGMENT => return Err(OpenRefusal::UnknownTarget),
             // Without the flag, the sender is a plain reference to the message type.
             _ if version & INGRESS_FLAG == 0 => return Err(OpenRefusal::WrongType),
@@ -104,6 +109,8 @@ struct Inbox<K, M> {
 }
 
 impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M> {
+    /// Delivers a message directly if the ingress is idle, and otherwise queues it for the task. A
+    /// command is always queued, because it may have to wait.
     #[inline]
     fn offer(
         &self,
@@ -132,6 +139,7 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
                             offered = Offered::Congested;
                             IngressMsg::envelope(envelope, seen)
                         }
+                        // The task forwards the message, or waits for the range to open.
                         Err(NotTaken::NotHere(envelope)) => IngressMsg::envelope(envelope, seen),
                         Err(NotTaken::Refused(_)) => unreachable!("the envelope is returned"),
                     }
@@ -220,6 +228,10 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
         }
     }
 
+    /// Handles one queued message or command. The next one waits for it, so a command takes effect
+    /// only after all messages that have arrived before it.
+    ///
+    /// `has_parked` is the task's copy of [`Inbox::has_parked`].
     async fn handle(
         &self,
         message: IngressMsg<K, M>,
@@ -236,7 +248,9 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
             }
             // The commands are boxed, because this future is moved for each message.
             Err(Command::Flush { asker, reply }) => {
-                // If the reply is dropped, the asker repeats the command.
+                // This node may have forwarded the asker's messages, so it flushes their receiver,
+                // and the empty list exempts no owner. If the reply is dropped, the asker repeats
+                // the command.
                 if Box::pin(kind.flush_range(range, &[], &asker)).await {
                     reply.send(());
                 }
@@ -321,12 +335,14 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         envelope.travelling = context.map(MessageContext::once_more).into();
         // `Taken` means that this node is taking the range over, and has not opened it yet.
         if kind.stage(range) == Stage::Taken(token) {
+            // The task that takes the range over waits for these, and delivers them first.
             let mut received = kind.received.locked();
             let received = received.entry((range, token)).or_default();
             received.push(Some(envelope));
         } else {
             // It has arrived too late, or the range is moving on to another node.
             kind.queue(range).pending().messages.push_back(envelope);
+            // `forward_pending` spawns a task, which needs the context of a runtime.
             let _runtime = self.runtime.enter();
             kind.forward_pending(range);
         }

@@ -67,6 +67,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// a lock while nothing is parked.
     ///
     /// The rare paths are boxed, because this future is moved for each message.
+    ///
+    /// `seen` is the version of the assignment by which the sender has routed the message.
     pub(super) async fn receive(
         &self,
         range: Range,
@@ -88,7 +90,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 self.shards().offer(envelope).await
             };
 
-            let again = match offered {
+            let to_retry = match offered {
                 Ok(()) => return,
                 Err(NotTaken::Refused(error)) => return self.note_refused(range, &error),
                 Err(NotTaken::NotHere(envelope)) => {
@@ -99,7 +101,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     Box::pin(self.park(range, envelope)).await
                 }
             };
-            match again {
+            match to_retry {
                 Some(back) => envelope = back,
                 None => return,
             }
@@ -155,6 +157,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             if admission == Admission::Park {
                 let is_first = parking.park(hash, envelope);
                 drop(parking);
+                // The first message of a key creates its queue, and each queue has one task.
                 if is_first {
                     tokio::spawn(erased(self.myself().serve_queue(range, hash)));
                 }
@@ -167,6 +170,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             return None;
         }
 
+        // The admission is `Wait`. The ingress handles nothing else in the meantime, which slows
+        // down the senders of this range.
         tokio::select! {
             () = parked.changed.notified() => {}
             _ = news.changed() => {}
@@ -183,6 +188,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let next = parked.parking.locked().next(&hash);
             let delivered = match next {
                 Some(envelope) => self.shards().deliver_accepted(envelope).await,
+                // The messages were refused as overdue, or collected by the task that closes the
+                // range.
                 None => Ok(()),
             };
 
@@ -191,6 +198,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 Err(Undelivered::Refused(error)) => self.note_refused(range, &error),
                 Err(Undelivered::NotHere(envelope)) => {
                     parked.parking.locked().put_back(hash, envelope);
+                    // The range has finished closing, so no other task would collect this queue.
                     if self.stage(range) == Stage::Away {
                         return self.unpark_late(range, hash);
                     }
@@ -201,9 +209,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 }
             }
 
-            let is_gone = parked.parking.locked().delivered(&hash);
+            let is_queue_removed = parked.parking.locked().delivered(&hash);
             parked.changed.notify_one();
-            if is_gone {
+            if is_queue_removed {
                 return;
             }
         }

@@ -138,19 +138,26 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     /// Sends a message to the owner of its range, or returns it if this node is the owner.
+    ///
+    /// It retries until the delivery timeout or the message's own deadline. The error is then
+    /// `Full` if other senders have held the route lock, and `Stopped` if no node could take the
+    /// message.
     pub(super) async fn forward(
         &self,
         range: Range,
         mut envelope: Envelope<K, M>,
         sender: Sender,
     ) -> Result<Forwarded<K, M>, TellError<M>> {
+        // An ingress must not route by an older assignment than the sending node did, or the
+        // message could go back. Version 0 sets no such limit.
         let (is_ingress, seen) = match sender {
             Sender::Local => (false, 0),
             Sender::Ingress { seen } => (true, seen),
         };
-        let latest = Instant::now() + self.state.config.delivery_timeout;
-        let own = envelope.travelling.get().and_then(MessageContext::deadline);
-        let deadline = own.map_or(latest, |own| own.min(latest));
+        let timeout_ends = Instant::now() + self.state.config.delivery_timeout;
+        let own_deadline = envelope.travelling.get().and_then(MessageContext::deadline);
+        let deadline =
+            own_deadline.map_or(timeout_ends, |own_deadline| own_deadline.min(timeout_ends));
 
         let mut news: Option<watch::Receiver<()>> = None;
         loop {
@@ -252,6 +259,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         envelope: Envelope<K, M>,
         seen: u64,
     ) -> Attempt<K, M> {
+        // The loop repeats after a flush, or after the owner's relation was learned, because the
+        // route may have changed during that wait.
         loop {
             // The counter is read before the route, so a concurrent change invalidates the target.
             let changes = self.outbound.changes.load(Ordering::Acquire);
@@ -279,6 +288,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     }
                 }
                 Next::To(owner) => {
+                    // The relation tells whether the owner runs this entity type with a compatible
+                    // message version. It is requested once for each session of the owner.
                     if let Some(relation) = self.known_relation(&owner) {
                         self.set_target(range, route, (owner, relation), version, changes);
                         return self.tell(range, route, envelope).await;
@@ -288,7 +299,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                         relation = self.relation(&owner) => relation.is_ok(),
                         () = self.state.until_elsewhere(range, &owner) => false,
                     };
-                    // The route may have changed during the wait.
+                    // A reply is not cached if another session of that node has taken its place.
+                    // Without the second check, this loop would keep asking.
                     if !is_learned || self.known_relation(&owner).is_none() {
                         return Attempt::Later(envelope);
                     }
@@ -319,6 +331,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }));
     }
 
+    /// Sends a message to the ingress of `route.target`, which the caller has set.
     async fn tell(
         &self,
         range: Range,
@@ -330,6 +343,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let to = (&target.owner, target.relation);
         let (message, context) = match self.wrap(to, target.version, envelope) {
             Ok(wrapped) => wrapped,
+            // The owner cannot take this message type or version, so there is no retry.
             Err(result) => return Attempt::Done(result),
         };
 
@@ -345,6 +359,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             // A lost owner would never grant the credit that the message waits for.
             () = self.state.until_elsewhere(range, &target.owner) => match telling.cancel() {
                 Some(message) => Err(RemoteTellError::Disconnected(message)),
+                // The link has taken the message already, so it must not be sent again.
                 None => Ok(()),
             },
         };
@@ -356,14 +371,17 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         match self.permanent_error(range, error) {
             Ok(error) => Attempt::Done(Err(error)),
             Err(mut envelope) => {
+                // The link returns the message without its context, which the retry needs.
                 envelope.travelling = context.into();
                 Attempt::Later(envelope)
             }
         }
     }
 
+    /// Sends or delivers a message without waiting, and without a retry.
     fn try_send(&self, envelope: Envelope<K, M>) -> Result<(), TellError<M>> {
         let range = Range::of(ShardId::of(&envelope.key));
+        // The message must not overtake pending messages, or a sender that holds the route lock.
         let Some(mut route) = self.queue(range).try_lock_idle() else {
             return Err(TellError::Full(envelope.message));
         };
@@ -372,6 +390,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let changes = self.outbound.changes.load(Ordering::Acquire);
         let is_stale = |target: &Arc<Target<K, M>>| target.changes != changes;
         if route.target.as_ref().is_none_or(is_stale) {
+            // The caller is on this node, so any version of the assignment will do, which 0
+            // expresses.
             match self.next(range, &mut route.history, 0) {
                 (Next::To(owner), version) => {
                     // The service task asks each new owner.
@@ -409,10 +429,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         };
 
         let Err(error) = result else {
+            // Unlike in `tell`, this can follow the send, because nothing can cancel this function.
             history.sent(&target.owner);
             self.counts.sent.fetch_add(1, Ordering::Relaxed);
             return Ok(());
         };
+        // Where `tell` would retry, the caller gets `Full` if the link has no capacity, and
+        // otherwise `Stopped`.
         let is_full = matches!(error, RemoteTellError::Full(_));
         Err(match self.permanent_error(range, error) {
             Ok(error) => error,

@@ -173,10 +173,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     /// Infers the relation to a node of release 8f7e94e from how it refuses a channel.
+    ///
+    /// That release has no server that describes its entity types, and opens a channel only for its
+    /// own message type and version.
     async fn probe_released(&self, owner: &Owner) -> Result<Relation, RemoteAskError> {
         let state = &self.state;
         let receiver: RemoteRef<HandoffMsg<K, M>> = self.endpoint(owner, &self.handoff_name());
-        // The receiver drops a command without any effect.
+        // The receiver drops a command without any effect, so the range and the token do not
+        // matter.
         let probe = |reply| HandoffMsg {
             range: Range(0),
             token: 0,
@@ -188,6 +192,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
         let ask = receiver.ask(probe).context(MessageContext::new());
         match ask.timeout(TIMEOUT).await {
+            // `NoReply` shows that the channel was opened, and that the receiver has dropped the
+            // probe.
             Ok(()) | Err(RemoteAskError::Ask(AskError::NoReply)) => Ok(Relation::Same),
             Err(RemoteAskError::NotOpened(OpenRefusal::WrongVersion { takes })) => {
                 Ok(Relation::Released(takes & !INGRESS_FLAG))

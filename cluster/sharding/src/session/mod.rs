@@ -80,6 +80,8 @@ impl Session {
 
 /// Keeps a session whenever possible, and publishes it in `state`. After a session has ended, its
 /// lease is released and the next one starts only when `emptied` has closed all ranges.
+///
+/// `emptied` gets the deadline for closing the ranges. This function never returns.
 pub(crate) async fn keep<F: Future<Output = ()>>(
     state: &NodeState,
     emptied: impl Fn(Instant) -> F,
@@ -101,8 +103,10 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
         let _ = stands_aside.wait_for(|is_aside| !is_aside).await;
         let id = node.id();
         let name = lease_name(space, id.name.as_str());
-        let owner = unique_holder(&id);
+        let holder = unique_holder(&id);
         let mut machine = Machine::new(ttl);
+        // A database gets the requests in order on one connection, so a repeated renewal would only
+        // wait behind the slow one.
         if state.config.is_on_database() {
             machine.wait_for_slow_renewals();
         }
@@ -110,6 +114,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
             machine.allow_eviction();
         }
 
+        // This is the deadline that the entities check. It is `None` until the session has begun.
         let mut expiry: Option<Renewed> = None;
         loop {
             // In this order, a pause between the two readings only shortens a confirmation.
@@ -119,7 +124,8 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
 
             let mut change = match machine.next(now) {
                 Next::Ask(within) => {
-                    let asked = timeout(within, leases.acquire(&name, &owner, ttl)).await;
+                    let asked = timeout(within, leases.acquire(&name, &holder, ttl)).await;
+                    // `None` tells the machine that the request has timed out.
                     let answer = asked.ok();
                     if let Some(Err(error)) = &answer {
                         tracing::debug!(lease = name, %error, "failed to acquire or renew the session");
@@ -155,7 +161,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                             session: token.0,
                         },
                         lease_name: name.clone(),
-                        lease_holder: owner.clone(),
+                        lease_holder: holder.clone(),
                     };
                     tracing::info!(
                         space,
@@ -193,6 +199,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                 break;
             }
             if node.id() != id {
+                // The assignment names an owner by its boot, so the new boot needs a new session.
                 if state.session().is_some() {
                     tracing::warn!(
                         space,

@@ -161,6 +161,8 @@ impl<'e> World<'e> {
             }
             Event::Write(to) => {
                 if self.admit(to, || Event::Write(to)) {
+                    // The node writes with the tokens that it believes it has. The journals refuse
+                    // stale ones.
                     let writes: Vec<(Range, u64)> = self.nodes[to.0].writes().collect();
                     for (range, token) in writes {
                         self.journals.append(range, token);
@@ -211,16 +213,18 @@ impl<'e> World<'e> {
                 }
             }
 
-            Event::Written(to, table, after, taken) => {
+            // A coordinator's compare-and-swap reaches the store. It has held the session leases of
+            // the lost nodes until now, and releases them whether or not the write succeeds.
+            Event::Written(to, table, revision, held_leases) => {
                 // The write was in flight, so it takes effect even if its sender has failed.
-                if self.store.write(table.clone(), after) {
+                if self.store.write(table.clone(), revision) {
                     self.last_change = self.now;
                     let node = &self.nodes[to.0];
                     if node.is_up && node.boot == to.1 && node.paused_until <= self.now {
                         self.adopt(to, table);
                     }
                 }
-                for (name, owner) in taken {
+                for (name, owner) in held_leases {
                     self.store.release(&name, &owner);
                 }
             }
@@ -229,6 +233,7 @@ impl<'e> World<'e> {
         }
     }
 
+    /// Runs one step of a node's session machine, and applies the start or the end of its session.
     fn look_after_session(&mut self, to: To) {
         self.at(20, Event::Session(to));
 
@@ -247,6 +252,7 @@ impl<'e> World<'e> {
         let (name, lease_owner) = self.nodes[to.0].lease();
         let change = match self.nodes[to.0].session.next(now) {
             Next::Ask(_) => {
+                // A lost request has no answer, which the machine treats as a timeout.
                 let is_lost = self.loses_message();
                 let answer =
                     (!is_lost).then(|| self.store.acquire(self.now, &name, &lease_owner, TTL));
@@ -349,6 +355,7 @@ impl<'e> World<'e> {
     /// Runs one round of a coordinator. Any node may do so at any time, and only the
     /// compare-and-swap of the store keeps them apart.
     fn plan(&mut self, to: To) {
+        // The coordinator has failed to read the assignment.
         if self.loses_message() {
             return;
         }
@@ -364,7 +371,8 @@ impl<'e> World<'e> {
             if is_away || member.is_none() {
                 silent.insert(name);
             }
-            // The coordinator uses the node's latest status.
+            // The coordinator uses the node's latest status. A node that does not respond counts as
+            // cordoned, so it keeps its ranges but gets no new ones.
             members.extend(member.map(|mut member| {
                 if is_away || is_lost {
                     member.availability = Availability::Cordoned;
@@ -378,27 +386,27 @@ impl<'e> World<'e> {
             .places()
             .flat_map(|(_, place)| place.owner.iter().chain(&place.from));
         let named: BTreeSet<Owner> = named.cloned().collect();
-        let mut over = BTreeSet::new();
-        let mut taken = Vec::new();
+        let mut lost_owners = BTreeSet::new();
+        let mut held_leases = Vec::new();
         for owner in named {
             let name = owner.node.name.as_str();
             if !silent.contains(name) {
                 continue;
             }
-            let by = format!("planner {}", self.nodes[to.0].id());
-            if self.store.acquire(self.now, name, &by, TTL).is_ok() {
-                taken.push((name.to_owned(), by));
-                over.insert(owner);
+            let holder = format!("planner {}", self.nodes[to.0].id());
+            if self.store.acquire(self.now, name, &holder, TTL).is_ok() {
+                held_leases.push((name.to_owned(), holder));
+                lost_owners.insert(owner);
             }
         }
 
-        let view = View::new(members, over);
+        let view = View::new(members, lost_owners);
         let now = Duration::from_millis(self.now);
         let changes = self.nodes[to.0].allocator.decide(now, &table, &view);
         let token = self.store.next_token();
         if changes.is_empty() {
-            for (name, by) in taken {
-                self.store.release(&name, &by);
+            for (name, holder) in held_leases {
+                self.store.release(&name, &holder);
             }
             return;
         }
@@ -409,7 +417,7 @@ impl<'e> World<'e> {
         // The write takes time, in which another coordinator may change the assignment.
         let next = table.changed(&changes, token);
         let after = self.delay(10);
-        self.at(after, Event::Written(to, next, revision, taken));
+        self.at(after, Event::Written(to, next, revision, held_leases));
     }
 
     fn fault(&mut self) {

@@ -141,6 +141,10 @@ impl Stores {
     }
 
     /// Opens the store of a range if it is the one that the range has had, and records it.
+    ///
+    /// The catalog has an entry for each range that has had a store, with the ID of that store and
+    /// its latest fencing token. If the cluster is restoring a backup, this also restores the
+    /// range.
     pub(super) async fn open_guarded(
         &self,
         range: Range,
@@ -148,10 +152,11 @@ impl Stores {
         on_loss: OnLoss,
     ) -> Result<Store, OpenError> {
         let Some((guard, catalog)) = self.guard() else {
+            // No sharding uses these stores, so there is no catalog, and no files have been listed.
             return self.open(range, token, Vec::new()).await;
         };
 
-        // The semaphore is never closed.
+        // This limits how many stores open at a time. The semaphore is never closed.
         let _permit = catalog.openings.acquire().await;
 
         // These reads share one round trip. An error of the storage says the most, so it is first.
@@ -162,6 +167,8 @@ impl Stores {
             )
         };
         let reading = async {
+            // The name is unknown until the layout is verified. `update` then reads the entry
+            // below.
             let slot = (guard.name()?.to_owned(), range);
             Some(catalog.read(&slot).await)
         };
@@ -182,7 +189,8 @@ impl Stores {
         if let Err(error) = self.check_keys(&guard, &catalog, range).await {
             return Err(failed(range, error));
         }
-        // A restore can start only while no range has a store.
+        // A restore can start only while no range has a store, so that decision precedes the
+        // opening.
         if let Err(error) = catalog.origin().await {
             return Err(failed(range, format_args!("{error:#}")));
         }
@@ -211,7 +219,8 @@ impl Stores {
         let entry = known.entry;
         check_token(entry, token)?;
 
-        // This check precedes the opening, which would create an empty store if there is none.
+        // This check precedes the opening, which would create an empty store if there is none. If
+        // the loss is accepted, nothing is expected, so any store passes.
         let expected = entry.filter(|_| on_loss == OnLoss::Refuse);
         if Refusal::of(expected, found, None).is_some() {
             // The storage may have been listed before the entry was read.
@@ -240,6 +249,8 @@ impl Stores {
                     tokio::join!(restore(), record(), Marker::of(&store));
                 restored.and(recorded).map(|()| marker)
             }
+            // The store is recorded only after the restore. An entry with a store ID marks the
+            // range as served, and such a range is never restored.
             None => match restore().await {
                 Ok(()) => {
                     let (recorded, marker) = tokio::join!(record(), Marker::of(&store));
@@ -275,6 +286,9 @@ impl Stores {
 
     /// Compares the storage with the catalog for the ranges that are unchecked, refused or newly
     /// `learned`. Stores that the catalog does not have are added to it.
+    ///
+    /// `learned` has the ranges whose first entry has just come from another node. After a failure,
+    /// the next periodic call tries again.
     pub(crate) async fn audit(&self, learned: &BTreeSet<Slot>) {
         let Some((guard, catalog)) = self.guard() else {
             return;
@@ -290,22 +304,25 @@ impl Stores {
             return;
         }
 
-        let is_common = self.is_replicated() || catalog.state.config.is_on_database();
-        let is_checked_by_owners = self.is_of_app() && is_common;
+        let is_same_for_all_nodes = self.is_replicated() || catalog.state.config.is_on_database();
+        let is_checked_by_owners = self.is_of_app() && is_same_for_all_nodes;
         let mut slot = (name.clone(), Range(0));
         for range in Range::all() {
             slot.1 = range;
             let local = self.local(range);
             let is_audited = local.is_audited.load(Ordering::Relaxed) && !learned.contains(&slot);
-            let earlier = local.refusal.locked().clone();
-            if matches!(earlier, Some(Refusal::KeyType(_))) {
+            let earlier_refusal = local.refusal.locked().clone();
+            // This refusal applies to all ranges, and `audit_one` must not clear it.
+            if matches!(earlier_refusal, Some(Refusal::KeyType(_))) {
                 return;
             }
-            if is_audited && earlier.is_none() {
+            if is_audited && earlier_refusal.is_none() {
                 continue;
             }
 
-            let is_routine = earlier.is_none() && !learned.contains(&slot);
+            // A routine audit is a first check without any sign of a problem. Only such an audit is
+            // skipped or slowed down.
+            let is_routine = earlier_refusal.is_none() && !learned.contains(&slot);
             // The owners of an app open and check all its stores, and each node would find the
             // same.
             if is_routine && is_checked_by_owners {
@@ -313,7 +330,7 @@ impl Stores {
                 continue;
             }
 
-            let audited = self.audit_one(&catalog, &slot, earlier).await;
+            let audited = self.audit_one(&catalog, &slot, earlier_refusal).await;
             local.is_audited.store(audited.is_some(), Ordering::Relaxed);
             if is_routine && self.is_replicated() {
                 tokio::time::sleep(REPLICATED_AUDIT_PAUSE).await;
@@ -321,7 +338,9 @@ impl Stores {
         }
     }
 
-    /// Returns `None` if the catalog or the storage is unavailable.
+    /// Compares the storage of one range with its catalog entry, and sets or clears its refusal.
+    /// `earlier` is the refusal that the caller has read. Returns `None` if the catalog or the
+    /// storage is unavailable.
     async fn audit_one(
         &self,
         catalog: &Catalog,
@@ -337,6 +356,7 @@ impl Stores {
         // ID comes from an owner, and is never replaced here.
         let token = match found {
             Found::Nothing => None,
+            // A restored store was never opened with a token, and 0 stands for an unknown one.
             Found::Restored => Some(0),
             Found::Opened(token) => Some(token),
         };
@@ -348,6 +368,8 @@ impl Stores {
                 ..Entry::default()
             })
         };
+        // `update` reads the entry again and repeats the test, because an owner may have written
+        // it.
         if adopt(entry).is_some() {
             catalog.update(slot, None, adopt).await.ok()?;
         }

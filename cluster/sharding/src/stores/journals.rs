@@ -32,14 +32,16 @@ impl Stores {
         let Some((guard, _)) = self.guard() else {
             return Ok(journal);
         };
-        let is_meant = |own: &&KeyType| *own.kind == *kind && own.id == TypeId::of::<K>();
-        let Some(own) = guard.types.iter().find(is_meant) else {
+        let is_meant =
+            |key_type: &&KeyType| *key_type.kind == *kind && key_type.id == TypeId::of::<K>();
+        let Some(key_type) = guard.types.iter().find(is_meant) else {
             let cause = format!("no entity type {kind:?} with this key type uses these stores");
             return Err(refused(key, cause));
         };
-        check_key(own, &store, key).await?;
+        check_key(key_type, &store, key).await?;
 
-        // Only the first type of the stores can have been alone in them.
+        // An entity whose events are under its key alone would start empty under the new name. Only
+        // the first type of the stores, whose name they have, can have been alone in them.
         if guard.name() == Some(kind)
             && journal.last_sequence() == 0
             && store.journal(&*key.text()).last_sequence() > 0

@@ -79,7 +79,9 @@ impl Stores {
 
         let gathered = evidence.clone();
         let visit = move |store: &StoreView, range| {
-            let marked = Marker::read(store).map_or_else(Vec::new, |marker| marker.keys);
+            let marked_keys = Marker::read(store).map_or_else(Vec::new, |marker| marker.keys);
+            // The survey stops when this visitor returns `true`, which needs a result for every
+            // type.
             let mut is_conclusive = true;
             for Inspected {
                 key,
@@ -88,12 +90,13 @@ impl Stores {
             } in &mut *gathered.locked()
             {
                 (key.add)(evidence, store, range);
-                *markers += usize::from(marked.contains(&key.marked()));
+                *markers += usize::from(marked_keys.contains(&key.marked()));
                 is_conclusive &= evidence.is_conclusive() || *markers >= SAMPLES;
             }
             is_conclusive
         };
 
+        // Stores that cannot be read do not fail the check. The verdict uses the evidence so far.
         if self.survey(probes, first, visit).await != Surveyed::Enough {
             let kind = &*types[0].kind;
             tracing::warn!(
@@ -102,7 +105,8 @@ impl Stores {
             );
         }
 
-        // An inspection that is still running may hold the lock during a read.
+        // An inspection that is still running may hold the lock during a read, so the verdict waits
+        // for it on a blocking thread.
         let judge = move || {
             evidence
                 .locked()

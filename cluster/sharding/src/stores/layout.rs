@@ -63,7 +63,8 @@ impl Layout {
         let mut names = self.names.clone();
         names.retain(|kind, _| !given_up.contains(kind));
 
-        let mut users: BTreeMap<String, &String> = BTreeMap::new();
+        // This has one type for each name of stores that a group has taken so far, for the error.
+        let mut kind_by_name: BTreeMap<String, &String> = BTreeMap::new();
         for group in groups {
             // The known types of a group must all have used the same stores.
             let mut known = group
@@ -87,12 +88,13 @@ impl Layout {
             };
 
             // Two groups with one name would divide types that were stored together.
-            if let Some(other) = users.insert(name.clone(), kind) {
+            if let Some(other) = kind_by_name.insert(name.clone(), kind) {
                 return Err(LayoutError::Split(other.clone(), kind.clone()));
             }
             names.extend(group.iter().map(|kind| (kind.clone(), name.clone())));
         }
 
+        // The revision changes only with the names, so an equal layout need not be written again.
         let revision = self.revision + u64::from(names != self.names);
         Ok(Self { revision, names })
     }

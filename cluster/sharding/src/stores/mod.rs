@@ -467,7 +467,11 @@ impl Stores {
         }
     }
 
-    /// `listed` has the files of the store, if the caller has just listed them.
+    /// Opens the store of a range without comparing it with the catalog. It retries for up to
+    /// [`LOCKED_MAX`] while a previous owner still holds the storage.
+    ///
+    /// `listed` has the files of the store if the caller has just listed them, and is otherwise
+    /// empty.
     async fn open(
         &self,
         range: Range,
@@ -481,6 +485,7 @@ impl Stores {
                 return Err(failed(range, "the range has left this node"));
             }
 
+            // Only the first attempt uses the listing, because it may be outdated after a pause.
             let mut options = StoreOptions::new()
                 .token(token)
                 .listed(std::mem::take(&mut listed))

@@ -80,7 +80,8 @@ impl Stores {
         let inspect = |range: Range| {
             let mut files = StoreFiles::on((self.0.probe)(range.0));
             let visit = visit.clone();
-            // Every use of the storage may block, including the reads of a `StoreView`.
+            // Every use of the storage may block, including the reads of a `StoreView`. A range
+            // without a store counts as read, but is not visited.
             probes.run(
                 move || match files.last_token().and_then(|_| files.view()) {
                     Err(BackupError::NoStore) => Ok(false),
@@ -101,6 +102,8 @@ impl Stores {
                 match is_enough {
                     Ok(Ok(true)) => return true,
                     Ok(Ok(false)) => has_read = true,
+                    // The storage has failed, or the probe has panicked. Other ranges may be
+                    // readable.
                     _ => is_complete = false,
                 }
             }

@@ -168,12 +168,16 @@ impl Catalog {
         Ok(true)
     }
 
+    /// Returns the recorded layout with this program's entity types added, and writes it to the
+    /// Raft store if it has changed. Fails with `Refused` if a type would no longer find its data.
     async fn resolve_layout(&self, state: &mut State) -> Result<Layout, Unverified> {
         let groups: Vec<_> = self.registry.all().iter().map(Stores::kinds).collect();
 
         // Without a Raft store, the markers in the stores are the only record of the layout.
         let Some(assignment) = &self.state.config.assignment else {
             let contents = self.contents(state).await?;
+            // If there are stores but no marker, as after an earlier release, only the journals can
+            // show whether these types have shared the stores.
             if contents.layout.is_none() && contents.stores > 0 {
                 contents.check_absent(&state.given_up)?;
             }
@@ -184,6 +188,8 @@ impl Catalog {
         let key = formats::layout_key(assignment, &self.state.config.name);
         loop {
             // The order of the reads is the reverse of the order in which the keys are created.
+            // Otherwise another node could create both in between, which would look like an earlier
+            // release.
             let has_run = assignment.read().await?.is_some();
             let stored = key.read().await?;
 
@@ -215,6 +221,7 @@ impl Catalog {
             let bytes = postcard::to_allocvec(&layout).expect("encoding into memory cannot fail");
             let bytes = [prefix.unwrap_or_default(), &bytes].concat();
             match key.write(bytes, stored.map(|stored| stored.revision)).await {
+                // Another node has changed the key, so the types are checked against its value.
                 Err(AuthorityError::Conflict) => {}
                 written => return Ok(written.map(|_| layout)?),
             }

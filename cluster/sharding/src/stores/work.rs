@@ -192,13 +192,17 @@ impl Stores {
         opened.map_err(|error| error.to_string())
     }
 
+    /// Runs one work of a range until it returns `Ok`. It restarts the work after an error or a
+    /// panic, and when its store is replaced.
     async fn keep_working(self, range: Range, token: Token, work: Arc<Work>, leaving: Leaving) {
         let mut failures = 0;
         loop {
             let begun = Instant::now();
             let mut latest = self.local(range).latest.subscribe();
             let attempt = async {
-                // Boxed, because the task keeps the size of its largest state while it runs.
+                // A move waits for graceful work, so that work must not wait for a store once the
+                // range is leaving. Other work is cancelled instead. The future is boxed, because
+                // the task keeps the size of its largest state while it runs.
                 let opening = Box::pin(async {
                     tokio::select! {
                         store = self.of_range(range, token) => Some(store),
@@ -209,6 +213,7 @@ impl Stores {
                     return Ok(());
                 };
 
+                // Only a store that is opened after this one may end the pause below.
                 latest.mark_unchanged();
                 let mut replaced = self.local(range).replaced.subscribe();
                 // A store that has failed may have been replaced before the subscription.
@@ -234,9 +239,11 @@ impl Stores {
                 failures + 1
             };
             let mut pause = grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
+
             let is_unopened = error.downcast_ref::<OpenError>().is_some();
-            // One task of the range retries a store that does not open, and its success ends the
-            // pause.
+            // After an outage of the storage, the work pauses no longer than a store does before it
+            // is reopened. A store that does not open needs no such limit: one task of the range
+            // retries it, and its success ends the pause.
             if !is_unopened && error.chain().any(Store::is_outage) {
                 pause = pause.min(REOPEN_BACKOFF_MAX);
             }

@@ -57,7 +57,7 @@ impl Table {
     /// owners by their index in a shared list.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut owners: Vec<Owner> = Vec::new();
-        let mut number = |owner: &Owner| {
+        let mut index_of = |owner: &Owner| {
             let known = owners.iter().position(|known| known == owner);
             let at = known.unwrap_or_else(|| {
                 owners.push(owner.clone());
@@ -73,9 +73,9 @@ impl Table {
                 Some(run) if last == Some(place) => run.length += 1,
                 _ => runs.push(Run {
                     length: 1,
-                    owner: place.owner.as_ref().map(&mut number),
+                    owner: place.owner.as_ref().map(&mut index_of),
                     token: place.token,
-                    from: place.from.iter().map(&mut number).collect(),
+                    from: place.from.iter().map(&mut index_of).collect(),
                     why: place.why,
                 }),
             }
@@ -96,6 +96,7 @@ impl Table {
         encoded.expect("encoding into memory cannot fail")
     }
 
+    /// Decodes the result of [`encode`](Self::encode). Bytes after the body are ignored.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, TableError> {
         // The head is checked first, so that a body in another format is not called malformed.
         let read = take_from_bytes::<Head>(bytes);
@@ -111,13 +112,15 @@ impl Table {
         }
 
         let (body, _) = take_from_bytes::<Body>(rest).map_err(|_| TableError::Broken)?;
+        // The lengths are checked before the runs are expanded, so malformed bytes cannot cause a
+        // large allocation.
         let length: usize = body.runs.iter().map(|run| usize::from(run.length)).sum();
         if length != range_count() {
             return Err(TableError::Broken);
         }
 
-        let owner = |number: &u16| {
-            let owner = body.owners.get(usize::from(*number)).cloned();
+        let owner = |index: &u16| {
+            let owner = body.owners.get(usize::from(*index)).cloned();
             owner.ok_or(TableError::Broken)
         };
         let mut places = Vec::with_capacity(range_count());

@@ -115,6 +115,8 @@ struct Search {
 }
 
 impl Search {
+    /// Explores the states that `world` can reach, from an owner that has just acquired its
+    /// session. The owner's clock advances by `owner_tick_ms` in each tick, so 100 means no drift.
     fn run(rules: Rules, world: World, owner_tick_ms: u64) -> Self {
         let ttl = TICK * SESSION;
         let value = lease_value("a", ttl, rules != Rules::WithoutTheSetting);
@@ -126,6 +128,8 @@ impl Search {
         ) {
             machine.allow_eviction();
         }
+        // The first request is granted at `NOW`. With a slow database it has taken so long that it
+        // confirms no read, like each later renewal.
         let latency = if world == World::SlowDatabase {
             PROMISED
         } else {
@@ -157,6 +161,8 @@ impl Search {
             has_moved: false,
         };
 
+        // One flaw decides the hostile world. The others are judged by whether a move or a reply is
+        // reachable at all, so they are explored completely.
         while (world != World::Hostile || search.flaws.is_empty())
             && let Some(state) = search.queue.pop_front()
         {
@@ -186,15 +192,19 @@ impl Search {
         self.step(state, |next| change(next.owner.as_mut().unwrap()));
     }
 
+    /// Lets one tick pass, unless the assumptions of the world forbid it.
     fn tick(&mut self, state: &State) {
         let is_due = |owner: &Owner| owner.machine.ask_at <= NOW;
-        let must_wait = match self.world {
+        let is_time_stopped = match self.world {
+            // This excludes the known limit that `State::lacks_renewals` describes.
             World::Hostile => state.lacks_renewals && state.session == 1,
+            // A healthy owner completes each renewal as soon as it is due.
             World::Firewall => state.owner.as_ref().is_some_and(is_due),
+            // The range must have moved within the promised time.
             World::Crash => state.session <= SESSION - PROMISED,
             World::SlowDatabase => false,
         };
-        if must_wait {
+        if is_time_stopped {
             return;
         }
 
@@ -288,20 +298,29 @@ impl Search {
         }
     }
 
+    /// Takes the steps of the other replicas: they evict the owner, and then move its range.
+    ///
     /// A peer can ask for the eviction at any time, because a closed link proves nothing.
     fn peers(&mut self, state: &State) {
         let rules = self.rules;
+        // The owner is silent if it has not renewed for so long that only the evictable part of its
+        // lease is left.
         let is_silent = TICK * state.session <= self.evictable_part;
         if is_silent && rules == Rules::WithoutRowLock {
             self.step(state, |next| next.has_seen_silence = true);
         }
 
+        // The real rules evict only a silent owner, and neither after a failover nor while an
+        // earlier release runs. Each other alternative is a careless variant that drops one of
+        // these rules.
         if state.session > 0
             && (is_silent || state.has_seen_silence || rules == Rules::TrustsRefusedPort)
             && (!state.has_failed_over || rules == Rules::IgnoresTimeline)
             && (!state.has_earlier_release || rules == Rules::IgnoresEarlierRelease)
         {
             self.step(state, |next| {
+                // The eviction lasts for the rest of the session, and also ends the coordinator's
+                // lease.
                 next.eviction = std::mem::take(&mut next.session);
                 if rules != Rules::KeepsCoordinator {
                     next.term = 0;
@@ -312,6 +331,8 @@ impl Search {
         // A deposed coordinator that still runs can move the range too, and it can move again.
         if state.session == 0 && (state.term == 0 || state.owner.is_some()) {
             self.has_moved = true;
+            // The next owner delays outside calls until the session would have expired. An earlier
+            // release does not wait.
             let waits = !state.has_earlier_release && rules != Rules::RepeatsCallsAtOnce;
             let ticks = if waits { state.eviction } else { 0 };
             self.step(state, |next| next.next_owner_waits = Some(ticks));
@@ -321,12 +342,15 @@ impl Search {
         }
     }
 
+    /// Takes the steps that only the hostile world has: a lost request or reply, a replica of an
+    /// earlier release, and a failover of the database.
     fn faults(&mut self, state: &State) {
         if state
             .owner
             .as_ref()
             .is_some_and(|owner| owner.renewal.is_some())
         {
+            // `None` is a timeout. The database may or may not have granted the renewal.
             self.answer(state, None);
         }
 
@@ -338,15 +362,19 @@ impl Search {
         if state.has_failed_over {
             return;
         }
+        // In this failover, the standby has all changes.
         self.step(state, |next| next.has_failed_over = true);
 
         // A standby that lacks the eviction also lacks the move, and the next owner's writes.
         let session = state.session.max(state.eviction);
-        for lost in [0, PROMISED].into_iter().filter(|lost| *lost < session) {
+        for lost_ticks in [0, PROMISED]
+            .into_iter()
+            .filter(|lost_ticks| *lost_ticks < session)
+        {
             self.step(state, |next| {
                 next.has_failed_over = true;
-                next.lacks_renewals = lost > 0;
-                next.session = session - lost;
+                next.lacks_renewals = lost_ticks > 0;
+                next.session = session - lost_ticks;
                 next.eviction = 0;
                 next.next_owner_waits = None;
             });
