@@ -84,6 +84,9 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
 }
 
 /// Replicates until the primary stops replying, this node takes over, or a later epoch is seen.
+///
+/// In these cases it returns `Ok`, and the caller searches for the primary again. An error stops
+/// the follower.
 async fn copy_from(
     replica: &Replica,
     writer: &ClusterRef<Message>,
@@ -92,6 +95,7 @@ async fn copy_from(
     loop {
         let state = replica.state().await;
         replica.observe_epoch(&state, epoch);
+        // The request describes where this replica's log ends.
         let ask = match &*state {
             State::Copies(copy) if epoch == replica.epoch() => SharedBytes(copy.ask().into()),
             _ => return Ok(()),
@@ -119,7 +123,8 @@ async fn copy_from(
                 // Otherwise this node has taken over in the meantime.
                 if matches!(*state, State::Copies(_)) && epoch == replica.epoch() {
                     *state = State::Idle;
-                    // This renames the diverged directory, so replication starts from scratch.
+                    // This renames the diverged directory. With the state `Idle`, the next round
+                    // returns, and the caller starts the replication from scratch.
                     put_aside(replica, position).await?;
                 }
             }

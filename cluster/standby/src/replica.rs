@@ -140,6 +140,8 @@ impl Replica {
             },
         );
 
+        // The follower runs on the primary too, because it also serves the requests of other
+        // replicas.
         Supervisor::one_for_one(name)
             .child(self.follower())
             .child(writer)
@@ -293,6 +295,8 @@ impl Actor for Responder {
                 self.0.observe_epoch(&state, epoch);
                 match &mut *state {
                     State::Idle => reply.send(Err("the files of the replica are not open".into())),
+                    // A node that takes over also fetches entries from standbys. They reply at
+                    // once, whereas the primary waits for new entries.
                     State::Copies(copy) => {
                         let answer = copy.answer(&ask).map_err(|error| error.to_string());
                         reply.send(answer.map(|answer| SharedBytes(answer.into())));

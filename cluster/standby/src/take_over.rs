@@ -82,6 +82,7 @@ impl Replica {
         self.open_with(epoch, self.inner.options.clone()).await
     }
 
+    /// Implements [`open`](Self::open) with the given options.
     async fn open_with(&self, epoch: u64, options: StoreOptions) -> Result<Store, TakeOverError> {
         // The lock is held throughout, so that the follower cannot use the files in between.
         let mut state = self.state().await;
@@ -94,12 +95,15 @@ impl Replica {
         {
             return Err(TakeOverError::Late { epoch: other });
         }
+        // An equal epoch passes, because a failed attempt has already recorded it and may be
+        // retried.
         if self.epoch() > epoch {
             let epoch = self.epoch();
             return Err(TakeOverError::Late { epoch });
         }
         self.observe_epoch(&state, epoch);
 
+        // After an error below, the state stays `Idle`, and the follower opens the files again.
         let copy = match std::mem::replace(&mut *state, State::Idle) {
             State::Copies(copy) => *copy,
             _ => self.open_copy().await?,
@@ -145,6 +149,9 @@ impl Replica {
 
     /// Fetches the whole log of another replica into a new directory, and returns whether that
     /// worked.
+    ///
+    /// It fetches up to `end`, and leaves the local files unchanged. Only a failure to prepare the
+    /// directory is an error.
     async fn fetch_beside(
         &self,
         other: &ClusterRef<Message>,
@@ -233,6 +240,8 @@ impl Replica {
 
     /// Fences the previous primary, detaches its standbys, and fetches the entries that others
     /// have.
+    ///
+    /// Fails with [`TakeOverError::Behind`] if a replica has a later log that cannot be fetched.
     async fn fetch(
         &self,
         mut copy: StoreReplica,
@@ -251,18 +260,18 @@ impl Replica {
             while end >= ahead && LogEnd::of(&copy) < end {
                 let piece;
                 (copy, piece) = fetch_piece(copy, &other, epoch).await;
-                let is_later = end.epoch > copy.epoch().0;
+                let is_of_later_primary = end.epoch > copy.epoch().0;
 
                 match piece {
                     Piece::Taken => {}
-                    // It may be in the middle of files that only the lost primary had. After
-                    // reopening, it continues from its last complete entry.
+                    // The local replica may be in the middle of files that only the lost primary
+                    // had. After reopening, it continues from its last complete entry.
                     Piece::Nothing if !was_opened_again => {
                         drop(copy);
                         copy = self.open_copy().await?;
                         was_opened_again = true;
                     }
-                    Piece::Diverged(from) if is_later => {
+                    Piece::Diverged(from) if is_of_later_primary => {
                         // The local files stay until the fetch is complete, because they are the
                         // best remaining data if the other replica is lost now.
                         if self.fetch_beside(&other, end, epoch).await? {
@@ -273,10 +282,14 @@ impl Replica {
                         }
                         break;
                     }
-                    Piece::Nothing if is_later => {
+                    // The log of a later primary wins, so the takeover must not continue without
+                    // it.
+                    Piece::Nothing if is_of_later_primary => {
                         ahead = end;
                         break;
                     }
+                    // The other log is not from a later primary, so it does not outrank the local
+                    // one.
                     Piece::Nothing | Piece::Diverged(_) => {
                         tracing::warn!(
                             position,

@@ -64,6 +64,7 @@ pub(crate) fn run(settings: Settings) -> Outcome {
     runtime.enable_all().build()?.block_on(serve(settings))
 }
 
+/// Runs the node. The parent process parses each line that it prints.
 async fn serve(settings: Settings) -> Outcome {
     let system = System::new(settings.name.as_str());
     let config = NodeConfig::new("orders", &settings.name)
@@ -75,6 +76,7 @@ async fn serve(settings: Settings) -> Outcome {
 
     let options = StoreOptions::new();
     let options = if settings.waits {
+        // With `None`, a write waits for a standby without a time limit.
         options.standby(None)
     } else {
         options
@@ -99,12 +101,16 @@ async fn serve(settings: Settings) -> Outcome {
     let _tree = app.start(&system).await?;
 
     let following = replica.clone();
+    // A standby knows its lag once it has reached the primary.
     tokio::spawn(async move {
         while following.status().await.lag.is_none() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         println!("follows");
     });
+
+    // In a manual failover, the parent sends an epoch. Otherwise this only waits for the input to
+    // close.
     let mut orders = orders();
     while let Some(epoch) = orders.recv().await {
         let store = replica.open(epoch).await?;

@@ -55,9 +55,12 @@ fn report(by_itself: bool, waits: bool, runs: &mut [Run]) {
     );
 }
 
+/// Measures one failover. With `by_itself`, a singleton chooses the primary, and otherwise this
+/// function does. With `waits`, replication is synchronous.
 fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
     let mut nodes = Nodes::start(parent, by_itself, waits)?;
     if !by_itself {
+        // The first node becomes the primary in epoch 1. Its successor needs a higher epoch.
         nodes.open(0, 1)?;
     }
     let (writer, _) = nodes.wait("answered", |_| true)?;
@@ -65,8 +68,9 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
         nodes.next("follows")?;
     }
 
-    let before = nodes.last_answered(writer, Duration::ZERO)?;
-    let at_last = nodes.last_answered(writer, CALM)?;
+    // The events that are acknowledged during `CALM` give the write rate.
+    let before_calm = nodes.last_answered(writer, Duration::ZERO)?;
+    let after_calm = nodes.last_answered(writer, CALM)?;
 
     nodes.children[writer].kill()?;
     let begun = Instant::now();
@@ -75,9 +79,10 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
         nodes.open(copy, 2)?;
     }
 
+    // The successor prints "has" with its last event. Acknowledged events beyond that are lost.
     // Output of the killed node may still arrive.
-    let mut answered = at_last;
-    let (next, has) = loop {
+    let mut answered = after_calm;
+    let (successor, successor_has) = loop {
         let heard = nodes.next("has or answered")?;
         match heard.what.as_str() {
             "answered" if heard.node == writer => answered = heard.number,
@@ -86,11 +91,11 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
         }
     };
 
-    nodes.wait("answered", |node| node == next)?;
+    nodes.wait("answered", |node| node == successor)?;
     Ok(Run {
         took: nodes.heard_at - begun,
-        answered: at_last - before,
-        lost: answered.saturating_sub(has),
+        answered: after_calm - before_calm,
+        lost: answered.saturating_sub(successor_has),
     })
 }
 
@@ -113,10 +118,13 @@ struct Nodes {
 }
 
 impl Nodes {
+    /// Starts the processes one after another, each with a directory under `parent`.
     fn start(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Self> {
         let directory = parent.join(format!("take-over-{}", std::process::id()));
         std::fs::create_dir(&directory)?;
         let (sender, heard) = mpsc::channel();
+        // This value exists before the first process, so that an error below drops it, which kills
+        // the processes and removes the directory.
         let mut nodes = Self {
             children: Vec::new(),
             heard,
