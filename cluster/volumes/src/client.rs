@@ -41,6 +41,9 @@ impl CallError {
 
 impl Shared {
     /// Sends a call to the replicas of a volume until one serves it, or until the time `until`.
+    ///
+    /// Each round asks each replica at most once. `until` is checked only between rounds, so the
+    /// call can take longer.
     pub(crate) async fn call(
         &self,
         volume: u16,
@@ -52,6 +55,7 @@ impl Shared {
 
         loop {
             let elected = self.elected(volume);
+            // `next` is the best guess, and is asked before the rest of `untried`.
             let mut next = self.first(volume, &call);
             let mut untried = self.nodes(volume);
             while let Some(node) = next.take().or_else(|| untried.pop()) {
@@ -147,6 +151,8 @@ impl Shared {
         nodes
     }
 
+    /// Makes one attempt to have `node` serve a call.
+    ///
     /// `elected` is the leader at the start of the round, because an election can end between two
     /// attempts.
     async fn ask(
@@ -163,6 +169,7 @@ impl Shared {
         }
 
         let remote = self.remote(node).map_err(|why| unknown(why.into()))?;
+        // A suspect is a node whose last call got no response.
         if self.suspects.contains(node) {
             // Without this probe, a call to a dead node would wait for the connection attempt to
             // time out.
@@ -174,6 +181,7 @@ impl Shared {
 
         let sending = async {
             match call {
+                // The node may run an earlier release, which accepts only single writes.
                 Call::Writes(commands) if !self.accepts_batches(node, &remote).await => {
                     write_each(commands, |call| send(&remote, volume, call)).await
                 }

@@ -78,18 +78,19 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
     let mut in_flight = FuturesUnordered::new();
     let mut overdue = pin!(sleep(ROUND_MAX));
     let mut arrived: Vec<Write> = Vec::new();
-    // Whether the latest round had more than one write.
-    let mut is_shared = false;
+    // Whether more than one write had arrived for the latest round that had any.
+    let mut has_several_writers = false;
 
     loop {
         tokio::select! {
             biased;
-            Some((volume, again)) = in_flight.next() => {
+            Some((volume, to_retry)) = in_flight.next() => {
                 rounds.finish(volume);
-                arrived.extend::<Vec<Write>>(again);
+                arrived.extend::<Vec<Write>>(to_retry);
             }
             // The batches of an overdue round continue, but then delay only their own volumes.
             () = &mut overdue, if rounds.is_running() => rounds.end(),
+            // During a round, new writes stay in the channel and accumulate for the next one.
             write = writes.recv(), if !rounds.is_running() => match write {
                 Some(write) => arrived.push(write),
                 None => return,
@@ -100,14 +101,15 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
         }
 
         // A lone writer has no other writes to wait for, so it is not delayed.
-        if is_shared {
+        if has_several_writers {
             gather(|| writes.len()).await;
         }
         while let Ok(write) = writes.try_recv() {
             arrived.push(write);
         }
+        // A wakeup without writes, as at the end of a round, says nothing about the writers.
         if !arrived.is_empty() {
-            is_shared = arrived.len() > 1;
+            has_several_writers = arrived.len() > 1;
         }
 
         // A write that is sent again keeps its first deadline.

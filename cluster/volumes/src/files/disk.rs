@@ -97,9 +97,10 @@ impl Disk {
         mut checksums: FileChecksums,
         cuts: &Cuts,
     ) -> Result<Self, StorageError> {
+        // The claim grants the right to write. The epoch is not used here, so it needs no floor.
         storage.claim(Epoch(0))?;
-        let found = storage.list()?.into_iter();
-        let mut found: BTreeMap<_, _> = found.map(|file| (file.name, file.length)).collect();
+        let on_disk = storage.list()?.into_iter();
+        let mut on_disk: BTreeMap<_, _> = on_disk.map(|file| (file.name, file.length)).collect();
 
         let mut disk = Self {
             reader: storage.reader(),
@@ -107,6 +108,7 @@ impl Disk {
             files: BTreeMap::new(),
             incoming: BTreeMap::new(),
             unchanged: BTreeSet::new(),
+            // The next snapshot gets a higher edition, so its file names differ from all of these.
             edition: editions.values().copied().max().unwrap_or_default(),
             removed: Vec::new(),
             suspects: Suspects::default(),
@@ -123,7 +125,9 @@ impl Disk {
                 .remove(&expected.id)
                 .filter(|checksums| checksums.length() == expected.length)
                 .unwrap_or_else(|| Checksums::unconfirmed(expected.length));
-            match found.remove(&file.name) {
+            // A missing file is created empty, so that a repair can write to it. `adopt` records
+            // the loss.
+            match on_disk.remove(&file.name) {
                 Some(length) => file.end = Some(length),
                 None => drop(disk.storage.get()?.create(&file.name)?),
             }
@@ -145,7 +149,7 @@ impl Disk {
             disk.adopt(expected, file, cuts.shortest.get(&expected.id).copied());
         }
 
-        for stray in found.keys().filter(|name| LocalFile::is_name(name)) {
+        for stray in on_disk.keys().filter(|name| LocalFile::is_name(name)) {
             disk.storage.get()?.remove(stray)?;
         }
         Ok(disk)
@@ -157,10 +161,13 @@ impl Disk {
     }
 
     /// Adds a file of the checkpoint, and records the blocks that cannot be verified.
+    ///
+    /// `cut` is the shortest length to which the log after the checkpoint truncates the file.
     fn adopt(&mut self, expected: FileState, mut file: LocalFile, cut: Option<u64>) {
         let id = expected.id;
-        let end = file.end.unwrap_or_default();
-        let intact = cut.map_or(expected.length, |cut| cut.min(expected.length));
+        let length_on_disk = file.end.unwrap_or_default();
+        // The bytes beyond a truncation may be gone or overwritten already, which is not damage.
+        let required_length = cut.map_or(expected.length, |cut| cut.min(expected.length));
         file.pending_cut = cut;
 
         let blocks: Vec<Block> = file.checksums.covering(0..expected.length).collect();
@@ -171,8 +178,10 @@ impl Disk {
                 Content::Verified(_)
             )
         };
+        // Only the blocks that a truncation may have changed are read here. The others are verified
+        // when they are used.
         for mut block in blocks {
-            if block.end > intact && block.check.is_crc() && !is_verified(block) {
+            if block.end > required_length && block.check.is_crc() && !is_verified(block) {
                 // An earlier release may have truncated the file without a note.
                 block.check = Check::Unconfirmed;
                 file.checksums.set(block.start, block.check);
@@ -184,13 +193,18 @@ impl Disk {
             }
         }
 
-        if end < intact {
+        if length_on_disk < required_length {
             let file = file.name.as_str();
-            tracing::warn!(file, length = end, expected = intact, "{FILE_IS_SHORT}");
+            tracing::warn!(
+                file,
+                length = length_on_disk,
+                expected = required_length,
+                "{FILE_IS_SHORT}"
+            );
         }
         self.files.insert(id, file);
         // If the file is too short, this marks its missing blocks as damaged.
-        self.lose(id, end..intact);
+        self.lose(id, length_on_disk..required_length);
     }
 
     /// Records that the disk does not have this range of a file.
@@ -468,6 +482,7 @@ impl Disk {
             return Ok(());
         };
 
+        // If the other replicas have confirmed the local bytes, only the checksum is missing.
         if suspect.own.as_deref() != Some(bytes) {
             // A block beyond a truncation that is still to be replayed may hold newer bytes, which
             // is not damage.
@@ -478,7 +493,8 @@ impl Disk {
         }
 
         let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
-        // A block that has a checksum may have grown since it was inspected.
+        // Only a block without a checksum gets one. A block that has a checksum may have grown
+        // since it was inspected, so `bytes` may not be all of it.
         if file
             .checksums
             .at(block.start)
@@ -508,6 +524,8 @@ impl Disk {
         &mut self,
         theirs: &State,
     ) -> Result<Vec<(u64, u64)>, StorageError> {
+        // A new transfer replaces an unfinished one. The edition is part of a file's name, so the
+        // current files stay usable until the snapshot is installed.
         self.drop_incoming()?;
         self.edition += 1;
 
@@ -537,6 +555,8 @@ impl Disk {
                 }
             }
 
+            // The local copy ends at the first block that fails verification. The sender supplies
+            // the rest.
             let offset = coming.checksums.length();
             if offset < file.length {
                 needed.push((file.id, offset));

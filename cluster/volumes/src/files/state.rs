@@ -216,11 +216,11 @@ impl State {
         match command {
             // A new epoch fences the previous writer, and restarts the numbering of writes.
             Command::Claim { folder, floor } => {
-                let found = self.folders.entry(folder.clone()).or_default();
-                found.epoch = found.epoch.max(*floor) + 1;
-                found.number = 0;
-                found.broken = None;
-                let epoch = found.epoch;
+                let claimed = self.folders.entry(folder.clone()).or_default();
+                claimed.epoch = claimed.epoch.max(*floor) + 1;
+                claimed.number = 0;
+                claimed.broken = None;
+                let epoch = claimed.epoch;
                 (Outcome::Claimed { epoch }, Vec::new())
             }
 
@@ -230,10 +230,10 @@ impl State {
                 number,
                 changes,
             } => {
-                let Some(found) = self.folders.get_mut(folder.as_str()) else {
+                let Some(claimed) = self.folders.get_mut(folder.as_str()) else {
                     return refused("the directory has not been claimed");
                 };
-                found.write(*epoch, *number, changes, &mut self.last_id)
+                claimed.write(*epoch, *number, changes, &mut self.last_id)
             }
 
             // A batch is not atomic: each command has its own outcome.
@@ -314,6 +314,8 @@ fn refused(why: &str) -> (Outcome, Vec<Effect<'static>>) {
 
 impl Folder {
     /// Applies the write with this number, unless it is fenced or has been applied already.
+    ///
+    /// `last_id` is the ID of the newest file in the whole volume.
     fn write<'c>(
         &mut self,
         epoch: u64,
@@ -341,6 +343,7 @@ impl Folder {
         } else {
             Err(format!("write {} is missing", self.number + 1))
         };
+        // After a gap in the numbers or an invalid change, `and_then` skips the remaining changes.
         for change in changes {
             let effect = written.and_then(|()| self.change(change, last_id));
             written = effect.map(|effect| effects.extend(effect));
@@ -357,6 +360,8 @@ impl Folder {
         (outcome, effects)
     }
 
+    /// Applies one change, and returns its effect on the file contents, if it has one. An error
+    /// describes why the change is invalid.
     fn change<'c>(
         &mut self,
         change: &'c Change,
@@ -382,37 +387,39 @@ impl Folder {
                 offset,
                 bytes,
             } => {
-                let found = self.files.get_mut(&**file).ok_or_else(|| missing(file))?;
-                if found.length != *offset {
-                    let length = found.length;
+                let target = self.files.get_mut(&**file).ok_or_else(|| missing(file))?;
+                if target.length != *offset {
+                    let length = target.length;
                     return Err(format!(
                         "cannot append at offset {offset} to {file}, which ends at {length}"
                     ));
                 }
 
-                found.length += bytes.len() as u64;
+                target.length += bytes.len() as u64;
                 Ok(Some(Effect::Write {
-                    id: found.id,
+                    id: target.id,
                     offset: *offset,
                     bytes,
                 }))
             }
             Change::Cut { file, length } => {
-                let found = self.files.get_mut(file).ok_or_else(|| missing(file))?;
-                if *length >= found.length {
+                let target = self.files.get_mut(file).ok_or_else(|| missing(file))?;
+                // A truncation never extends a file. One that removes nothing does not count in
+                // `cuts`, because the bytes stay the same.
+                if *length >= target.length {
                     return Ok(None);
                 }
 
-                found.length = *length;
-                found.cuts += 1;
+                target.length = *length;
+                target.cuts += 1;
                 Ok(Some(Effect::Cut {
-                    id: found.id,
+                    id: target.id,
                     length: *length,
                 }))
             }
             Change::Remove { file } => {
-                let found = self.files.remove(file).ok_or_else(|| missing(file))?;
-                Ok(Some(Effect::Remove(found.id)))
+                let target = self.files.remove(file).ok_or_else(|| missing(file))?;
+                Ok(Some(Effect::Remove(target.id)))
             }
         }
     }

@@ -199,6 +199,8 @@ impl LogWriter for Log {
         let mut log = self.lock();
         match change {
             LogChange::Vote(vote) => {
+                // A checkpoint repeats the vote and the purged position, because their events get
+                // deleted.
                 log.vote = Some(vote);
                 log.write(&Record::Vote(vote), done);
             }
@@ -206,7 +208,8 @@ impl LogWriter for Log {
                 let mut batch = Vec::new();
                 let mut bytes = 0;
                 for entry in entries {
-                    // An event has a size limit. The last event becomes durable after the others.
+                    // An event has a size limit. Only the last event reports to `done`, because it
+                    // becomes durable after the others, and fails if one of them does.
                     if bytes >= REQUEST_BYTES {
                         log.append(take(&mut batch), Box::new(|_| ()));
                         bytes = 0;
@@ -217,6 +220,8 @@ impl LogWriter for Log {
                 log.append(batch, done);
             }
             LogChange::Truncate(last) => {
+                // `last` is the last index that stays. `None` is less than any index, so it removes
+                // all.
                 let is_truncated = |(index, _): &mut (u64, u64)| Some(*index) > last;
                 while log.events.pop_back_if(is_truncated).is_some() {}
                 log.write(&Record::Truncate(last), done);
@@ -313,12 +318,12 @@ impl Writer {
         &mut self,
         mut event: Event,
     ) -> Result<(), AppendError> {
-        let mut is_logged = false;
+        let mut has_warned = false;
         loop {
             match (&mut event.appending).await {
                 Ok(_) => return Ok(()),
                 Err(AppendError::Full(error)) if !self.queue.is_closed() => {
-                    if !std::mem::replace(&mut is_logged, true) {
+                    if !std::mem::replace(&mut has_warned, true) {
                         tracing::warn!(%error, "the disk is full; the Raft log of a volume replica waits for free space");
                     }
                     R::sleep(FULL_PAUSE).await;
@@ -329,7 +334,8 @@ impl Writer {
                 Err(error) => return Err(error),
             }
 
-            // These jobs were submitted before the retry, so all their events are refused too.
+            // These jobs were submitted before the retry. Each event names its predecessor, so all
+            // their events are refused too, and must be submitted again in order.
             self.taken
                 .extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
             event.resubmit(&self.journal);

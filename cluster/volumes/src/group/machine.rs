@@ -290,7 +290,10 @@ impl Machine {
         self.0.pool.run::<R, T, F>(work)
     }
 
+    /// Applies a committed entry to the state and the files. An error stops the replica.
     async fn apply<R: AsyncRuntime>(&self, entry: Entry) -> io::Result<Outcome> {
+        // If the last flush has failed, this waits until one succeeds, so that the buffers do not
+        // grow without a limit on a full disk.
         let mut inner = self.lock_flushed::<R>(Disk::is_stuck).await?;
 
         let Entry { at, content } = entry;
@@ -302,6 +305,8 @@ impl Machine {
             }
             Content::Command(command) => {
                 let (outcome, effects) = inner.state.apply(&command);
+                // A batch is only one entry, so its commands are counted towards the next
+                // checkpoint here.
                 if let Outcome::Batch(all) = &outcome {
                     self.0
                         .batched
@@ -310,6 +315,8 @@ impl Machine {
 
                 for effect in effects {
                     match effect {
+                        // These two use the disk, so they run on the pool. The effect is built
+                        // again, because a closure for the pool cannot borrow from the command.
                         Effect::Create(id) => {
                             let create = move |disk: &mut Disk| disk.perform(&Effect::Create(id));
                             inner = self.change::<R>(inner, create).await?;
@@ -349,6 +356,8 @@ impl Machine {
     }
 
     /// Syncs the files and writes a checkpoint, so that the log before it can be purged.
+    ///
+    /// The caller holds [`Parts::checkpointing`].
     async fn save_checkpoint<R: AsyncRuntime>(
         self,
         mut inner: OwnedMutexGuard<Inner>,
@@ -377,6 +386,8 @@ impl Machine {
             .await;
         record.map_err(io::Error::other)?;
         *self.0.latest.locked() = Some(checkpoint.clone());
+        // The counter is not reset, because batches that were applied in the meantime are not
+        // covered.
         self.0.batched.fetch_sub(batched, Ordering::Relaxed);
         let snapshot = snapshot(checkpoint);
 
@@ -385,6 +396,7 @@ impl Machine {
             let mut inner = self.lock().await;
             let sweep = move || inner.disk.sweep(removed);
             let swept = self.blocking::<R, _, _>(sweep).await?;
+            // The checkpoint is durable already, and the next one tries to delete the files again.
             if let Err(error) = swept {
                 tracing::warn!(%error, "failed to delete old files of a volume replica");
             }

@@ -188,6 +188,8 @@ impl<R: AsyncRuntime> Replica<R> {
         Box::pin(Self::begin(environment, journal, files))
     }
 
+    /// Implements [`open`](Self::open): replays the log, opens the files of its checkpoint, and
+    /// starts Raft and the periodic tasks.
     async fn begin(
         environment: Environment<R>,
         journal: Journal,
@@ -208,13 +210,15 @@ impl<R: AsyncRuntime> Replica<R> {
 
         // The files are opened after the log, because only its truncations tell a shortened file
         // from a damaged one.
-        let mut found = read(&journal).await?;
-        let checkpoint = found.checkpoint.as_deref().cloned().unwrap_or_default();
+        let mut replayed = read(&journal).await?;
+        let checkpoint = replayed.checkpoint.as_deref().cloned().unwrap_or_default();
         let cuts = Cuts {
-            shortest: checkpoint.state.shortest(found.commands_after_checkpoint()),
-            notes: std::mem::take(&mut found.cuts),
+            shortest: checkpoint
+                .state
+                .shortest(replayed.commands_after_checkpoint()),
+            notes: std::mem::take(&mut replayed.cuts),
         };
-        let checksums = std::mem::take(&mut found.checksums);
+        let checksums = std::mem::take(&mut replayed.checksums);
         let open = move || {
             let state = &checkpoint.state;
             let editions = &checkpoint.editions;
@@ -227,12 +231,13 @@ impl<R: AsyncRuntime> Replica<R> {
         let disk = disk.map_err(OpenFailure::failed)?;
         let blocks = disk.counters();
 
-        let log = Log::start::<R>(journal, &found);
-        let machine = Machine::new(found.checkpoint.as_ref(), disk, log.clone(), pool);
+        let log = Log::start::<R>(journal, &replayed);
+        let machine = Machine::new(replayed.checkpoint.as_ref(), disk, log.clone(), pool);
         let links = Arc::new(Links {
             me,
             peers,
             group,
+            // A transfer divides by the rate.
             rate: rate.max(1),
             transfers: AtomicU64::new(0),
         });
@@ -241,13 +246,13 @@ impl<R: AsyncRuntime> Replica<R> {
             links,
         };
 
-        let entries = found.entries.into_iter().map(|(_, entry)| entry);
+        let entries = replayed.entries.into_iter().map(|(_, entry)| entry);
         let setup = Setup {
             id: me,
             timing,
             bounds,
             commit_delay: COMMIT_DELAY,
-            log: LogStore::new(found.vote, found.purged, entries, log.clone()),
+            log: LogStore::new(replayed.vote, replayed.purged, entries, log.clone()),
             machine: Box::new(MachineOn::<R>(machine.clone(), PhantomData)),
             transport: Arc::new(Network::<R> {
                 files: repairer.clone(),
@@ -276,6 +281,7 @@ impl<R: AsyncRuntime> Replica<R> {
             Arc::downgrade(&parts),
             every(timing.heartbeat),
         ))));
+        // The period is rounded up to whole heartbeats, so that both tasks wake up together.
         let beats = POLL.div_duration_f64(timing.heartbeat).ceil() as u32;
         drop(R::spawn(task::erased(compact(
             Arc::downgrade(&parts),
@@ -416,15 +422,17 @@ impl<R: AsyncRuntime> Replica<R> {
             .filter(|id| !wanted.contains_key(id));
         let unwanted: BTreeSet<u64> = unwanted.collect();
         if !unwanted.is_empty() {
+            // The flag decides whether removed voters stay as learners. This step removes no voter.
             raft.change_membership(ChangeMembers::RemoveNodes(unwanted), true)
                 .await?;
             return Ok(false);
         }
 
         let voters: BTreeSet<u64> = membership.voter_ids().collect();
-        let ids: BTreeSet<u64> = wanted.keys().copied().collect();
+        let wanted_voters: BTreeSet<u64> = wanted.keys().copied().collect();
+        // During a change, Raft has a joint configuration with both the old and the new voters.
         let is_joint = membership.get_joint_config().len() > 1;
-        if is_joint && !membership.get_joint_config().contains(&ids) {
+        if is_joint && !membership.get_joint_config().contains(&wanted_voters) {
             // An interrupted change is completed first. Otherwise each commit would need a majority
             // of its old replicas for as long as the new ones take to receive the data.
             let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
@@ -432,18 +440,20 @@ impl<R: AsyncRuntime> Replica<R> {
             return Ok(false);
         }
 
-        if voters == ids && !is_joint {
+        if voters == wanted_voters && !is_joint {
             // Until the change is committed, an election may still need the old replicas.
             return Ok(
                 server.committed_membership_config.log_id() == server.membership_config.log_id()
             );
         }
 
-        // New replicas join as learners, which receive the data without holding up commits.
-        let mut added = server.membership_config.log_id().map_or(0, |at| at.index);
+        // New replicas join as learners, which receive the data without holding up commits. With
+        // `false`, `add_learner` does not wait for them. `added_at` is the index of the latest
+        // membership entry.
+        let mut added_at = server.membership_config.log_id().map_or(0, |at| at.index);
         for (id, node) in wanted {
             if membership.get_node(id).is_none() {
-                added = raft
+                added_at = raft
                     .add_learner(*id, member(node), false)
                     .await?
                     .log_id
@@ -452,11 +462,11 @@ impl<R: AsyncRuntime> Replica<R> {
         }
 
         // The lag alone is not enough: in a short log, even a replica that never responded is
-        // hardly behind.
+        // hardly behind. A new replica must therefore also have the entry at `added_at`.
         let have_caught_up = |metrics: &RaftMetrics<Types<R>>| {
             let last = metrics.last_log_index.unwrap_or_default();
-            let needed = added.max(last.saturating_sub(self.0.bounds.kept_behind));
-            ids.difference(&voters).all(|id| {
+            let needed = added_at.max(last.saturating_sub(self.0.bounds.kept_behind));
+            wanted_voters.difference(&voters).all(|id| {
                 let matched = metrics.replication.as_ref().and_then(|all| *all.get(id)?);
                 matched.is_some_and(|matched| matched.index >= needed)
             })
@@ -466,9 +476,12 @@ impl<R: AsyncRuntime> Replica<R> {
         let is_decided = |metrics: &RaftMetrics<Types<R>>| {
             metrics.replication.is_none() || have_caught_up(metrics)
         };
+        // The wait has no timeout, because `reconfigure` sets one for the whole step.
         let metrics = raft.wait(None).metrics(is_decided, "new replicas").await?;
         if have_caught_up(&metrics) {
-            raft.change_membership(ids, false).await?;
+            // With `false`, the old voters leave the group instead of becoming learners. The next
+            // call confirms the result.
+            raft.change_membership(wanted_voters, false).await?;
         }
         Ok(false)
     }
@@ -616,7 +629,7 @@ async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
 async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
     let mut compaction = Compaction::default();
     let mut flushed_at = Duration::ZERO;
-    let mut applied = 0;
+    let mut applied_at_last_flush = 0;
 
     loop {
         let now = ticker.tick().await;
@@ -641,8 +654,10 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
             parts.machine.flush::<R>().await;
             flushed_at = now;
 
-            let before = std::mem::replace(&mut applied, replica.applied());
-            let is_idle = applied == before;
+            // Removed files are deleted only by a checkpoint. An idle volume may never get one
+            // through the length of its log.
+            let before = std::mem::replace(&mut applied_at_last_flush, replica.applied());
+            let is_idle = applied_at_last_flush == before;
             if replica.has_garbage(is_idle).await {
                 compaction.snapshot_early();
                 parts.group.compact(&mut compaction, now).await;

@@ -100,6 +100,8 @@ impl<R: AsyncRuntime> Network<R> {
     ) -> Result<Vote, PeerError> {
         let Repairer { machine, links } = &self.files;
         let _keeps_removed_files = machine.sending();
+        // The number lets the receiver reject the requests of a transfer that a newer one has
+        // replaced.
         let transfer = links.transfers.fetch_add(1, Ordering::Relaxed);
 
         // Editions are local to each replica, so the receiver chooses its own.
@@ -116,6 +118,8 @@ impl<R: AsyncRuntime> Network<R> {
             other => return Err(PeerError::unexpected(&other)),
         };
 
+        // The receiver has listed the files that it lacks, each with the offset from which it needs
+        // the bytes.
         for (id, mut offset) in needs {
             let Some(file) = checkpoint.state.files().find(|file| file.id == id) else {
                 return Err(failed(

@@ -27,6 +27,8 @@ impl<R: AsyncRuntime> Replica<R> {
             .last_log
             .as_ref()
             .map(|at| at.index);
+        // The applied index counts too, because a snapshot can be ahead of the log. Without either,
+        // there is nothing to purge.
         let Some(last) = last.max(self.applied().checked_sub(1)) else {
             return Ok(());
         };
@@ -46,6 +48,8 @@ impl<R: AsyncRuntime> Replica<R> {
             } else if purged < Some(last) {
                 raft.trigger().purge_log(last).await?;
             } else if self.0.log.has_purged(last) && !machine.is_sending() {
+                // The journal has been told of the purge too, and no transfer keeps removed files
+                // on disk.
                 break;
             }
             R::sleep(CHECK_EVERY).await;
@@ -59,6 +63,8 @@ impl<R: AsyncRuntime> Replica<R> {
 
         // A transfer to another replica, or an error, may have kept files at the last checkpoint.
         let newest = machine.lock().await.disk.last_removed();
+        // Files are deleted in the order of their removal, so the newest one stands for all. A
+        // checkpoint only logs a failed deletion, so the result is checked here.
         if let Some(newest) = newest {
             machine.checkpoint::<R>().await?;
             if machine.lock().await.disk.awaits_sweep(&newest) {

@@ -38,6 +38,10 @@ impl<R: AsyncRuntime> Parts<R> {
         postcard::from_bytes(rest).map_err(|error| error.to_string())
     }
 
+    /// Handles one request. An error is sent back as a refusal.
+    ///
+    /// A snapshot arrives as `Begin`, any number of `Piece`s and `Finish`. The sender and its
+    /// `transfer` number identify it, and a new `Begin` replaces an unfinished transfer.
     async fn answer(&self, from: VoterId, call: Call) -> Result<Reply, String> {
         let request = match call {
             Call::Append(append) => Request::Append(append.map(Entry::erase)),
@@ -50,6 +54,8 @@ impl<R: AsyncRuntime> Parts<R> {
                 transfer,
                 checkpoint,
             } => {
+                // While the disk is full or hangs, transfers would only pile up behind the locks
+                // below.
                 self.group.check_accepts_requests()?;
 
                 let mut incoming = self.incoming.lock().await;
@@ -57,6 +63,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 let theirs = checkpoint.state.clone();
                 let begin = move || inner.disk.begin_incoming(&theirs);
                 let begun = self.machine.blocking::<R, _, _>(begin).await;
+                // The outer error is that of the pool. `needs` still holds the result of the disk.
                 let needs = begun.map_err(|error| error.to_string())?;
 
                 *incoming = Some(Incoming {
@@ -95,9 +102,12 @@ impl<R: AsyncRuntime> Parts<R> {
                     return Err("a newer snapshot transfer has replaced this one".into());
                 };
 
+                // The pieces may reflect entries after the checkpoint, so the files are not served
+                // until all entries before `whole_from` are applied.
+                checkpoint.whole_from = whole_from;
+
                 // The lock is held during the installation, or a new transfer could delete the
                 // files that have been received.
-                checkpoint.whole_from = whole_from;
                 let snapshot = snapshot(checkpoint.into());
                 let installed = self.group.install_snapshot(vote, snapshot).await;
                 return installed.map(Reply::Installed);

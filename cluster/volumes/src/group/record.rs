@@ -153,6 +153,8 @@ impl Replayed {
                     entry.check()?;
                     let last = self.entries.back().map(|(_, last)| last.at.index);
                     let found = entry.at.index;
+                    // The first entry can have any index, because older events are deleted.
+                    // `finish` checks it.
                     if last.is_some_and(|last| last + 1 != found) {
                         return Err(format!("entry {found} does not follow {last:?}"));
                     }
@@ -166,12 +168,14 @@ impl Replayed {
                     self.entries.pop_back();
                 }
             }
+            // `finish` drops the purged entries.
             Record::Purge(upto) => self.purged = self.purged.max(Some(upto)),
             Record::Checkpoint {
                 vote,
                 purged,
                 checkpoint,
             } => {
+                // The events of the vote and of earlier purges may have been deleted.
                 self.vote = vote;
                 self.purged = self.purged.max(purged);
 
