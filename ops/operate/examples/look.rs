@@ -50,14 +50,16 @@ async fn main() -> Result<(), Failure> {
         server.page_addr().unwrap_or(server.probes_addr())
     );
 
-    let often = |supervisor: Supervisor| supervisor.intensity(1000, Duration::from_secs(60));
-    let slowly = Backoff::exponential(Duration::from_secs(1), Duration::from_secs(4));
-    let payments = often(Supervisor::one_for_one("payments"))
-        .child(worker("charge", 200).backoff(slowly))
+    // The high restart intensity keeps the tree alive although `charge` crashes at every 200th
+    // message. The backoff keeps `charge` down long enough to see that on the dashboard.
+    let tolerant = |supervisor: Supervisor| supervisor.intensity(1000, Duration::from_secs(60));
+    let backoff = Backoff::exponential(Duration::from_secs(1), Duration::from_secs(4));
+    let payments = tolerant(Supervisor::one_for_one("payments"))
+        .child(worker("charge", 200).backoff(backoff))
         .child(worker("refund", 0));
     let sessions = (0..5000).map(|_| worker("session", 0));
     let sessions = Supervisor::dynamic("sessions").children(sessions);
-    let app = often(Supervisor::one_for_one("app"))
+    let app = tolerant(Supervisor::one_for_one("app"))
         .child(worker("mail", 0))
         .child(payments)
         .child(sessions);
@@ -71,6 +73,7 @@ async fn main() -> Result<(), Failure> {
         tree.actor("payments/refund")?,
         tree.actor("sessions/session#7")?,
     ];
+    // The synthetic load has latencies from 0.5 to 8 ms, and at least one error in 97 requests.
     for number in 0_u64.. {
         let took = Duration::from_micros(500 + 37 * (number % 200));
         let outcome = match charge.try_tell(()) {

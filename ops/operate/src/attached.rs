@@ -296,6 +296,8 @@ impl Operate {
         }
     }
 
+    /// Takes a new reading, and adds it to the history. This call blocks. `lag` is how long an
+    /// empty task has just waited for a worker thread.
     fn read_now(&self, lag: Duration) -> Reading {
         let shared = &self.shared;
         let mut reading = shared
@@ -303,12 +305,15 @@ impl Operate {
             .locked()
             .read(&self.system, &shared.runtime, lag);
 
+        // Messages from other nodes that have no recipient here become a health problem if they
+        // keep arriving. They are sampled before the report below, so that it includes that
+        // problem.
         let misdirected = Misdirected::count_in(&reading.parts);
-        let started = shared
+        let new_problem = shared
             .misdirected
             .locked()
             .sample(misdirected, Instant::now());
-        if let Some(problem) = started {
+        if let Some(problem) = new_problem {
             tracing::warn!("{problem}");
         }
 

@@ -16,18 +16,21 @@ pub fn memory_limits() -> Vec<MemoryLimit> {
     limits(|path| fs::read_to_string(path).unwrap_or_default())
 }
 
+/// Collects the limits. `read` returns the text of a file, or an empty text if it is unreadable.
 fn limits(read: impl Fn(&Path) -> String) -> Vec<MemoryLimit> {
-    let machine = read(Path::new("/proc/meminfo"));
-    let machine = number(&machine, "MemTotal:").map(|total| MemoryLimit {
+    // `/proc/meminfo` counts in KiB. Without `MemAvailable`, no memory is known to be in use.
+    let meminfo = read(Path::new("/proc/meminfo"));
+    let machine = number(&meminfo, "MemTotal:").map(|total| MemoryLimit {
         bytes: 1024 * total,
-        used: 1024 * total.saturating_sub(number(&machine, "MemAvailable:").unwrap_or(total)),
+        used: 1024 * total.saturating_sub(number(&meminfo, "MemAvailable:").unwrap_or(total)),
     });
     let mut limits: Vec<_> = machine.into_iter().collect();
 
     // A line has the form `ID:CONTROLLERS:PATH`. In cgroup v2, the controllers are empty.
     for line in read(Path::new("/proc/self/cgroup")).lines() {
         let mut parts = line.splitn(3, ':').skip(1);
-        // Each limit is a file, and the start of its line.
+        // Each limit is given as a file and the prefix of its line. The prefix is empty if the file
+        // contains only the value.
         let (root, usage, files) = match parts.next() {
             // Above `memory.high`, the kernel throttles the process until it hardly runs.
             Some("") => (
@@ -52,8 +55,8 @@ fn limits(read: impl Fn(&Path) -> String) -> Vec<MemoryLimit> {
         for group in Path::new(group).ancestors() {
             let value = |(file, name)| number(&read(&Path::new(root).join(group).join(file)), name);
             let used = value((usage, "")).unwrap_or(0);
-            let found = files.into_iter().filter_map(value);
-            limits.extend(found.map(|bytes| MemoryLimit { bytes, used }));
+            let group_limits = files.into_iter().filter_map(value);
+            limits.extend(group_limits.map(|bytes| MemoryLimit { bytes, used }));
         }
     }
 

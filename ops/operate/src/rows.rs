@@ -181,15 +181,19 @@ impl Lookout {
                 continue;
             }
 
-            let here = slice.path.trim_end_matches('/');
-            if here.is_empty() && below.starts_with("/$") {
+            // A slice has some of the children of the path `slice.path`. After trimming, the top
+            // level is the empty path.
+            let slice_parent = slice.path.trim_end_matches('/');
+            if slice_parent.is_empty() && below.starts_with("/$") {
+                // A component is not a real parent. The top-level slices have its actors.
                 let is_part = |node: &&NodeReading| component_of(&node.path) == Some(below);
                 for node in slice.nodes.iter().filter(is_part) {
                     table.add(Row::of(node));
                 }
-            } else if here == below {
+            } else if slice_parent == below {
                 for node in &slice.nodes {
-                    if let Some(path) = component_of(&node.path).filter(|_| here.is_empty()) {
+                    if let Some(path) = component_of(&node.path).filter(|_| slice_parent.is_empty())
+                    {
                         let row = parents.entry(path.into());
                         let row = row.or_insert_with(|| Row::component(path));
                         row.add(node);
@@ -200,13 +204,13 @@ impl Lookout {
                         table.add(Row::of(node));
                     }
                 }
-            } else if let Some(rest) = here
+            } else if let Some(rest) = slice_parent
                 .strip_prefix(below)
                 .and_then(|rest| rest.strip_prefix('/'))
             {
                 // A deeper slice counts toward the row of the child that it is under.
                 let name = rest.split('/').next().unwrap_or(rest);
-                let child = &here[..here.len() - rest.len() + name.len()];
+                let child = &slice_parent[..slice_parent.len() - rest.len() + name.len()];
                 if let Some(row) = parents.get_mut(child) {
                     row.add_below(&slice);
                 }
@@ -215,6 +219,7 @@ impl Lookout {
 
         parents.into_values().for_each(|row| table.add(row));
         table.keep_first();
+        // A viewer who searches or has opened an internal path has asked for the internal rows.
         if search.is_empty() && !Class::is_internal(below) {
             for row in &mut table.found.rows {
                 row.is_collapsed = row.class == Class::Internal && row.trouble() == 0;

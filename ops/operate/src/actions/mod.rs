@@ -124,6 +124,7 @@ impl Operate {
         self.act_with(path, verb, order, Progress::default()).await
     }
 
+    /// Runs an action like [`act`](Self::act), and lets it report to `progress` while it runs.
     async fn act_with(
         &self,
         path: &str,
@@ -142,7 +143,9 @@ impl Operate {
             });
         };
 
-        // An action for programs is not recorded in the audit log or the events.
+        // An action for programs, such as a heartbeat, is not recorded in the audit log or the
+        // events. It runs in the caller's task, because it must not depend on the system's runtime,
+        // which may be busy.
         if action.is_for_programs {
             return action.act(order).await.map_err(ActError::Failed);
         }

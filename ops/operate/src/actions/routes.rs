@@ -120,6 +120,7 @@ async fn offered(
     answer((StatusCode::OK, body))
 }
 
+/// Handles `POST /api/actions`. An unknown action returns 404, and one that fails returns 409.
 async fn act(
     State(api): State<Api>,
     Query(mode): Query<Mode>,
@@ -159,7 +160,7 @@ async fn act(
     let reported = progress.clone();
     let action = Box::pin(async move {
         match operate.act_with(&path, &verb, order, reported).await {
-            Ok(said) => (StatusCode::OK, json!({ "done": said })),
+            Ok(output) => (StatusCode::OK, json!({ "done": output })),
             Err(error @ ActError::Unknown { .. }) => refusal(StatusCode::NOT_FOUND, error),
             Err(error) => {
                 let (status, mut body) = refusal(StatusCode::CONFLICT, &error);

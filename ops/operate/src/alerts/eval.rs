@@ -22,6 +22,7 @@ pub(super) fn evaluate(expr: &Expr, history: &History, now: SystemTime) -> BTree
     }
 }
 
+/// Evaluates `expr` at `now`, in seconds since the Unix epoch.
 fn value(expr: &Expr, history: &History, now: f64) -> Value {
     Value::Vector(match expr {
         Expr::Number(number) => return Value::Number(*number),
@@ -35,9 +36,11 @@ fn value(expr: &Expr, history: &History, now: f64) -> Value {
         Expr::Increase(series, range) => rise(series, range.as_secs_f64(), history, now),
         Expr::Rate(series, range) => {
             let range = range.as_secs_f64();
-            let risen = rise(series, range, history, now);
-            let each = risen.into_iter().map(|(labels, by)| (labels, by / range));
-            each.collect()
+            let increases = rise(series, range, history, now);
+            let per_second = increases
+                .into_iter()
+                .map(|(labels, increase)| (labels, increase / range));
+            per_second.collect()
         }
 
         Expr::By(fold, by, inner) => match value(inner, history, now) {
@@ -45,6 +48,7 @@ fn value(expr: &Expr, history: &History, now: f64) -> Value {
             Value::Vector(vector) => folded(*fold, by, vector),
         },
         Expr::Quantile(quantile, inner) => match value(inner, history, now) {
+            // A scalar has no buckets, and therefore no quantile.
             Value::Number(_) => BTreeMap::new(),
             Value::Vector(buckets) => quantiles(*quantile, buckets),
         },
@@ -150,6 +154,8 @@ fn quantile_of(quantile: f64, buckets: &[(f64, f64)]) -> Option<f64> {
     Some(from + (to - from) * ((rank - before) / (count - before)))
 }
 
+/// Applies a binary operator. As in PromQL, a comparison returns no boolean: it keeps the series
+/// for which it holds, with their values.
 fn pair(left: Value, operator: Operator, right: Value) -> Value {
     let is_arithmetic = matches!(operator, Operator::Minus | Operator::DividedBy);
     let apply = |left: f64, right: f64| match operator {
@@ -160,6 +166,7 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
         Operator::AtLeast => (left >= right).then_some(left),
         Operator::Equals => (left == right).then_some(left),
         Operator::Differs => (left != right).then_some(left),
+        // Between two vectors, the label matching below already does the filtering.
         Operator::And => Some(left),
     };
 
@@ -172,27 +179,27 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
             None => BTreeMap::new(),
         },
         (Value::Vector(left), Value::Number(right)) => {
-            let kept = left
+            let results = left
                 .into_iter()
                 .filter_map(|(labels, left)| Some((labels, apply(left, right)?)));
-            kept.collect()
+            results.collect()
         }
         (Value::Number(left), Value::Vector(right)) => {
-            let kept = right.into_iter().filter_map(|(labels, sample)| {
+            let results = right.into_iter().filter_map(|(labels, sample)| {
                 let result = apply(left, sample)?;
                 // A comparison only filters, so `5 < metric` has the values of `metric > 5`.
                 let value = if is_arithmetic { result } else { sample };
                 Some((labels, value))
             });
-            kept.collect()
+            results.collect()
         }
         // A series that has no partner with the same labels is left out.
         (Value::Vector(left), Value::Vector(right)) => {
-            let kept = left.into_iter().filter_map(|(labels, left)| {
+            let results = left.into_iter().filter_map(|(labels, left)| {
                 let value = apply(left, *right.get(&labels)?)?;
                 Some((labels, value))
             });
-            kept.collect()
+            results.collect()
         }
     })
 }

@@ -94,10 +94,10 @@ impl Evaluator {
 
         let mut notices = Vec::new();
         for rule in &self.rules {
-            let found = evaluate(&rule.expr, &self.history, now);
+            let matching = evaluate(&rule.expr, &self.history, now);
 
             // An alert is pending until its condition has held for `rule.lasts`, and then fires.
-            for (labels, value) in &found {
+            for (labels, value) in &matching {
                 let key = (rule.name, labels.clone());
                 let active = self.active.entry(key).or_insert(Active {
                     since: now,
@@ -105,29 +105,32 @@ impl Evaluator {
                     fires: None,
                     fades: None,
                 });
+                // If the condition returns within `rule.stays`, the alert keeps firing without a
+                // new notice.
                 active.fades = None;
                 active.value = *value;
                 let lasted = now.duration_since(active.since).unwrap_or_default();
                 if active.fires.is_none() && lasted >= rule.lasts {
                     active.fires = Some(now);
-                    notices.push(notice(rule, labels, active, now, None));
+                    let resolved_at = None;
+                    notices.push(notice(rule, labels, active, now, resolved_at));
                 }
             }
 
             // Once its condition no longer holds, a pending alert is forgotten. A firing one is
             // resolved only after `rule.stays`, so that it does not flap.
             self.active.retain(|(name, labels), active| {
-                if *name != rule.name || found.contains_key(labels) {
+                if *name != rule.name || matching.contains_key(labels) {
                     return true;
                 }
-                let Some(fires) = active.fires else {
+                let Some(fired_at) = active.fires else {
                     return false;
                 };
-                let fades = *active.fades.get_or_insert(now);
-                if now.duration_since(fades).unwrap_or_default() < rule.stays {
+                let condition_ended_at = *active.fades.get_or_insert(now);
+                if now.duration_since(condition_ended_at).unwrap_or_default() < rule.stays {
                     return true;
                 }
-                notices.push(notice(rule, labels, active, fires, Some(now)));
+                notices.push(notice(rule, labels, active, fired_at, Some(now)));
                 false
             });
         }

@@ -123,8 +123,10 @@ impl<'t> Reader<'t> {
         }
     }
 
+    /// Parses one operand: an expression in parentheses, a number, a function call or a selector.
     fn side(&mut self) -> Result<Expr, ExprError> {
         if self.takes("(") {
+            // The lowest precedence, 0, allows every operator inside the parentheses.
             let inner = self.operation(0)?;
             self.needs(")")?;
             return Ok(inner);
@@ -221,6 +223,8 @@ impl<'t> Reader<'t> {
         })
     }
 
+    /// Parses a selector, such as `name{label="a",other=~"b|c"}`. The text after `=~` is a list of
+    /// exact alternatives, not a general regular expression.
     fn series(&mut self) -> Result<Series, ExprError> {
         let name = self.name();
         if name.is_empty() {
@@ -253,6 +257,7 @@ impl<'t> Reader<'t> {
             };
 
             series.labels.push((label.to_owned().into(), values));
+            // The comma is optional, so the result is ignored.
             self.takes(",");
         }
         Ok(series)

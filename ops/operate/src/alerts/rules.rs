@@ -144,6 +144,8 @@ pub fn rules() -> Vec<Rule> {
             "BurnFast",
             Page,
             2 * MINUTE,
+            // 2% of the budget of 720 hours in one hour is 14.4 times the allowed 0.1%. The short
+            // range makes the condition end soon after the errors do.
             burns(HOUR, 5 * MINUTE, 0.0144),
             "A service used 2% of its monthly error budget (99.9% SLO) in the last hour.",
         )
@@ -213,6 +215,8 @@ pub fn rules() -> Vec<Rule> {
             "ThreadsHeld",
             Page,
             MINUTE,
+            // Four is half of the default `hung_max`, at which the watchdog stops abandoning
+            // handlers.
             series("handlers_hung").last().pair(Operator::AtLeast, 4.0),
             "At least four abandoned handlers are still blocking threads.",
         ),
@@ -506,6 +510,7 @@ pub fn rules() -> Vec<Rule> {
             "BreakerOpen",
             Ticket,
             5 * MINUTE,
+            // The state 2 means open.
             series("breaker_state").last().pair(Operator::Equals, 2.0),
             "A circuit breaker is open, so calls to its dependency fail immediately.",
         ),
@@ -523,6 +528,7 @@ pub fn rules() -> Vec<Rule> {
             "FaultLeft",
             Ticket,
             15 * MINUTE,
+            // A single fault expires after at most ten minutes.
             series("faults_active")
                 .last()
                 .by(Fold::Max, &["fault"])

@@ -37,6 +37,8 @@ impl FromStr for Address {
             return Err(AddressError::Credentials);
         }
 
+        // A URL without a port means the port of its scheme, as in a browser. A bare host means the
+        // dashboard's default port.
         let (is_tls, rest, default_port) = match address.split_once("://") {
             None => (false, address, PORT),
             Some((scheme, rest)) if scheme.eq_ignore_ascii_case("http") => (false, rest, 80),

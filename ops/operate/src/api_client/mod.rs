@@ -103,6 +103,8 @@ struct Client {
 }
 
 impl Client {
+    /// Sends a GET request, or a POST request if `json` is given. `target` is the path and the
+    /// query. An error status is returned as a response, with a hint for a redirect or status 401.
     fn send(&self, target: &str, json: Option<&str>) -> io::Result<Response> {
         let agent = self.agent()?;
         let mut request = Request::builder().uri(format!("{}{target}", self.address.base));

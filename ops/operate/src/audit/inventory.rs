@@ -163,12 +163,14 @@ impl Inventory {
         inventory
     }
 
+    /// Adds the setup that one component has registered. Setups that no rule needs are ignored.
     fn add(&mut self, setup: &Setup) {
         let path = setup.path.to_string();
         match setup.kind {
             keys::child::KIND => self.children.push(Child {
                 path,
                 crashes: setup.count(keys::child::CRASHES),
+                // A task has no mailbox, so it reports neither an unbounded one nor a capacity.
                 is_task: !setup.is(keys::child::UNBOUNDED)
                     && setup.count(keys::child::CAPACITY).is_none(),
                 is_unbounded: setup.is(keys::child::UNBOUNDED),
@@ -176,6 +178,7 @@ impl Inventory {
                 start_timeout: setup.time(keys::child::START_TIMEOUT),
                 stop_time: setup.time(keys::child::STOP_TIME),
             }),
+            // A team is a set of interchangeable workers.
             keys::supervisor::KIND if setup.is(keys::supervisor::EQUAL) => self.teams.push(Team {
                 path,
                 workers: setup.count(keys::supervisor::CHILDREN).unwrap_or(0),

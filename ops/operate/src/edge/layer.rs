@@ -93,21 +93,21 @@ where
             .insert(ShutdownSignal(self.shared.clone()));
 
         let id = NonZeroU64::new(REQUEST_IDS.get().next_u64()).unwrap_or(NonZeroU64::MAX);
-        let arrived = request.headers().get(TRACE_PARENT);
-        let arrived = arrived.and_then(|parent| parent.to_str().ok());
-        let arrived = arrived.and_then(|parent| parent.parse::<TraceContext>().ok());
-        let arrived = arrived.map(TraceContext::to_shared);
-        // `own` is the `traceparent` that the `Traces` layer assigns to the new span.
-        let (span, own) = announced(|| span(&request, id, arrived.as_deref()));
+        let caller_parent = request.headers().get(TRACE_PARENT);
+        let caller_parent = caller_parent.and_then(|parent| parent.to_str().ok());
+        let caller_parent = caller_parent.and_then(|parent| parent.parse::<TraceContext>().ok());
+        let caller_parent = caller_parent.map(TraceContext::to_shared);
+        // `own_parent` is the `traceparent` that the `Traces` layer assigns to the new span.
+        let (span, own_parent) = announced(|| span(&request, id, caller_parent.as_deref()));
 
         let mut context = MessageContext::new().with_request_id(id);
         // W3C Trace Context discards the state if the parent is missing or invalid.
-        if arrived.is_some() {
+        if caller_parent.is_some() {
             let states = request.headers().get_all(TRACE_STATE).into_iter();
             context = context.with_trace_state(states.filter_map(|state| state.to_str().ok()));
         }
         // Without the `Traces` layer, the caller's trace is propagated unchanged.
-        if let Some(parent) = own.or(arrived) {
+        if let Some(parent) = own_parent.or(caller_parent) {
             context = context.with_trace_parent(parent);
         }
 
@@ -123,9 +123,9 @@ where
         };
 
         // The inner service is also called inside the span, because it may start work immediately.
-        let handled = span.in_scope(|| self.inner.call(request));
-        let handled = context.scope(handled).instrument(span);
-        Box::pin(async move { Ok(answer.with(handled.await?)) })
+        let handling = span.in_scope(|| self.inner.call(request));
+        let handling = context.scope(handling).instrument(span);
+        Box::pin(async move { Ok(answer.with(handling.await?)) })
     }
 }
 

@@ -128,9 +128,12 @@ impl Activity {
         }
     }
 
+    /// Updates the times since which the connection has waited for its client.
     pub(super) fn record(&mut self, event: Event, now: Instant) {
         match event {
-            // Later bytes are no progress, because a slow client can send them forever.
+            // The first byte of a request starts the header timeout. Later bytes are no progress,
+            // because a slow client can send them forever. In HTTP/2, bytes between requests may be
+            // control frames such as pings, so they start no timeout.
             Event::Received if self.requests == 0 && self.is_http_1 != Some(false) => {
                 self.header_since.get_or_insert(now);
             }
@@ -159,6 +162,8 @@ impl Activity {
             Event::AwaitsBody(is_waiting) => {
                 self.body_since = is_waiting.then(|| self.body_since.unwrap_or(now));
             }
+            // In HTTP/2, each upload has its own timeout. In HTTP/1, `AwaitsBody` drives the
+            // timeout, and progress only delays an eviction.
             Event::BodyAdvanced if self.is_http_1 == Some(false) => self.idle_since = now,
             Event::BodyAdvanced => self.body_advanced_at = now,
 
@@ -167,6 +172,7 @@ impl Activity {
                     |count, wait| count + usize::from(next == wait) - usize::from(before == wait);
                 self.uploads = moved(self.uploads, Wait::Upload);
                 self.downloads = moved(self.downloads, Wait::Download);
+                // The stream has just produced a frame, so its wait for the client starts here.
                 if next == Wait::Download {
                     self.idle_since = now;
                 }

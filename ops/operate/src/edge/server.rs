@@ -192,6 +192,9 @@ async fn serve<A: ToSocketAddrs + fmt::Display>(
     serve_on(&cx, &whole, &edge, port, routes).await
 }
 
+/// Serves `routes` until the shutdown of the child is complete. `whole` is the edge that the
+/// program has configured, and `edge` is the copy for this incarnation.
+///
 /// This function is not generic, so that programs do not compile the server again.
 fn serve_on<'a>(
     cx: &'a TaskContext,
@@ -218,7 +221,8 @@ fn serve_on<'a>(
         };
         let server = axum::serve(port, service).with_graceful_shutdown(edge.left());
 
-        // These two futures never complete, so only the server ends the `select!`.
+        // `leaving`, `closing` and `enforce_timeouts` never complete, so only the server ends the
+        // `select!`.
         let leaving = async {
             cx.cancelled().await;
             // The program's `on_leave` callbacks are on the original edge, and not on the copy that
@@ -227,6 +231,7 @@ fn serve_on<'a>(
             edge.leave().await;
             std::future::pending::<Infallible>().await
         };
+        // An event stream whose client has stopped reading would otherwise delay the shutdown.
         let closing = async {
             edge.shared.clone().reached(Stage::Closes).await;
             edge.shared.clients.close_stalled_events().await

@@ -85,6 +85,8 @@ impl Service<Request> for Tracked {
         let is_http_1 = request.version() <= Version::HTTP_11;
         let is_tunnel = request.method() == Method::CONNECT;
         self.client.record(Event::RequestStarted { is_http_1 });
+        // HTTP/2 multiplexes requests, so each one tracks its own waits. In HTTP/1, the state of
+        // the connection is enough.
         let stream = (!is_http_1).then(|| {
             Arc::new(Stream::new(
                 self.client.clone(),
@@ -139,8 +141,9 @@ impl Service<Request> for Tracked {
                 in_progress.client.record(Event::Streaming(true));
             }
 
-            let is_stream = response.body().size_hint().exact().is_none();
-            let end = is_stream.then(|| end_of_stream(shared, is_event_stream).boxed());
+            // A body of unknown length may never end, so a shutdown has to end it.
+            let has_unknown_length = response.body().size_hint().exact().is_none();
+            let end = has_unknown_length.then(|| end_of_stream(shared, is_event_stream).boxed());
             Ok(response.map(|body| {
                 Body::new(Download {
                     body,

@@ -50,10 +50,14 @@ struct Last {
 }
 
 impl Repeats {
+    /// Classifies an event as a repeat, as a new event, or as the first of a merged group of
+    /// siblings.
     pub(super) fn look(&mut self, occurrence: &SystemEvent, at: SystemTime) -> Seen {
         self.forget(at);
 
         let is_operator_action = occurrence.kind.starts_with("action.");
+        // An empty text makes events match whatever their texts are. The text of an action names
+        // its operator, which keeps the actions of different operators apart.
         let text = if occurrence.severity >= Severity::Warn || is_operator_action {
             &*occurrence.text
         } else {
@@ -73,10 +77,10 @@ impl Repeats {
             return Seen::New(key);
         };
         let siblings = self.siblings.entry(key_of(parent, occurrence, ""));
-        let (sibling_count, began) = siblings.or_insert((0, at));
-        if since(*began, at) > WINDOW {
+        let (sibling_count, window_start) = siblings.or_insert((0, at));
+        if since(*window_start, at) > WINDOW {
             *sibling_count = 0;
-            *began = at;
+            *window_start = at;
         }
         *sibling_count = sibling_count.saturating_add(1);
         if *sibling_count <= BY_NAME_MAX {

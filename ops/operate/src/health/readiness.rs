@@ -91,6 +91,7 @@ impl Readiness {
 
         match change {
             Change::TreeStarts(path) => {
+                // A tree that starts again after a failure counts as down until it has started.
                 self.trees.entry(path).or_insert(Part::Expected(now));
             }
             Change::TreeStarted(path) => {
@@ -123,6 +124,7 @@ impl Readiness {
                 }
             }
             Change::ChildStarted(path) => {
+                // Only core children are tracked.
                 if let Some(part) = self.core.get_mut(&path) {
                     *part = Part::Runs;
                 }

@@ -130,6 +130,8 @@ impl Listener for Connections {
                 Ok(accepted) => break accepted,
                 Err(error) => {
                     tracing::debug!(%error, "failed to accept a connection; closing idle ones");
+                    // The usual cause is a lack of file descriptors. The pause gives the open
+                    // connections time to show that they are in use, and the others are closed.
                     let failed_at = Instant::now();
                     sleep(ACCEPT_PAUSE).await;
                     self.evict_unused(failed_at);
@@ -151,6 +153,7 @@ impl Listener for Connections {
             stream: Wire::new(stream, self.acceptor.as_ref()),
             idle: Box::pin(sleep(IDLE_TIMEOUT)),
             slot: Slot(slot),
+            // The port keeps spare file descriptors, and can take this one when it is closed.
             _refill: RefillOnDrop(Arc::downgrade(&self.port)),
         };
         (connection, addr)

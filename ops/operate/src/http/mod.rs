@@ -110,6 +110,8 @@ impl Operate {
         self.serve_on(listen.into())
     }
 
+    /// Binds the ports, and starts the server's thread.
+    ///
     /// This function is not generic, so that a caller does not compile the HTTP server again.
     fn serve_on(&self, listen: Listen) -> io::Result<Server> {
         let acceptor = listen.acceptor()?;
@@ -127,9 +129,11 @@ impl Operate {
         let server = Server {
             probes: probes.address(),
             page: page.as_ref().map(|port| port.address()),
+            // These references are weak, so that a `Server` handle does not keep a port open.
             ports: page.iter().chain([&probes]).map(Arc::downgrade).collect(),
             stop,
         };
+        // TLS and the token apply only to the dashboard, so the probe listener gets no acceptor.
         let mut listeners = vec![(Connections::new(probes, None), self.probes())];
         if let (Some(page), Some(setup)) = (page, listen.setup()) {
             // The setup of the dashboard is reported only for as long as its port exists.

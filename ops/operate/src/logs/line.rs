@@ -70,12 +70,12 @@ impl Service {
             if TIES.contains(&name) {
                 continue;
             }
-            let place = PLACES.iter().find(|(own, _)| *own == name);
-            match place {
-                Some((_, place)) if *place == "error.message" && has_error => {}
-                Some((_, place)) => {
-                    has_error |= *place == "error.message";
-                    line.add(place, value);
+            let mapping = PLACES.iter().find(|(field, _)| *field == name);
+            match mapping {
+                Some((_, key)) if *key == "error.message" && has_error => {}
+                Some((_, key)) => {
+                    has_error |= *key == "error.message";
+                    line.add(key, value);
                 }
                 // A dot would create a nested object under a key that is a string in other lines.
                 None => line.add(&format!("labels.{}", name.replace('.', "_")), value),

@@ -103,6 +103,7 @@ impl Writer {
 }
 
 impl Shared {
+    /// Runs the writer thread until the `Writer` is dropped and the queue is empty.
     fn write_all(
         &self,
         commands: &Receiver<Command>,

@@ -220,6 +220,8 @@ fn sum(points: Vec<Value>) -> Value {
     json!({ "dataPoints": points, "aggregationTemporality": CUMULATIVE, "isMonotonic": true })
 }
 
+/// Returns the request counter and the latency histogram, which `families` does not include.
+/// `times` has the start of the cumulative values and the time of the reading.
 fn requests(services: &[RequestsReading], times: &[String; 2]) -> [Value; 2] {
     let [start_time, time] = times;
     let mut counts = Vec::new();
@@ -235,6 +237,7 @@ fn requests(services: &[RequestsReading], times: &[String; 2]) -> [Value; 2] {
             }));
         }
 
+        // The JSON encoding of OTLP represents 64-bit integers as strings.
         histograms.push(json!({
             "attributes": [label],
             "startTimeUnixNano": start_time,

@@ -11,6 +11,8 @@ use crate::reading::{GroupReading, ProcessReading, Reading, WorkersReading};
 
 type Label = (&'static str, Cow<'static, str>);
 
+/// Returns the metrics of a reading. The caller merges families of the same name, and drops the
+/// last series if there are too many.
 pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
     let mut families = groups(&reading.groups);
     families.push(dead_letters(reading));
@@ -45,6 +47,7 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
 
     families.extend(reading.workers.iter().flat_map(workers));
     families.extend(reading.process.iter().flat_map(process));
+    // These are the metrics that components have registered with the system.
     families.extend(reading.parts.iter().cloned());
     families.extend(protections(&reading.protections));
     families
@@ -85,6 +88,7 @@ fn single(family: MetricFamily, value: f64) -> MetricFamily {
     family.sample([], value)
 }
 
+/// Returns the metrics that have a `group` label, with samples for each group of actors.
 fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
     let label = |group: &GroupReading| -> Label { ("group", group.name.to_string().into()) };
     let per_group = |mut family: MetricFamily, value: &dyn Fn(&GroupReading) -> f64| {
@@ -95,11 +99,14 @@ fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
     };
     let per_group_and_label =
         |mut family: MetricFamily,
-         name: &'static str,
+         label_name: &'static str,
          values: &dyn Fn(&GroupReading) -> Vec<(&'static str, u64)>| {
             for group in groups {
-                for (value, count) in values(group) {
-                    family.push([label(group), (name, value.into())], count as f64);
+                for (label_value, count) in values(group) {
+                    family.push(
+                        [label(group), (label_name, label_value.into())],
+                        count as f64,
+                    );
                 }
             }
             family
@@ -246,6 +253,8 @@ fn process(process: &ProcessReading) -> Vec<MetricFamily> {
 }
 
 /// Returns metrics such as `breaker_state`, with the protection's name as the only label.
+///
+/// Each sample gets its own family here. Families of the same name are merged later.
 fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
     let mut families: Vec<MetricFamily> = Vec::new();
     let mut add = |family: MetricFamily, name: &str, value: f64| {
@@ -253,28 +262,29 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
         families.push(family.sample(labels, value));
     };
 
-    for seen in protections {
+    for protection in protections {
         let state = MetricFamily::gauge(
-            format!("{}_state", seen.kind),
+            format!("{}_state", protection.kind),
             "0 if all calls pass, 1 if some do (half-open or at its limit), 2 if none do (open).",
         );
-        add(state, &seen.name, f64::from(seen.passage as u8));
+        add(state, &protection.name, f64::from(protection.passage as u8));
 
-        for (figure, value) in &seen.figures {
-            let name = format!("{}_{figure}", seen.kind);
+        for (figure, value) in &protection.figures {
+            let name = format!("{}_{figure}", protection.kind);
             match value {
                 MetricValue::Count(count) => {
                     let name = format!("{}_total", name.trim_end_matches("_total"));
                     let family = MetricFamily::counter(name, "A counter of this protection.");
-                    add(family, &seen.name, *count as f64);
+                    add(family, &protection.name, *count as f64);
                 }
                 MetricValue::Gauge(value) => {
                     add(
                         MetricFamily::gauge(name, "A current value of this protection."),
-                        &seen.name,
+                        &protection.name,
                         *value,
                     );
                 }
+                // `MetricValue` is non-exhaustive.
                 _ => {}
             }
         }

@@ -63,6 +63,7 @@ impl Drop for ViewerPermit {
     }
 }
 
+/// Responds with server-sent events, each of which has the changed sections as a JSON object.
 pub(super) async fn stream(
     State(operate): State<Operate>,
     Query(view): Query<View>,
@@ -85,6 +86,7 @@ pub(super) async fn stream(
     // The stream owns the permit, which is therefore released when the browser disconnects.
     let updates = stream::unfold((viewer, permit), async |(mut viewer, permit)| {
         let mut sections = viewer.next().await;
+        // This loop does not spin, because each call after the first sleeps for a tick.
         while sections.is_empty() {
             sections = viewer.next().await;
         }

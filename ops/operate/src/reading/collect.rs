@@ -35,9 +35,11 @@ impl Collector {
         let at = SystemTime::now();
         let instant = Instant::now();
 
-        let mut found = Found::default();
+        let mut groups = Found::default();
         let mut census = Census::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();
+        // A slice has some of the children of one parent. It comes after the slice that lists that
+        // parent.
         for mut slice in system.read() {
             // A worker that was woken on this CPU would otherwise wait for the rest of the time
             // slice.
@@ -61,8 +63,9 @@ impl Collector {
                             members: Vec::new(),
                         }
                     }));
+                    // A cluster node is not an actor, so it must not count toward a group.
                     slice.nodes.retain(|node| !is_node(node));
-                    found.add(&slice);
+                    groups.add(&slice);
                     census.add(&slice);
                 }
             }
@@ -84,7 +87,7 @@ impl Collector {
             instant,
             took: Duration::ZERO,
             system: Arc::from(system.name()),
-            groups: self.groups.update(found),
+            groups: self.groups.update(groups),
             nodes,
             dead_letters: dead_letters.collect(),
             handlers_hung: system.hung(),

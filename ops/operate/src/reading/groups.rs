@@ -69,8 +69,10 @@ pub(super) struct Groups {
 }
 
 impl Groups {
+    /// Returns the groups that have their own series, with the values of this reading. A group that
+    /// has disappeared stays listed, and new groups beyond the limit are added to `other`.
     pub(super) fn update(&mut self, found: Found) -> Vec<GroupReading> {
-        let mut now: Vec<_> = self
+        let mut current: Vec<_> = self
             .shown
             .iter()
             .map(|group| GroupReading::new(group.name.clone()))
@@ -83,24 +85,24 @@ impl Groups {
             key(a).cmp(&key(b)).then_with(|| a.name.cmp(&b.name))
         });
         for group in found {
-            let place = |name: &str| now.iter().position(|shown| *shown.name == *name);
-            let named = now.iter().filter(|shown| *shown.name != *OTHER).count();
-            let name = match place(&group.name) {
-                None if named >= NAMED_MAX => OTHER.into(),
+            let position_of = |name: &str| current.iter().position(|shown| *shown.name == *name);
+            let named_count = current.iter().filter(|shown| *shown.name != *OTHER).count();
+            let name = match position_of(&group.name) {
+                None if named_count >= NAMED_MAX => OTHER.into(),
                 _ => group.name.clone(),
             };
-            let index = place(&name).unwrap_or_else(|| {
-                now.push(GroupReading::new(name));
-                now.len() - 1
+            let index = position_of(&name).unwrap_or_else(|| {
+                current.push(GroupReading::new(name));
+                current.len() - 1
             });
-            now[index].add(&group);
+            current[index].add(&group);
         }
 
         // New groups were appended, so the earlier ones have the same positions in both lists.
-        for (now, before) in now.iter_mut().zip(&self.shown) {
-            now.totals = no_less(now.totals, &before.totals);
+        for (group, before) in current.iter_mut().zip(&self.shown) {
+            group.totals = no_less(group.totals, &before.totals);
         }
-        self.shown = now;
+        self.shown = current;
         self.shown.clone()
     }
 }

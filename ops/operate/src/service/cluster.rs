@@ -78,10 +78,13 @@ impl Nodes {
 }
 
 impl Map {
+    /// Builds the map from the membership in `reading` and the overviews of the Raft store, the
+    /// volumes and the shardings.
     pub(super) fn of(reading: &Reading, overviews: &Overviews) -> Self {
         let mut nodes = Nodes::default();
         for (name, state) in reading.nodes.iter().flat_map(|node| &node.members) {
-            // The earlier boot of a restarted node stays listed as down for a while.
+            // The earlier boot of a restarted node stays listed as down for a while. It must not
+            // replace the state of the current boot, which has the same name.
             let known = &mut nodes.get(name).state;
             if known == "absent" || state != keys::member_state::DOWN {
                 known.clone_from(state);
@@ -104,6 +107,7 @@ impl Map {
         let volumes = volumes.collect();
 
         for (_, text) in overviews.below("sharding/") {
+            // Each record is one range. Its owner is empty while the range is unassigned.
             for [owner, _] in records(text).filter(|[owner, _]| !owner.is_empty()) {
                 nodes.get(owner).ranges += 1;
             }

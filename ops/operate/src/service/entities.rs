@@ -53,9 +53,11 @@ impl Row for EntityType {
         &self.name
     }
 
-    /// Quantiles cannot be added, so the latency is that of the slowest node.
+    /// Adds another node's share. Quantiles cannot be added, so the latency is that of the slowest
+    /// node.
     fn add(&mut self, mut other: Self) {
         // A key's percentage refers to the traffic of its own side, so it is scaled to the total.
+        // Without usable rates, the total message counts serve as the weights.
         let (own, theirs) = match self.rate.zip(other.rate) {
             Some((own, theirs)) if own + theirs > 0.0 => (own, theirs),
             _ => (self.handled as f64, other.handled as f64),
@@ -92,7 +94,8 @@ impl Row for EntityType {
     }
 }
 
-/// `before` is the previous result, and the time since its counters were read.
+/// Returns one row for each entity type. `before` is the previous result, and the time since its
+/// counters were read.
 pub(super) fn types(
     reading: &Reading,
     overviews: &Overviews,
@@ -100,13 +103,16 @@ pub(super) fn types(
 ) -> Vec<EntityType> {
     let names =
         samples(reading, keys::entities::AWAKE).map(|sample| label(sample, keys::entities::TYPE));
+    // A leading `$` marks one of Treewarden's internal names.
     let names: BTreeSet<_> = names.filter(|name| !name.starts_with('$')).collect();
+    // Callers can get the same cached reading twice, in which case no time has elapsed.
     let before = before.filter(|(elapsed, _)| !elapsed.is_zero() && *elapsed < RATE_AGE_MAX);
 
     let entity_type = |name: &str| {
         let labels = [(keys::entities::TYPE, name)];
         let count = |metric| count(reading, metric, &labels);
         let seconds = |metric| {
+            // A latency of 0 means that there were no recent asks.
             let measured = values(reading, metric, &labels).filter(|seconds| *seconds > 0.0);
             measured.reduce(f64::max)
         };

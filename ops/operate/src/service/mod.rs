@@ -72,6 +72,7 @@ struct Latest {
 }
 
 impl Operate {
+    /// Returns the views of this node, and their sums over all nodes if those exchange reports.
     pub(crate) async fn service(&self) -> Service {
         // The lock is held throughout, so that concurrent callers share one result.
         let mut cache = self.shared.service.lock().await;
@@ -81,6 +82,7 @@ impl Operate {
             return latest.service.clone();
         }
 
+        // The empty prefix selects the overviews of all components.
         let (reading, overviews, replies, backups) = tokio::join!(
             self.reading(),
             Overviews::collect(self, ""),

@@ -84,6 +84,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
             Overviews::collect(&operate, "entities/")
         );
 
+        // Message rates are computed from the counters of the previous report.
         let before = latest.as_ref().map(|latest| {
             (
                 reading.instant.saturating_duration_since(latest.counted),
@@ -92,6 +93,7 @@ pub fn node_report(operate: Operate) -> BoxFuture<'static, String> {
         });
         let entities = entities::types(&reading, &overviews, before);
 
+        // The default cursor selects all retained events. The report has the newest ones first.
         let events = operate.events(Cursor::default()).events;
         let events = events
             .iter()

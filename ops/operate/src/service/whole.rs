@@ -64,6 +64,8 @@ fn add_rows<R: Row>(rows: &mut Vec<R>, others: Vec<R>) {
 }
 
 impl Whole {
+    /// Adds the peers' reports to this node's view. Returns `None` if there is no local cluster
+    /// node.
     pub(super) fn of(local: &Service, replies: &Replies) -> Option<Self> {
         let nodes = &local.cluster.nodes;
         let mut whole = Self {
@@ -90,6 +92,8 @@ impl Whole {
                 },
                 (Ok(Some(PeerReply::Unserved)), _) => (UNSERVED.into(), has_ranges),
                 (Ok(Some(PeerReply::Failed(error))), _) => (error.clone(), true),
+                // Only reachable members are asked. For the others, the membership gives the most
+                // specific reason.
                 (_, "absent") => ("it is not a member".into(), has_ranges),
                 (_, keys::member_state::DOWN) => ("it is down".into(), has_ranges),
                 (Ok(None), _) => ("it is unreachable".into(), true),

@@ -77,9 +77,10 @@ impl Row for ReadModel {
     }
 }
 
+/// Returns one row for each queue of an app, and then one for the reminders of each entity type.
 pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
-    let of_apps = samples(reading, keys::app_queue::PENDING);
-    let of_apps: BTreeSet<_> = of_apps
+    let pending = samples(reading, keys::app_queue::PENDING);
+    let app_queues: BTreeSet<_> = pending
         .map(|sample| {
             (
                 label(sample, keys::app_queue::APP),
@@ -87,7 +88,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
             )
         })
         .collect();
-    let of_apps = of_apps.into_iter().map(|(app, name)| {
+    let of_apps = app_queues.into_iter().map(|(app, name)| {
         let labels = [(keys::app_queue::APP, app), (keys::app_queue::QUEUE, name)];
         Queue {
             name: name.to_owned(),
@@ -113,6 +114,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
                 keys::entities::REMINDERS,
                 &[(keys::entities::TYPE, name)],
             ),
+            // Reminders have no metrics for the next three fields.
             running: 0,
             lag: None,
             failing: 0,

@@ -61,6 +61,7 @@ impl Systemd {
     }
 }
 
+/// Starts the thread that notifies systemd. Does nothing if `NOTIFY_SOCKET` is unset or empty.
 pub(super) fn start(operate: &Operate) -> io::Result<()> {
     let Some(path) = env::var_os("NOTIFY_SOCKET").filter(|path| !path.is_empty()) else {
         return Ok(());
@@ -82,10 +83,12 @@ pub(super) fn start(operate: &Operate) -> io::Result<()> {
         return Ok(());
     }
 
+    // systemd recommends a watchdog notification after half of the timeout.
     let interval = watchdog.map_or(POLL_INTERVAL, |timeout| POLL_INTERVAL.min(timeout / 2));
     let operate = operate.clone();
     let thread = thread::Builder::new().name("operate-systemd".into());
     thread.spawn(move || {
+        // The socket was set above and is never removed, so this loop runs until the process exits.
         while let Some(systemd) = operate.shared.systemd.get() {
             // This also repeats an announcement that has failed. It precedes the update, so that a
             // process that is stopping does not report its first readiness.

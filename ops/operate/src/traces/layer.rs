@@ -160,11 +160,13 @@ where
         let mut origin = Origin::default();
         attributes.record(&mut origin);
 
+        // The trace of an enclosing span takes precedence over a `trace_parent` field.
         let outer = around(attributes, &cx).and_then(|outer| trace_of(&outer));
         let is_consumer = origin.kind == SpanKind::Consumer;
         let (context, parent, follows) = match (outer, origin.trace_parent) {
             (Some(outer), _) => (outer.child(), Some(outer.span_id), None),
-            // The sender does not wait, so its span may end before this one starts.
+            // The sender does not wait, so its span may end before this one starts. This span
+            // therefore starts a new trace, which links to the span of the sender.
             (None, Some(sender)) if is_consumer => {
                 (TraceContext::root(sender.is_sampled), None, Some(sender))
             }
@@ -180,16 +182,18 @@ where
         // Every span of a trace gets a context for its children to inherit. Its data is recorded
         // only if it will be exported.
         let recording = (context.is_sampled && self.keep.is_some()).then(|| {
-            let mut kept = Attributes::default();
-            attributes.record(&mut kept);
+            let mut recorded = Attributes::default();
+            attributes.record(&mut recorded);
             Box::new(Recording {
                 parent,
+                // An ask within this process also has a `trace_parent`, but its span is not a
+                // server span.
                 is_parent_remote: outer.is_none()
                     && parent.is_some()
                     && origin.kind == SpanKind::Server,
                 follows,
                 began: SystemTime::now(),
-                attributes: kept,
+                attributes: recorded,
                 events: Vec::new(),
                 events_dropped: 0,
                 is_error: false,
@@ -236,6 +240,7 @@ where
         let (Some(keep), Some(span)) = (&self.keep, cx.span(&id)) else {
             return;
         };
+        // A span has no recording if it belongs to no trace, or if its trace is not sampled.
         let traced = span.extensions_mut().remove::<Traced>();
         let Some((context, recording)) =
             traced.and_then(|traced| Some((traced.context, traced.recording?)))

@@ -20,23 +20,27 @@ pub(super) fn describe(
 ) -> (Cow<'static, str>, SpanKind) {
     let kind = attributes.take_text("otel.kind");
     let kind = kind.as_deref().map_or_else(SpanKind::default, SpanKind::of);
-    let given = attributes.take_text("otel.name");
+    let explicit_name = attributes.take_text("otel.name");
+    // The parent is exported as a part of the span, so it is not repeated as an attribute.
     attributes.take("trace_parent");
     if target != "treewarden::handle" {
-        return (given.map_or(name.into(), Into::into), kind);
+        return (explicit_name.map_or(name.into(), Into::into), kind);
     }
 
     // Only the spans of actors' handlers remain.
     let actor = attributes.take_text("actor").unwrap_or_default();
     let label = attributes.take_text("label").unwrap_or_default();
+    // This field only repeats the label.
     attributes.take("message");
-    for (own, known) in RENAMED {
-        if let Some(value) = attributes.take(own) {
-            attributes.set(known, value);
+    for (field, attribute) in RENAMED {
+        if let Some(value) = attributes.take(field) {
+            attributes.set(attribute, value);
         }
     }
 
     let actor = without_modules(&actor);
+    // A tell has a consumer span and follows the messaging conventions. Any other span follows the
+    // RPC conventions.
     let name = if kind == SpanKind::Consumer {
         attributes.set("messaging.system", "treewarden");
         attributes.set("messaging.operation.name", "process");

@@ -35,6 +35,7 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
                 "has {} abandoned handlers that still block a thread",
                 reading.handlers_hung
             ),
+            // 8 is the default `hung_max`, at which the watchdog stops abandoning handlers.
             "The events name the messages. Restart this process before there are 8.",
         ));
     }
@@ -42,13 +43,14 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
     let blocked = reading
         .protections
         .iter()
-        .filter(|seen| seen.passage == Passage::Blocked);
-    findings.extend(blocked.map(|seen| {
-        let path = format!("{}/{}", seen.kind, seen.name);
-        let what = format!("is {} and rejects all calls", seen.state);
+        .filter(|protection| protection.passage == Passage::Blocked);
+    findings.extend(blocked.map(|protection| {
+        let path = format!("{}/{}", protection.kind, protection.name);
+        let what = format!("is {} and rejects all calls", protection.state);
         let remedy = "Check the dependency that it protects. Do not force it closed.";
         let mut finding = Finding::new(path, what, remedy);
-        finding.since = seen.since.and_then(|since| now.checked_sub(since));
+        // `protection.since` is a duration, but a finding needs a point in time.
+        finding.since = protection.since.and_then(|since| now.checked_sub(since));
         finding
     }));
 

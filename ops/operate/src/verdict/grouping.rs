@@ -123,7 +123,8 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
     let mut positions = HashMap::new();
     for finding in findings {
         let error = finding.error.as_deref().unwrap_or_default();
-        // The stores of one read model fail at different events.
+        // The stores of one read model fail at different events, so their errors differ. The path
+        // replaces the error in the key, which merges them but keeps read models apart.
         let error = if finding.path.starts_with("projection/") {
             finding.path.to_string()
         } else {
@@ -140,8 +141,10 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
             }
         };
 
+        // The merged finding starts at the earliest known time.
         first.since = first.since.into_iter().chain(finding.since).min();
         first.drags.extend(finding.drags);
+        // `count` counts paths, and one path can have several similar findings.
         if finding.path != first.path && !first.alike.contains(&finding.path) {
             first.count += 1;
             if first.alike.len() < ALIKE_MAX {

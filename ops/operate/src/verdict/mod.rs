@@ -92,6 +92,7 @@ impl Diagnosis {
         let from_metrics = figures::findings(reading, now).into_iter();
         others.extend(from_metrics.filter(|finding| !has_problem(&finding.path)));
         if ready.status == HealthStatus::Down {
+            // A reason for being unready is added only for a path that has no finding in `others`.
             others.extend(not_ready(ready, &others, now));
         }
 
@@ -100,6 +101,7 @@ impl Diagnosis {
         let mut findings = grouping::grouped(findings, reading);
         findings.truncate(FINDINGS_MAX);
 
+        // Without a current problem, the diagnosis shows the most recent past failure.
         let last = if findings.is_empty() {
             events
                 .iter()

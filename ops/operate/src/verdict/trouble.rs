@@ -92,6 +92,8 @@ impl<'e> Course<'e> {
         let is_over = match latest.kind {
             keys::event::MEMBER_UNREACHABLE | keys::event::MEMBER_DOWN => {
                 let name = path.strip_prefix("member/").unwrap_or(path);
+                // A restarted node can be listed once for each boot, so one name can have several
+                // states.
                 let states = || {
                     members()
                         .filter(|(known, _)| known == name)
@@ -110,6 +112,9 @@ impl<'e> Course<'e> {
                 .nodes
                 .iter()
                 .any(|node| node.state == keys::member_state::DOWN),
+            // A path with a leading slash is a tree or a child, and its first segment is the tree.
+            // Its course is never reset here, because recent crashes still count toward a crash
+            // loop.
             _ if path.starts_with('/') => {
                 let tree = path[1..].find('/').map_or(path, |end| &path[..=end]);
                 // The failure that ended a tree remains its explanation.
@@ -166,6 +171,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
         course.check_against(reading);
     }
 
+    // `roots` maps each path that has a current problem to the event that is its root cause.
     let by_number: HashMap<u64, &Event> =
         events.iter().map(|event| (event.number, event)).collect();
     let mut roots = BTreeMap::new();
@@ -189,10 +195,10 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
         }
 
         let mut finding = finding(course, first, latest, root, events);
-        let with_it = roots
+        let dragged = roots
             .iter()
             .filter(|(other, root)| root.path == **path && is_dragged(other, root));
-        finding.drags = with_it.map(|(other, _)| (*other).clone()).collect();
+        finding.drags = dragged.map(|(other, _)| (*other).clone()).collect();
         findings.push((first.number, finding));
     }
 
@@ -241,6 +247,7 @@ fn is_change(kind: &str) -> bool {
     matches!(subject, "deploy" | "action" | "fault" | "member" | "node")
 }
 
+/// Returns the description of a problem and its remedy.
 fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
     let crashes = match course.crashes {
         1 => "crashed once".into(),
@@ -248,6 +255,7 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
     };
 
     match latest.kind {
+        // If the tree or the child runs again, these two events fall through to the last arms.
         keys::event::TREE_ENDED if course.is_down => (
             "has stopped, and nothing restarts it".into(),
             "Fix the cause in the first event, then restart this process.",

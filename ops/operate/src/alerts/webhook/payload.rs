@@ -63,6 +63,7 @@ pub(super) fn payload(service: &str, notice: &Notice) -> Vec<u8> {
         version: "4",
         status,
         receiver: "treewarden",
+        // Each alert is sent as a group of one, so its labels are also the common ones.
         group_key: fingerprint.clone(),
         truncated_alerts: 0,
         group_labels: BTreeMap::from([("alertname", notice.rule)]),

@@ -181,6 +181,8 @@ impl Sending {
     fn send(&mut self, payload: &[u8]) -> ControlFlow<()> {
         let began = Instant::now();
         for attempt in 1.. {
+            // Only `next` decides whether a status is a success, so every response gets an `error`
+            // text.
             let post = self.client.post(self.address.clone());
             let (answer, error) = match post.content_type("application/json").send(payload) {
                 Ok(response) => {

@@ -106,6 +106,7 @@ pub(super) fn certificate_ends(inventory: &Inventory) -> Found {
 /// Expiry dates that are further apart leave an operator time to act.
 const TOGETHER: Duration = Duration::from_secs(12 * 3600);
 
+/// Reports if the certificates of at least half of the nodes, and at least two, expire together.
 pub(super) fn certificates_together(inventory: &Inventory) -> Found {
     // No operator can miss such a renewal. If it fails, `certificate_ends` reports that.
     if inventory.has_self_renewal {
@@ -113,8 +114,8 @@ pub(super) fn certificates_together(inventory: &Inventory) -> Found {
     }
 
     let of_member = |member: &Member| member.certificate_ends;
-    let mut ends: Vec<_> = inventory.members.iter().filter_map(of_member).collect();
-    ends.sort();
+    let mut expiries: Vec<_> = inventory.members.iter().filter_map(of_member).collect();
+    expiries.sort();
     let all = inventory.members.len();
     // If fewer certificates expire together, a majority of the nodes keeps running.
     let at_once = all.div_ceil(2).max(2);
@@ -122,12 +123,15 @@ pub(super) fn certificates_together(inventory: &Inventory) -> Found {
         let span = group[group.len() - 1].duration_since(group[0]);
         span.is_ok_and(|span| span < TOGETHER)
     };
-    let Some(group) = ends.windows(at_once).find(is_near) else {
+    let Some(group) = expiries.windows(at_once).find(is_near) else {
         return Found::new();
     };
+    // The window has only the minimum size, so more certificates may expire in the same period.
     let first = group[0];
     let until = first + TOGETHER;
-    let count = ends.iter().filter(|end| (first..until).contains(end));
+    let count = expiries
+        .iter()
+        .filter(|expiry| (first..until).contains(expiry));
     let when = match first.duration_since(inventory.now) {
         Ok(left) => format!("in {}", in_words(left)),
         Err(_) => "and the first has expired".into(),

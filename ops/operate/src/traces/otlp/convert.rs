@@ -37,10 +37,13 @@ fn attributes(attributes: &Attributes) -> Vec<KeyValue> {
 }
 
 pub(super) fn span(span: FinishedSpan, scope: InstrumentationScope) -> SpanData {
+    // The span of a tell starts its own trace, and `follows` links it to the span of the sender.
     let mut links = SpanLinks::default();
-    let follows = span
-        .follows
-        .map(|followed| Link::new(context(followed, true), Vec::new(), 0));
+    let follows = span.follows.map(|followed| {
+        let is_remote = true;
+        let dropped_attributes = 0;
+        Link::new(context(followed, is_remote), Vec::new(), dropped_attributes)
+    });
     links.links.extend(follows);
 
     let mut events = SpanEvents::default();
@@ -52,6 +55,7 @@ pub(super) fn span(span: FinishedSpan, scope: InstrumentationScope) -> SpanData 
 
     SpanData {
         span_context: context(span.context, false),
+        // OpenTelemetry marks a root span with an invalid parent ID.
         parent_span_id: span.parent.map_or(SpanId::INVALID, SpanId::from),
         parent_span_is_remote: span.is_parent_remote,
         span_kind: match span.kind {

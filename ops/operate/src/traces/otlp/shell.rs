@@ -183,8 +183,8 @@ impl OtlpBuilder {
             changed: Condvar::new(),
         });
         let thread = thread::Builder::new().name("treewarden-otlp".to_owned());
-        let sender = shared.clone();
-        let started = thread.spawn(move || sender.send_all(&exporter, &last_error, log));
+        let thread_shared = shared.clone();
+        let started = thread.spawn(move || thread_shared.send_all(&exporter, &last_error, log));
         started.map_err(|error| OtlpError(format!("failed to start a thread: {error}")))?;
         Ok(Otlp(Arc::new(Handle(shared))))
     }
