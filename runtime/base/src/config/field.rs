@@ -155,6 +155,8 @@ impl Field {
     }
 }
 
+/// Converts a parsed value and its descendants. `place_of` maps a byte offset in the document to
+/// its place.
 fn convert(
     name: &str,
     place: Place,
