@@ -308,18 +308,22 @@ where
     #[inline]
     fn send(&mut self, question: F, cx: &mut Context<'_>) -> Result<(), AskError> {
         let cell = &self.target.cell;
+        // This is the actor or guest that is being polled, or 0 for code outside any actor.
         let asker = scope::current();
         if asker != 0 {
             if asker == cell.address() {
+                // The actor cannot handle the request while its handler waits for the reply.
                 return Err(AskError::SelfAsk);
             }
-            // This ask may close a cycle, which only the sweep of that list would find.
+            // This ask may close a cycle of asks. The search for such cycles starts from the sweep
+            // of the idle list, so the target must be on that list.
             if !cell.core.is_listed() {
                 cell.join_idle_list();
             }
         }
 
         let (reply, answer) = Reply::channel(cx.waker().clone());
+        // `more` holds the rarely used options. A plain ask that inherits no context needs none.
         let context = if self.more.is_none() && !scope::inherits() {
             None
         } else {

@@ -135,6 +135,7 @@ impl<A: Actor> Context<A> {
     {
         let owner = Arc::downgrade(&self.cell);
         // An abandoned handler cannot create a working monitor, because its incarnation has ended.
+        // `u64::MAX` matches no incarnation, so such a monitor delivers nothing.
         let incarnation = if scope::is_given_up() {
             u64::MAX
         } else {
@@ -150,8 +151,10 @@ impl<A: Actor> Context<A> {
             }
         };
 
-        // The subject's task may be the one that drops the function.
+        // The subject's task may be the one that drops the function, so a panic in its destructor
+        // is contained.
         let message = Contained::new(message, owner.clone());
+        // The closure delivers one event, and returns `false` to end the monitor.
         let slot = MonitorReservation::new(incarnation, is_owned, move |event, guard| {
             let Some(owner) = owner.upgrade() else {
                 return false;
@@ -163,6 +166,8 @@ impl<A: Actor> Context<A> {
                 tracing::error!(path = %owner.core.path(), "the function of a monitor panicked; the monitoring ends");
                 return false;
             };
+            // The reservation travels with the message. The next event is queued only once it has
+            // been released.
             let mut context = MessageContext::new();
             context.reservation = Some(guard);
             let envelope = Envelope::with(message, context);

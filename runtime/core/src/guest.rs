@@ -114,6 +114,10 @@ impl Guest {
 
     /// Polls the guest's future. A finished future is dropped before this returns. `has_failed`
     /// decides whether its output is a failure.
+    ///
+    /// A panic is caught and returned as an error. The replies that the guest drops unanswered get
+    /// [`AskError::CrashedWhileHandling`] after a panic or a failure, and [`AskError::NoReply`]
+    /// otherwise.
     #[inline]
     pub fn poll<F: Future>(
         &self,
@@ -128,20 +132,21 @@ impl Guest {
                 .expect("a guest is not polled after completion")
                 .poll(cx);
             if polled.is_ready() {
+                // The drop happens inside `catch_unwind`, because a destructor can panic too.
                 future.set(None);
             }
             polled
         }));
 
-        let (polled, error) = match polled {
+        let (polled, reply_error) = match polled {
             Ok(Poll::Pending) => (Poll::Pending, AskError::NoReply),
             Ok(Poll::Ready(output)) => {
-                let error = if has_failed(&output) {
+                let reply_error = if has_failed(&output) {
                     AskError::CrashedWhileHandling
                 } else {
                     AskError::NoReply
                 };
-                (Poll::Ready(Ok(output)), error)
+                (Poll::Ready(Ok(output)), reply_error)
             }
             Err(payload) => {
                 let panic = panics::describe(payload);
@@ -153,7 +158,7 @@ impl Guest {
         // Settle the dropped replies now. Otherwise they would get the outcome of the host's
         // handler.
         if scope::is_unsettled() {
-            scope::settle_unanswered(error);
+            scope::settle_unanswered(reply_error);
         }
         polled
     }

@@ -138,6 +138,7 @@ where
     #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<()> {
         let this = self.get_mut();
+        // This pointer is only prefetched and never dereferenced, so it needs no provenance.
         let cell = ptr::without_provenance::<Cell<A::Msg>>(this.cell_at);
 
         loop {
@@ -145,12 +146,16 @@ where
                 Stage::Running { run, address_at } => {
                     prefetch_all(cell);
                     let actor_at = *address_at + offset_of!(Address<A, S, W>, actor);
+                    // Prefetch the start of the instance, and at most one more cache line of 64
+                    // bytes.
                     for offset in [0, size_of::<A>().min(64)] {
                         prefetch(ptr::without_provenance::<u8>(actor_at + offset));
                     }
 
                     let address = ready!(run.as_mut().poll(cx));
                     if address.phase != Phase::Over {
+                        // The run loop rests, and has already registered the task's waker. This
+                        // assignment frees its box.
                         this.stage = Stage::Resting(Some(address));
                         return Poll::Pending;
                     }

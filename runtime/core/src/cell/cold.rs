@@ -253,6 +253,8 @@ impl Core {
         }
     }
 
+    /// Records the exit of an incarnation, and ends the resources that it owns, such as timers. The
+    /// watchers are not notified yet.
     pub(super) fn set_last_exit(&self, incarnation: u64, reason: ExitReason) {
         let mark = match reason {
             ExitReason::Normal => Some(mark::ENDED_NORMALLY),
@@ -269,6 +271,7 @@ impl Core {
             (cold, _) => cold,
         };
 
+        // If the box exists, it also gets an orderly exit, because `last_exit` reads the box first.
         let resources = {
             let mut cold = cold.unwrap_or_else(|| self.make_cold());
             cold.last_exit = Some(LastExit {
@@ -277,6 +280,7 @@ impl Core {
                 told: false,
             });
             cold.colder.as_mut().map(|colder| {
+                // Idleness is only tracked for timers, which end with the incarnation.
                 colder.idle = None;
                 std::mem::take(&mut colder.resources)
             })

@@ -112,11 +112,15 @@ impl<F: Future> Code for Running<'_, F> {
     }
 }
 
+/// Polls the user's code once, unless a kill is pending. Replies that the code drops unanswered are
+/// held back until the outcome of the poll is known, and are then *settled*: their askers get the
+/// error that matches the outcome.
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
     if core.commands() & (command::KILL | command::PROBE) != 0 {
         crate::cold_path();
         if core.commands() & command::KILL != 0 {
+            // The future is dropped first, so that the replies that it owns are settled too.
             let ended = end(code, Ended::Killed);
             settle(core, AskError::CrashedWhileHandling);
             return Poll::Ready(ended);
@@ -128,6 +132,7 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
 
     let (ended, error) = match panics::contain(|| code.poll(cx)) {
         Ok(Poll::Pending) => {
+            // The code is still running, so it has dropped these replies without crashing.
             if scope::is_unsettled() {
                 settle(core, AskError::NoReply);
             }

@@ -62,6 +62,8 @@ where
         if this.serving.watch.lets_go() {
             this.serving.consumer.vacate();
         }
+        // `Cancel` means that the handler has exceeded its budget. The interruption makes the
+        // replies that the handler drops count as lost in a crash.
         if this.serving.watch.enter() == HandlerControl::Cancel {
             this.serving.take_queue_back();
             scope::begin_interruption();

@@ -22,6 +22,7 @@ pub(super) async fn handle<A: Actor, W: Watch>(
 ) -> Result<(), Interrupted<A::Error>> {
     let cell = serving.cell;
     let Instance { actor, cx } = instance;
+    // Clear the previous message's context, because `admit` runs only if this one has a context.
     cx.message = None;
     serving.inherited = None;
 
@@ -40,6 +41,7 @@ pub(super) async fn handle<A: Actor, W: Watch>(
     let Envelope { message, header } = envelope;
     drop(header);
 
+    // Without an installed injector, the message is handled normally.
     let injector: Option<Arc<dyn Injector>> = cell.core.system.injector().get().cloned();
     let label = cx.in_handler.unwrap_or_default();
     let injecting = injector

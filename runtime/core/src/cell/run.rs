@@ -57,10 +57,13 @@ where
         let mut serving = ServeGuard::begin(cell, watch);
         let mut restarts_since_us = None;
         'lives: loop {
+            // If the phase is still `Running`, an earlier call has rested in the middle of an
+            // incarnation. That incarnation resumes without a START.
             let has_rested = *phase == Phase::Running;
             if has_rested {
                 serving.unpark();
             } else {
+                // This never suspends. `poll_fn` only provides the waker.
                 match poll_fn(|cx| Poll::Ready(serving.next_command(cx.waker()))).await {
                     Some(Command::Start) => {}
                     Some(Command::Release) => {
@@ -112,7 +115,8 @@ where
         *phase = Phase::Over;
         // Drop an instance that was created in advance and never started.
         drop_actor(&cell.core, actor.take(), ExitReason::Killed);
-        serving.end(false);
+        let has_unreported_exit = false;
+        serving.end(has_unreported_exit);
     }
     address
 }
@@ -133,15 +137,15 @@ enum Outcome {
     GivenUp,
 }
 
-/// Runs one incarnation, from its start or after a rest. The instance is stored in `kept`, which
-/// may already hold one.
+/// Runs one incarnation, from its start or after a rest. The instance is stored in `slot`, which
+/// already holds one after a rest, or if it was created in advance.
 #[expect(
     clippy::manual_async_fn,
     reason = "an async function stores its arguments twice"
 )]
 fn incarnation<'t, A, S, W>(
     serving: &'t mut ServeGuard<'_, A::Msg, W>,
-    kept: &'t mut Option<A>,
+    slot: &'t mut Option<A>,
     starter: &'t mut S,
     has_rested: bool,
 ) -> impl Future<Output = Outcome> + Send + 't
@@ -159,7 +163,7 @@ where
         }
 
         // The factory is guarded like a handler, because it can panic or be killed too.
-        let actor = match kept {
+        let actor = match slot {
             Some(actor) => actor,
             None => {
                 let making = async {
@@ -169,7 +173,7 @@ where
                     starter.start(Init { myself }).await
                 };
                 match made::<A>(cell, Guarded::new(cell, making).await) {
-                    Ok(actor) => kept.insert(actor),
+                    Ok(actor) => slot.insert(actor),
                     Err(life) => return Outcome::Ended(life),
                 }
             }
@@ -181,7 +185,7 @@ where
             let Instance { actor, cx } = &mut instance;
             let started = Guarded::new(cell, async { actor.started(cx).await }).await;
             if let Err(reason) = started.into_result(failed::<A>) {
-                let reason = drop_actor(&cell.core, kept.take(), reason);
+                let reason = drop_actor(&cell.core, slot.take(), reason);
                 return Outcome::Ended(start_failed(cell, reason));
             }
             serving.report_start();
@@ -198,25 +202,27 @@ where
             Ended::Returned(Ok(None)) => return Outcome::Rests,
             Ended::Returned(Ok(Some(reason))) => reason,
             Ended::Returned(Err(Interrupted::Failed(error))) => failed::<A>(error),
+            // `Handling` began the interruption, and the guard has settled the dropped replies as a
+            // crash. It ends here, so that it does not apply to `stopped`.
             Ended::Returned(Err(Interrupted::Overran(error))) => {
                 scope::end_interruption();
                 ExitReason::Failed(Failure::passed_on(error))
             }
-            Ended::Returned(Err(Interrupted::GivenUp)) => return given_up(cell, kept),
+            Ended::Returned(Err(Interrupted::GivenUp)) => return given_up(cell, slot),
             Ended::Killed => {
                 // The watchdog must not wait for the killed handler.
                 // `recover` fails if the watchdog has abandoned this run loop in the meantime.
                 return if serving.recover() {
-                    exited(instance.cx, kept, ExitReason::Killed)
+                    exited(instance.cx, slot, ExitReason::Killed)
                 } else {
-                    given_up(cell, kept)
+                    given_up(cell, slot)
                 };
             }
             Ended::Panicked(panic) => {
                 return if serving.recover() {
-                    exited(instance.cx, kept, ExitReason::Panicked(panic))
+                    exited(instance.cx, slot, ExitReason::Panicked(panic))
                 } else {
-                    given_up(cell, kept)
+                    given_up(cell, slot)
                 };
             }
         };
@@ -237,7 +243,7 @@ where
             Ended::Killed => reason = ExitReason::Killed,
             Ended::Panicked(panic) => reason = ExitReason::Panicked(panic),
         }
-        exited(instance.cx, kept, reason)
+        exited(instance.cx, slot, reason)
     }
 }
 

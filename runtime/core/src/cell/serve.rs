@@ -101,6 +101,8 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
             // A busy actor yields when its budget is spent, and a parked one waits for its wake-up.
             match parked {
                 Parked::No if budget.spend() => {
+                    // Free capacity is published to senders in batches. A slow actor would take
+                    // long to complete one, so it publishes before each yield.
                     if budget.was_slow() {
                         serving.consumer.publish();
                     }
@@ -114,7 +116,9 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     budget = budget.next();
                 }
                 Parked::WithoutMemory => {
-                    // Drop the contexts here, inside the guard, because they can hold user values.
+                    // The mailbox holds no memory, so the run loop rests and frees its own too. The
+                    // contexts are dropped here, inside the guard, because they can hold user
+                    // values.
                     instance.cx.message = None;
                     serving.inherited = None;
                     return Ok(None);
@@ -148,6 +152,7 @@ fn take_next<A: Actor, W: Watch>(
 ) -> Next {
     let cell = serving.cell;
     let commands = cell.core.commands();
+    // `DRAIN` is not in this mask, because it only matters once the queue is empty.
     const RARE: u32 =
         command::STOP | command::SHUTDOWN | command::REPLAY | command::FAIL | command::INJECT;
     if commands & RARE != 0
@@ -161,10 +166,10 @@ fn take_next<A: Actor, W: Watch>(
         inherited,
         ..
     } = serving;
-    let looked = consumer.look(|envelope| {
+    let inspected = consumer.look(|envelope| {
         // Only an ask without a context has a hint, which holds addresses to prefetch.
-        let is_question = envelope.header.is_hint();
-        if !envelope.header.is_empty() && !is_question {
+        let is_plain_ask = envelope.header.is_hint();
+        if !envelope.header.is_empty() && !is_plain_ask {
             admit(cell, cx, inherited, &mut envelope.header)?;
         } else if cx.message.is_some() {
             crate::cold_path();
@@ -174,19 +179,21 @@ fn take_next<A: Actor, W: Watch>(
             *inherited = None;
         }
         begin(cell, cx, &envelope.message);
-        Ok(is_question)
+        Ok(is_plain_ask)
     });
 
     // A drain ends only here, once the queue and the unstashed messages are both exhausted.
-    match looked {
-        Some(Ok(is_question)) => {
+    match inspected {
+        Some(Ok(is_plain_ask)) => {
             // Asks tend to arrive in batches.
-            if is_question {
+            if is_plain_ask {
                 consumer.look_ahead(|envelope| envelope.header.prefetch());
             }
             Next::Handle
         }
         Some(Err(reason)) => serving.pass_over(reason),
+        // `next_by_command` gave the mailbox a turn before the replayed messages, but none is
+        // ready.
         None if commands & command::REPLAY != 0 => Next::Replay,
         None if commands & command::DRAIN != 0 && is_drained(cell) => Next::End,
         None => Next::Park,

@@ -97,7 +97,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         cell.core.set_state(AddressState::Gone);
         cell.queue.close();
         cell.discard_stash(DeadLetterReason::Gone);
-        // A sender may have claimed a slot before the close and be about to fill it.
+        // A sender may have claimed a slot before the close and be about to fill it. `pop` returns
+        // `None` until it has done so.
         while !cell.queue.is_empty() {
             match self.consumer.pop() {
                 Some(envelope) => cell.discard(envelope, DeadLetterReason::Gone),
@@ -125,6 +126,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             });
         }
 
+        // Monitors get the last exit reason with this event, so it was recorded above.
         cell.core.tell_gone();
         cell.core.forget_observer();
     }

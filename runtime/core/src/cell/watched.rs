@@ -80,6 +80,8 @@ where
         self.cell.queue.signal().wake();
     }
 
+    /// Abandons the run loop that blocks its thread, and serves the address on a new thread. `take`
+    /// transfers the address from the old run loop. Returns `false` if nothing changed.
     fn rescue(self: Arc<Self>, overrun: &Overrun, take: &dyn Fn() -> bool) -> bool {
         // Spawn the thread first. An address that was taken without a thread to serve it would be
         // lost.
@@ -117,6 +119,7 @@ where
             suspect: Some(Suspect {
                 sequence: core.handled(),
                 label: overrun.label,
+                // The message's context is still owned by the stuck run loop.
                 context: None,
             }),
         });

@@ -22,6 +22,7 @@ pub(super) fn cycles(waits: &[Wait]) -> Vec<Vec<usize>> {
 
     // This is a depth-first search with an explicit stack, because a chain can be very long.
     let mut cycles = Vec::new();
+    // An actor is done once all its waits were tried, or it was on a path that led to a cycle.
     let mut done = HashSet::new();
     for first in waits {
         let mut path = Path::default();

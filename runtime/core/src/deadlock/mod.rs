@@ -181,11 +181,14 @@ impl DeadlockDetector {
     }
 
     /// Checks all lists. Returns the delay until the next check, or `None` if no lists remain.
+    ///
+    /// `told` has the time at which each recent cycle was logged, keyed by its sorted actors.
     fn look(&self, now: Instant, told: &mut HashMap<Vec<usize>, Instant>) -> Option<Duration> {
+        // The lists are taken out, so that they are checked without holding the lock of the state.
         let mut lines = mem::take(&mut self.state.locked().lines);
         // Dropped while no lock is held, because it may hold the last reference to a cell.
         let mut seen: HashMap<usize, Seen> = HashMap::new();
-        let mut has_asked = false;
+        let mut has_woken_senders = false;
 
         lines.retain_mut(|watched| {
             let Some(line) = watched.line.upgrade() else {
@@ -204,7 +207,7 @@ impl DeadlockDetector {
                     if watched.asked < Some(before.last) {
                         line.wake(watched.asked, before.last);
                         watched.asked = Some(before.last);
-                        has_asked = true;
+                        has_woken_senders = true;
                     }
                     if now - since >= watched.told_after {
                         watched.told_after *= 2;
@@ -228,16 +231,20 @@ impl DeadlockDetector {
         let mut state = self.state.locked();
         state.lines.append(&mut lines);
         if state.lines.is_empty() {
+            // This also clears `is_looking`, so the next watched list starts a new task.
             *state = State::default();
             return None;
         }
-        Some(if has_asked {
+        // Woken senders report their waits promptly, so the next check can come early.
+        Some(if has_woken_senders {
             ANSWER_TIME
         } else {
             LOOK_INTERVAL
         })
     }
 
+    /// Finds the cycles among the reported waits, and refuses the wait that closed each one. `seen`
+    /// has the non-empty wait lists, by the address of their actor.
     fn break_cycles(
         &self,
         seen: &HashMap<usize, Seen>,
@@ -252,6 +259,8 @@ impl DeadlockDetector {
         state.waits.retain(|key, _| still_waits(key));
         // An earlier refusal that is still recorded belongs to a sender that has cancelled.
         state.refused.clear();
+        // A list that has advanced is not deadlocked. The index cannot fail, because only waits
+        // whose target is in `seen` were retained.
         let all = state.waits.iter();
         let stuck: Vec<_> = all
             .filter(|((target, _), _)| seen[target].is_stuck)
@@ -275,6 +284,7 @@ impl DeadlockDetector {
 
         told.retain(|_, at| now - *at < TOLD_AGAIN_AFTER);
         for mut cycle in cycles {
+            // Sorting gives a cycle the same key, whichever actor has closed it.
             cycle.actors.sort_unstable();
             told.entry(cycle.actors).or_insert_with(|| {
                 tell_of_cycle(&cycle.paths);
@@ -282,7 +292,7 @@ impl DeadlockDetector {
             });
 
             // Only the refused sender is woken. Its poll finds the refusal in `waits_on`, and
-            // withdraws its message.
+            // withdraws its message. The lower bound of `wake` is exclusive.
             let (target, ticket) = cycle.refused;
             seen[&target].line.wake(ticket.checked_sub(1), ticket);
         }
