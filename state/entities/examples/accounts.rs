@@ -101,6 +101,7 @@ async fn main() -> Result<(), Failure> {
     let kind = Kind::persistent("accounts", &store, |_name: String, _| async { Ok(Account) });
     let (accounts, child) = kind.idle_after(Duration::from_secs(10)).child();
     let (visitors, crowd) = Kind::new("visitors", |_: &u64| Visitor::default()).child();
+    // The handles reject messages until their children run in a tree.
     let system = System::new("bank");
     let tree = Supervisor::one_for_one("bank")
         .child(child)
@@ -128,6 +129,7 @@ async fn main() -> Result<(), Failure> {
         }
         io::stdout().flush()?;
     }
+    // The tree stops first, because the accounts need the store to finish their writes.
     tree.shutdown().await;
     store.close().await?;
     Ok(())

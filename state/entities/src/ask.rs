@@ -186,6 +186,7 @@ where
         if asked != 0 {
             match cycle::current_entity() {
                 0 => {}
+                // An entity handles one message at a time, so it cannot reply to itself.
                 waiter if waiter == asked => return Poll::Ready(Err(AskError::SelfAsk)),
                 waiter => this.note_wait(waiter, asked),
             }
@@ -203,6 +204,8 @@ where
             }
             Route::Later(later) => later.poll(cx),
         };
+        // The caller may keep the finished future, so the wait and the latency measurement end here
+        // and not when the future is dropped.
         if polled.is_ready() {
             this.wait = None;
             this.stopwatch = None;
@@ -288,6 +291,8 @@ where
             .poll(cx)
     }
 
+    /// Builds the request, and sets `asking` to a future that sends it and waits for the reply.
+    /// This runs at the first poll, so the inherited context is that of the polling handler.
     fn begin(&mut self, question: F) {
         // Only an ask without its own context inherits one. The earlier deadline then applies.
         let inherited = || {
@@ -301,15 +306,17 @@ where
         };
         let context = self.context.take().or_else(inherited);
         let deadline = self.deadline;
+        // The deadline travels with the request, so that the host discards the request if it
+        // expires in a queue.
         let context = match deadline {
             Some(deadline) => Some(context.unwrap_or_default().with_deadline(deadline)),
             None => context,
         };
 
-        let (answered, mut answer) = oneshot::channel();
+        let (reply_sender, mut answer) = oneshot::channel();
         let reply = Reply::from_fn(move |result| {
             // The caller may have dropped the ask.
-            let _ = answered.send(result);
+            let _ = reply_sender.send(result);
         });
         let envelope = question(reply).into_envelope(Travelling::from(context));
 
@@ -327,6 +334,7 @@ where
                 Err(_) => return Err(AskError::Expired),
             }
 
+            // The request was sent, so a timeout here leaves open whether it is handled.
             match timeout_at(deadline, &mut answer).await {
                 Ok(answer) => answer.unwrap_or(Err(AskError::NoReply)),
                 Err(_) => Err(AskError::Timeout),

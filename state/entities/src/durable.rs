@@ -182,6 +182,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
             })
         };
 
+        // `InHost` lets the actors run in their hosts, without a task of their own. `with_journals`
+        // rejects a key that is too long for a journal name when a message is sent.
         Self::made_by(name, Arc::new(make), Some(&InHost)).with_journals()
     }
 }

@@ -72,15 +72,16 @@ impl Eviction {
 
         // Each step removes one use, or finds an entity that is gone or busy.
         for _ in 0..TURNS_MAX.min(all * (1 + usize::from(USES_MAX))) {
-            let is_new_too_long = self.new.len() * NEW_PART > all;
+            let is_new_queue_too_long = self.new.len() * NEW_PART > all;
             // If one queue has busy entities, the other may have an idle one.
-            let is_new = if tries_other_queue {
-                !is_new_too_long
+            let uses_new_queue = if tries_other_queue {
+                !is_new_queue_too_long
             } else {
-                is_new_too_long
+                is_new_queue_too_long
             };
-            let is_new = (is_new && !self.new.is_empty()) || self.main.is_empty();
-            let queue = if is_new {
+            // An empty queue is never chosen while the other one has entries.
+            let uses_new_queue = (uses_new_queue && !self.new.is_empty()) || self.main.is_empty();
+            let queue = if uses_new_queue {
                 &mut self.new
             } else {
                 &mut self.main
@@ -93,16 +94,18 @@ impl Eviction {
                     queue.push_back(hash);
                     tries_other_queue = !tries_other_queue;
                 }
-                Candidate::Idle(uses) if is_new && uses >= USES_TO_STAY => {
+                // A new entity that was used again is promoted, and its count restarts.
+                Candidate::Idle(uses) if uses_new_queue && uses >= USES_TO_STAY => {
                     awake.set_uses(hash, 0);
                     self.main.push_back(hash);
                 }
-                Candidate::Idle(uses) if !is_new && uses > 0 => {
+                Candidate::Idle(uses) if !uses_new_queue && uses > 0 => {
                     awake.set_uses(hash, uses - 1);
                     self.main.push_back(hash);
                 }
                 Candidate::Idle(_) => {
-                    if is_new {
+                    if uses_new_queue {
+                        // If it returns soon, `admit` puts it in the main queue.
                         self.remember(hash, all);
                     }
                     return Some(hash);

@@ -72,6 +72,8 @@ fn zeros<T: Default>(count: usize) -> Box<[T]> {
 }
 
 impl<K: Key, M: Send + 'static> Entities<K, M> {
+    /// Creates the handle of an entity type whose hosts have not started yet. `remote` reaches the
+    /// shards on other nodes, and is `None` without sharding.
     pub(crate) fn new(
         kind: Arc<str>,
         config: &Config,
@@ -84,6 +86,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
                 gates: Gates::default(),
                 stragglers: Stragglers::default(),
                 metrics: HostMetrics::default(),
+                // There is no budget until `set_memory_budget` is called.
                 memory_budget: AtomicU64::new(u64::MAX),
             });
         }
@@ -99,6 +102,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             tokens: zeros(SHARDS),
             open: zeros(SHARDS),
             remote,
+            // The random seed gives equal keys of different entity types different guest numbers,
+            // which identify entities in the detection of deadlocks.
             guests: AtomicU64::new(random::fresh_seed()),
             scope: OnceLock::new(),
             key_max: config.key_max,

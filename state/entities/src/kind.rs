@@ -234,6 +234,8 @@ impl<E: Entity> Kind<E> {
         self.build(Some(remote))
     }
 
+    /// Creates the handle, and a supervisor with one actor per host. `remote` reaches the shards on
+    /// other nodes, and is `None` without sharding.
     fn build(
         self,
         remote: Option<Arc<dyn RemoteShards<E::Key, E::Msg>>>,
@@ -246,6 +248,7 @@ impl<E: Entity> Kind<E> {
 
         // This function cannot return an error, so the child reports it when it starts.
         if let Err(error) = config.check() {
+            // The handle needs a valid configuration, although its hosts never start.
             let entities = Entities::new(name.clone(), &Config::default(), remote);
             let child = Child::custom(name, move |_| Err(Failure::permanent(error)));
             return (entities, child);
@@ -259,10 +262,10 @@ impl<E: Entity> Kind<E> {
         let config = Arc::new(config);
 
         let is_registered = Arc::new(AtomicBool::new(false));
-        let known = entities.clone();
+        let entities_for_hosts = entities.clone();
         let count = config.hosts;
         let hosts = PartitionSupervisor::new(name, count, move |number| {
-            let entities = known.clone();
+            let entities = entities_for_hosts.clone();
             let callbacks = callbacks.clone();
             let config = config.clone();
             let is_registered = is_registered.clone();
@@ -292,6 +295,8 @@ impl<E: Entity> Kind<E> {
             host.drain(true).shutdown(Shutdown::Timeout(shutdown))
         });
 
+        // A host catches the failures of its entities, so this limits only the restarts of the
+        // hosts themselves.
         let hosts = hosts.with(|hosts| hosts.intensity(4, Duration::from_secs(10)));
         (entities, hosts.child().into())
     }

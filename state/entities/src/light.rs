@@ -202,7 +202,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         };
 
         let travelling = mem::take(&mut cx.travelling);
-        // A reminder carries a ticket. `start` claims it, unless the delivery was withdrawn.
+        // A reminder carries a ticket. `Ticket::start` claims it, unless the delivery was
+        // withdrawn.
         let ticket = Ticket::of(travelling.get());
         if ticket.as_ref().is_some_and(|ticket| !ticket.start()) {
             let reason = DeadLetterReason::Stale;
@@ -213,8 +214,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         let recipe = &*self.recipe;
         let address = OnceLock::new();
         let handled = {
-            let entity = guest::current();
-            let guest = Guest::new(entity, &travelling);
+            let guest_number = guest::current();
+            let guest = Guest::new(guest_number, &travelling);
             let lineage = &light.lineage;
             let entities = &cx.entities;
             let key = &cx.key;
@@ -237,17 +238,19 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
                 recipe.driver().handle(actor, msg, services).await?;
                 Ok(recipe.heap_bytes(actor))
             };
-            supervise(entity, guest, &address, handling).await
+            supervise(guest_number, guest, &address, handling).await
         };
 
-        // An address that is still in use needs a task to serve its mailbox.
+        // An address that is still in use needs a task to serve its mailbox. A stop request also
+        // counts as a use, and the task then obeys it.
         let address = address.into_inner().and_then(if_used);
         let (reason, cause) = match handled {
             Ok(heap_bytes) => {
                 light.heap_bytes = heap_bytes;
                 match (recipe.driver().check(light.actor()), address) {
                     (Ok(()), None) => return,
-                    // If a write has failed, the actor fails in its task.
+                    // If a write has failed, the actor fails in its task. `true` means that the
+                    // incarnation has received a message.
                     (_, Some(address)) => return self.move_to_task(address, true, cx),
                     (Err(failure), None) => return Box::pin(self.fail_light(failure, cx)).await,
                 }
@@ -269,6 +272,9 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
     }
 
     /// Ends the current incarnation and replaces it. `address` is its address, if that was used.
+    ///
+    /// The entity ends up passivated, restarted in its host, or with a task whose restarter
+    /// continues the recovery.
     async fn restart(
         &mut self,
         mut reason: ExitReason,
@@ -278,6 +284,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
     ) {
         let (mut actor, mut lineage) = self.take_light().into_parts();
         let mut is_storage_error = is_outage(&reason);
+        // The stop hook runs only after an error. After a panic or a kill, the handler was
+        // interrupted, and the actor is only dropped.
         if matches!(reason, ExitReason::Failed(_)) {
             is_storage_error |= self.recipe.driver().has_store_failed(&actor);
             self.recipe.driver().stop(&mut actor).await;
@@ -303,6 +311,8 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         let mut recovery = restarter::decide(&mut restarts.failures, &reason, cause);
         restarter::log_failure(&path, &reason, recovery);
 
+        // Only one restart is tried in place. If it fails, the task below continues with its
+        // address.
         if address.is_none() && recovery == Recovery::Restart {
             restarts.count = restarts.count.saturating_add(1);
             restarts.last_exit = Some(reason);
@@ -377,6 +387,8 @@ fn if_used<M: Send>(mut address: DetachedAddress<M>) -> Option<DetachedAddress<M
 }
 
 /// Creates and starts an incarnation. Returns its address, and the actor with its heap memory.
+///
+/// The address is returned even if the start fails, because the factory may have shared it.
 async fn incarnate<K: Key, A: Actor>(
     recipe: &Recipe<K, A>,
     lineage: &Lineage,
@@ -386,6 +398,8 @@ async fn incarnate<K: Key, A: Actor>(
     let key = &cx.key;
     let token = cx.token;
     let new_address = || lineage.address(entities, key);
+    // The factory needs an `Init`, so the address is created at once. It is in a `OnceLock` because
+    // `Services` and `supervise` also serve handlers, which create it on demand.
     let address = OnceLock::new();
     let init = address.get_or_init(new_address).init();
     let services = Services {
@@ -405,9 +419,9 @@ async fn incarnate<K: Key, A: Actor>(
         Ok((actor, heap_bytes))
     };
 
-    let entity = guest::current();
-    let guest = Guest::new(entity, &Travelling::default());
-    let started = supervise(entity, guest, &address, starting).await;
+    let guest_number = guest::current();
+    let guest = Guest::new(guest_number, &Travelling::default());
+    let started = supervise(guest_number, guest, &address, starting).await;
     (address.into_inner().expect("it was set above"), started)
 }
 
@@ -419,10 +433,12 @@ async fn supervise<M: Send, T>(
     address: &OnceLock<DetachedAddress<M>>,
     work: impl Future<Output = Result<T, Failure>>,
 ) -> Result<T, ExitReason> {
+    // The `Option` lets `guest` drop the pinned future in place, and catch a panic of a destructor.
     let mut work = pin!(Some(async move {
         let work = pin!(work);
         let mut work = pin!(as_entity(entity, work));
         poll_fn(|cx| {
+            // A handler can create its address at any time, so each poll checks for one.
             if let Some(address) = address.get() {
                 address.enter();
             }
@@ -434,6 +450,7 @@ async fn supervise<M: Send, T>(
     let is_killed = || address.get().is_some_and(DetachedAddress::is_killed);
     poll_fn(|cx| {
         if !is_killed() {
+            // `Result::is_err` tells the guest whether the work has failed.
             match guest.poll(work.as_mut(), cx, Result::is_err) {
                 Poll::Ready(Ok(result)) => return Poll::Ready(result.map_err(ExitReason::Failed)),
                 Poll::Ready(Err(panic)) => return Poll::Ready(Err(ExitReason::Panicked(panic))),

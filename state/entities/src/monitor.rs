@@ -92,6 +92,7 @@ fn shards_here(inner: &dyn Monitored) -> usize {
         .count()
 }
 
+/// Returns the metrics of an entity type in this process, summed over its hosts.
 fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
     let kind = || (keys::entities::TYPE, Cow::from(inner.kind().to_string()));
     let sum = |of: fn(&HostMetrics) -> u64| inner.sum(&of) as f64;
@@ -171,6 +172,7 @@ fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
 /// Returns the read-only actions that summarize the entity type and locate a key.
 fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
     let path = format!("entities/{}", inner.kind());
+    // An action must not keep the entity type alive, so each call upgrades a weak reference.
     let weak = Arc::downgrade(inner);
     let upgrade = move || {
         let inner = weak.upgrade();
@@ -225,6 +227,7 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
     vec![
         Action::new(&*path, "show", shows, show),
         Action::new(&*path, "find", finds, find).input("its key", ""),
+        // This action is hidden from operators, so it needs no description.
         Action::new(&*path, "overview", "", overview).for_programs(),
     ]
 }

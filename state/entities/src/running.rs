@@ -98,6 +98,8 @@ impl<M: Send + 'static> Running<M> {
         running
     }
 
+    /// Creates the handles and the restarter of an address that has no task yet. `failures` holds
+    /// the failures that the actor has had in its host, so that they count toward the same limit.
     fn new<K: Key, A: Actor<Msg = M>>(
         address: &DetachedAddress<M>,
         phase: Phase,
@@ -109,6 +111,7 @@ impl<M: Send + 'static> Running<M> {
         let hash = key::hash(&cx.key);
         let activity = Arc::new(Activity::new(entities.guest(hash)));
 
+        // When the actor stops itself, the host is notified so that it can passivate the entity.
         let on_self_stop = move || {
             if let Some(host) = entities.inner.shared_host(hash).host.get() {
                 let stopped = Control::ActorStopped(hash, key.clone());
@@ -137,6 +140,8 @@ impl<M: Send + 'static> Running<M> {
         }
     }
 
+    /// Gives the address its task. `actor` is an incarnation that continues there. With `None`, the
+    /// task creates no incarnation until it is told to start one.
     fn spawn<K: Key, A: Actor<Msg = M>>(
         &self,
         recipe: &Arc<Recipe<K, A>>,
@@ -159,6 +164,8 @@ impl<M: Send + 'static> Running<M> {
             let mut making = (recipe.make)(key.clone(), token, init);
             let activity = activity.clone();
             async move {
+                // The factory runs as the entity, so that its asks take part in the detection of
+                // deadlocks.
                 let actor = as_entity(activity.entity(), making.as_mut()).await?;
                 Ok(Some(Watched {
                     actor,
@@ -172,6 +179,9 @@ impl<M: Send + 'static> Running<M> {
     }
 
     /// Forwards a message. With `reports_memory`, this waits for the handler.
+    ///
+    /// It also waits if shards can move, so that further messages stay in the queue of the entity,
+    /// from which they can be handed off. An error is a failure of the entity.
     pub(crate) async fn forward<K: Key, A: Actor<Msg = M>>(
         &self,
         msg: M,
@@ -213,6 +223,8 @@ impl<M: Send + 'static> Running<M> {
             Err(TellError::Stopped(msg) | TellError::Gone(msg)) => {
                 let phase = self.phase.borrow().clone();
                 match phase {
+                    // An orderly end is not a failure. The entity stops too, and its next message
+                    // activates it again.
                     Phase::Over(ExitReason::Normal) => {
                         let path = || cx.path();
                         let reason = DeadLetterReason::Stopped;

@@ -86,21 +86,25 @@ impl Activity {
         // context, and reports the outcome to it.
         let context = travelling.get().map(MessageContext::once_more);
         let ticket = Ticket::of(travelling.get());
+        // Nothing is sent on this channel. Dropping the sender completes `settled`.
         let (on_settled, settled) = oneshot::channel::<()>();
         let mut receipt = Receipt::new(move |is_handled| {
             if is_handled {
                 travelling.handled();
             } else {
+                // Dropping a context reports to its receipt that the message was not handled.
                 drop(travelling);
             }
             drop(on_settled);
         });
+        // A reminder's ticket is the tag of its receipt, where `Watched::handle` looks for it.
         if let Some(ticket) = ticket {
             receipt = receipt.tagged(ticket);
         }
 
         // The receipt alone may come too late: that of a stashed message waits with the message,
-        // and that of a persistent actor waits for its events.
+        // and that of a persistent actor waits for its events. This future is created before the
+        // message is sent, because `notify_waiters` reaches only the futures that exist.
         let returned = pin!(self.returned.notified());
         let context = context.unwrap_or_default().with_receipt(receipt);
         actor.tell_with(message, context).await?;

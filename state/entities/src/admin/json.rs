@@ -39,6 +39,7 @@ fn convert(value: Cbor) -> Json {
         }
 
         Cbor::Tag(tag, inner) => match (tag, *inner) {
+            // The bytes are the number in big-endian order. More than 16 would overflow a `u128`.
             (BIG_UNSIGNED, Cbor::Bytes(digits)) if digits.len() <= 16 => {
                 let number = digits
                     .iter()
@@ -59,6 +60,7 @@ fn convert(value: Cbor) -> Json {
             Json::Object(entries.collect())
         }
 
+        // This covers the null of CBOR.
         _ => Json::Null,
     }
 }

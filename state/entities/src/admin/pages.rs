@@ -121,10 +121,13 @@ pub async fn stored_events(
     let journal = store.journal(journal);
     let last = journal.load().await?;
     let first = journal.first_sequence();
+    // The events before `first` are deleted, so the page starts after them.
     let from = from.max(first);
 
     let mut replay = journal.replay(from..from.saturating_add(limit as u64));
     let mut events = Vec::new();
+    // Only one batch is read, which bounds the size of the page. A page can therefore have fewer
+    // than `limit` events although more follow.
     if let Some(batch) = replay.next().await? {
         events.extend(batch.iter().map(|event| StoredEvent {
             sequence: event.sequence,

@@ -133,6 +133,8 @@ pub(crate) struct Wait {
 impl Wait {
     /// `scope` is that of the target's entity type, if it is sharded.
     pub(crate) fn new(waiter: usize, target: usize, scope: Option<WaitScope>) -> Self {
+        // A cycle across nodes is not visible in this graph alone. The edge to a sharded target
+        // therefore carries a signal through which the detection across nodes can fail the ask.
         let (sharded, broken) = scope
             .map(|scope| {
                 let (sender, receiver) = oneshot::channel();
@@ -141,6 +143,7 @@ impl Wait {
             .unzip();
 
         let since = Instant::now();
+        // The block releases the lock before the search, which locks the tables itself.
         let id = {
             let graph = GRAPH.get();
             let mut table = graph[table_of(waiter)].locked();

@@ -21,6 +21,9 @@ where
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F,
 {
     /// Handles the failure of an entity whose state is already dropped.
+    ///
+    /// `work` is the task that has failed. Depending on the failure policy, the entity restarts at
+    /// its next message, retries after a pause, or is down and rejects messages for a period.
     #[cold]
     pub(super) fn failed(&mut self, resident: &mut Resident<E>, work: Work, reason: ExitReason) {
         let limit = self.config.failures;
@@ -32,6 +35,8 @@ where
 
         let extra = resident.extra();
         let recovery = match work {
+            // A full or unavailable storage is not the fault of the entity, so it counts neither
+            // toward the failure limit nor in the metric.
             _ if is_outage => extra.failures.note_outage(was_starting),
             // A reminder has its own limit, and must not make the entity unavailable.
             Work::Reminding(_) => Recovery::Restart,
@@ -116,6 +121,7 @@ where
     }
 }
 
+/// Logs the failure of an entity with its consequence, and emits the event `entity.failed`.
 fn report_failure(
     system: &System,
     path: Arc<str>,
@@ -148,10 +154,10 @@ fn report_failure(
     tracing::warn!(%path, %reason, handling = label, "an entity failed {phase}; {consequence}");
     system.emit_event(|| {
         let text = format!("{reason}; {consequence}");
-        let mut occurrence = SystemEvent::new(path, "entity.failed", text)
+        let mut event = SystemEvent::new(path, "entity.failed", text)
             .severity(Severity::Warn)
             .reason(kind);
-        occurrence.handling = label;
-        occurrence
+        event.handling = label;
+        event
     });
 }

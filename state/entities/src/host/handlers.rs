@@ -142,6 +142,7 @@ pub(crate) fn run<E: Entity>(
     async move {
         let (entity, cx) = lent.parts.as_mut().expect(LENT);
         let task = match task {
+            // A reminder differs only in how its failure is counted, which `Work` records.
             Task::Handle(message) | Task::Remind(message) => {
                 let handled = entity.handle(message, cx).await;
                 DoneTask::Handled(handled.map_err(Into::into))

@@ -77,6 +77,9 @@ where
         }
     }
 
+    /// Starts to close a shard: hands off its waiting messages and stops its entities. `reply` is
+    /// sent when no entity remains, at the latest when the handlers are cancelled at `deadline`. A
+    /// shard that is closed or already closing gets an empty reply at once.
     pub(super) fn close(
         &mut self,
         id: ShardId,
@@ -101,6 +104,8 @@ where
                         envelopes.push(envelope);
                     }
                 }
+                // Senders that wait at the gate for capacity in this queue can continue. Only
+                // `queued` is subtracted, because the host does not count stashed messages.
                 extra.is_full = false;
                 self.lifecycle.note_dequeued(queued);
                 self.lifecycle.gates().open(resident.hash);
@@ -113,6 +118,7 @@ where
             self.lifecycle.forget_failures(resident);
         }
 
+        // The count is taken first, so that it includes the entities that have just stopped.
         let entities = shard.table.len();
         shard.remove_all_gone();
         shard.closing = Some(Closing {

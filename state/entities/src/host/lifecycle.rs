@@ -182,6 +182,7 @@ where
     F: Future<Output = Done<E>>,
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F,
 {
+    /// Creates the state of the host with the index `host` in its entity type.
     pub(super) fn new(
         run: R,
         myself: ActorRef<HostMessage<E::Key, E::Msg>>,
@@ -192,6 +193,8 @@ where
         let system = myself.system().clone();
         let remote = entities.inner.remote.as_ref();
         let session = remote.and_then(|remote| remote.session());
+        // A protected type, which is one that sheds load, can get a memory budget at any time. It
+        // therefore has limits even if none is configured.
         let has_limits = config.active_max.is_some()
             || config.memory_max.is_some()
             || callbacks.protection.is_some();
@@ -223,6 +226,9 @@ where
     }
 
     /// Runs an entity until it has to wait or has no more work. `next` is a newly arrived message.
+    ///
+    /// `token` is the fencing token of its shard. An entity that has work left after its turn is
+    /// added to the run queue.
     #[inline]
     pub(super) fn serve(
         &mut self,
@@ -247,6 +253,8 @@ where
             };
             while left > 0 && self.step(resident, token, &mut next) {
                 left -= 1;
+                // Only the turns of a protected type have a time limit. `E::FORWARDS` is true for
+                // entities that are actors, and no others can be protected.
                 if E::FORWARDS && resident.has_queue() && self.is_turn_over() {
                     break;
                 }
@@ -258,6 +266,8 @@ where
             self.enqueue(resident, envelope);
         }
 
+        // `extra` holds the queue and any pending stop, so an entity without it has no work left.
+        // `tidy` frees it if it is empty.
         if resident.extra.is_some() {
             if self.is_runnable(resident) {
                 self.schedule(resident);
@@ -294,6 +304,8 @@ where
     }
 
     /// Runs one task of an entity. Returns `false` if it cannot do more now.
+    ///
+    /// `next` is a newly arrived message, which is taken only if this step handles or discards it.
     #[inline]
     fn step(
         &mut self,
@@ -305,6 +317,8 @@ where
             Stage::Waiting | Stage::Retrying | Stage::Down => return false,
             Stage::Passivated => {
                 let has_work = next.is_some() || resident.has_queue();
+                // The start does not take the message, which a later step handles. No entity starts
+                // while it is suspended, or while another node may own its shard.
                 return has_work
                     && !self.has_expired()
                     && !resident.is_suspended()
@@ -353,7 +367,9 @@ where
             return true;
         }
 
-        // The ticket of a forwarded message is claimed when the actor receives it.
+        // A reminder carries a ticket. `Ticket::start` claims it, and fails if the scheduler has
+        // withdrawn the delivery. An entity that forwards messages to an actor leaves the claim
+        // until the actor receives the message.
         let ticket = Ticket::of(envelope.travelling.get()).filter(|_| !E::FORWARDS);
         if ticket.as_ref().is_some_and(|ticket| !ticket.start()) {
             self.discard(envelope, DeadLetterReason::Stale);
@@ -454,6 +470,9 @@ where
     }
 
     /// Starts a task, and returns `false` if it has to wait.
+    ///
+    /// The caller has set the stage to `Waiting`. A task that completes at once is settled here,
+    /// even if it has failed. The host settles any other task when it completes.
     #[inline]
     fn begin(
         &mut self,
@@ -467,12 +486,15 @@ where
             .extra
             .as_deref()
             .map_or(0, |extra| extra.stash.len());
+        // The task runs as a guest of the host, which catches its panics.
         let guest = Guest::new(self.entities.guest(resident.hash), &travelling);
         let cx = EntityContext {
             key,
             entities: self.lent.take().unwrap_or_else(|| self.entities.clone()),
             travelling,
             token,
+            // The stash has the same limit as the queue, and earlier handlers have used a part of
+            // it.
             stash_capacity: self.config.queue.saturating_sub(stashed) as u32,
             requests: None,
             background: None,
@@ -525,6 +547,7 @@ where
         } = cx;
         contain::drop_key(key);
         self.lent = Some(entities);
+        // Background work, such as waiting for a write, continues even if the task has failed.
         if let Some(work) = background {
             self.handlers.add_background(resident.hash, work);
         }
@@ -555,6 +578,7 @@ where
                 self.weigh(resident, &mut entity);
                 resident.stage = Stage::Idle(entity);
             }
+            // The entity was never active, so its `stopped` hook does not run.
             DoneTask::Started(Err(failure)) => {
                 self.drop_state(&resident.key, entity, requests);
                 return self.failed(resident, work, ExitReason::Failed(failure));
@@ -568,6 +592,7 @@ where
                 self.forget_state(resident);
                 return match reason {
                     EndReason::Failed(failure) => {
+                        // The failure belongs to the task that caused the stop, not to the hook.
                         let work = resident.extra().failed_at.take().unwrap_or(work);
                         self.failed(resident, work, ExitReason::Failed(failure));
                     }
@@ -579,6 +604,8 @@ where
             }
         }
 
+        // The timers, stashing and stop that the task has requested apply only to an entity that is
+        // still active. The other cases have returned above.
         if let Some(requests) = requests {
             self.apply_requests(resident, *requests);
         }

@@ -185,9 +185,13 @@ where
         }
     }
 
+    /// Handles the boxed, less frequent messages of the host. A key is wrapped in a `HeldKey`,
+    /// which catches a panic of its destructor.
     #[cold]
     fn receive_control(&mut self, control: Control<E::Key, E::Msg>, cx: &mut Context<Self>) {
         match control {
+            // This is an ordinary message with a guard, which lets its reply count only while this
+            // node's session is valid.
             Control::Guarded {
                 hash,
                 key,
@@ -207,6 +211,8 @@ where
             Control::Tick => self.tick(cx),
             Control::Sweep => self.sweep_on(cx),
             Control::CheckBacklogs => {
+                // Only entities that are actors can have backlogs, so the check is not compiled for
+                // other types.
                 if E::FORWARDS {
                     self.check_backlogs(cx);
                 }
@@ -231,6 +237,7 @@ where
 
             Control::Wake(hash, key, reply) => {
                 let key = HeldKey::new(key);
+                // Unlike a message, an activation is not passed on if its shard has left.
                 if self.shards.of(hash).is_open() {
                     let (resident, token) = self.shards.resident(hash, &key);
                     self.lifecycle.wake(resident, token);
@@ -249,6 +256,7 @@ where
                     self.after(hash);
                 }
             }
+            // The pause or the downtime after a failure has ended.
             Control::RestOver(hash, key) => {
                 let key = HeldKey::new(key);
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
@@ -399,6 +407,8 @@ where
         // The alarm is lowered before polling, so that a wake during this turn raises it again.
         self.lifecycle.handlers.lower_alarm();
 
+        // Both loops are bounded, so that the host returns to its mailbox. A count of 0 afterwards
+        // means that more work may be ready.
         let mut background_left = RESUME_MAX;
         while background_left > 0
             && let Some(hash) = self.lifecycle.handlers.next_background()
@@ -422,7 +432,9 @@ where
             };
         }
 
-        // A handler that has started cannot be refused, so those that compute finish first.
+        // While handlers compute for long, the run queue waits until all woken handlers are
+        // resumed. A handler that has started cannot be refused, whereas a queued request still
+        // can.
         if handlers_left > 0 || !(E::FORWARDS && self.pace.is_computing()) {
             self.serve_run_queue();
         }
@@ -453,6 +465,8 @@ where
         let is_closing = self.shards.of(handler.hash).closing.is_some();
         let found = self.shards.find(handler.hash, &handler.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
+        // `running` is the ID of the request in progress. From here on, a repetition of that
+        // request is admitted like any other request.
         if let Some(extra) = &mut resident.extra {
             extra.running = None;
         }
@@ -464,7 +478,8 @@ where
             let was_scheduled = resident.extra().is_scheduled;
             self.lifecycle.schedule(resident);
             if handler.work == Work::Starting && !was_scheduled {
-                // The entity has already waited for its turn.
+                // The entity has already waited for its turn, so it moves from the back of the run
+                // queue to the front.
                 self.lifecycle.run_queue.rotate_right(1);
             }
         } else {
@@ -534,6 +549,8 @@ where
         }
     }
 
+    /// Starts a timer that a handler has requested, and stores its handle in the entry that
+    /// `apply_requests` has reserved in the entity's list of timers.
     fn set_timer(
         &mut self,
         hash: u64,
@@ -544,16 +561,18 @@ where
         let wanted = new.timer;
         let found = self.shards.find(hash, key);
         let extra = found.and_then(|(resident, _)| resident.extra.as_mut());
-        // The entity may have stopped in the meantime.
-        let place = extra.and_then(|extra| extra.timers.iter_mut().find(|(set, _)| *set == wanted));
-        let Some((_, place)) = place else {
+        // The entry is gone if the entity has stopped or has cancelled the timer in the meantime.
+        let handle =
+            extra.and_then(|extra| extra.timers.iter_mut().find(|(set, _)| *set == wanted));
+        let Some((_, handle)) = handle else {
             return contain::drop_value(&|| self.lifecycle.entities().path_of(key), new);
         };
 
-        *place = Some(match new.due {
+        *handle = Some(match new.due {
             Due::Once(at, message) => {
                 let due = Control::Timer {
                     timer: wanted,
+                    // `fire_timer` then removes the entry.
                     is_last: true,
                     hash,
                     key: key.clone(),
@@ -565,6 +584,7 @@ where
                 let held = HeldKey::new(key.clone());
                 cx.send_every(period, MissedTicks::Skip, move || {
                     let key = (*held).clone();
+                    // `make` is the user's code. Its panic must fail the entity, not the host.
                     HostMessage::control(match contain::attempt(&mut make) {
                         Ok(message) => Control::Timer {
                             timer: wanted,
@@ -583,16 +603,20 @@ where
     /// Lets all entities finish their handlers and queues, and stops them.
     async fn end_all(&mut self) {
         loop {
-            for place in 0..self.shards.len() {
-                let (_, shard) = self.shards.at(place);
+            for index in 0..self.shards.len() {
+                let (_, shard) = self.shards.at(index);
                 if shard.table.is_empty() {
                     continue;
                 }
                 let token = shard.token.unwrap_or_default();
                 for resident in shard.table.iter_mut() {
                     if let Some(extra) = &mut resident.extra {
+                        // The host handles no more messages, so it cannot end a pause after a
+                        // failure.
                         extra.cancel_rest_timer();
                     }
+                    // `serve` handles a limited number of messages per call. It handles none while
+                    // too many handlers wait, and a later pass then continues.
                     while self.lifecycle.is_runnable(resident) && !self.lifecycle.is_crowded() {
                         self.lifecycle.serve(resident, token, None);
                     }

@@ -66,12 +66,16 @@ where
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F,
 {
     /// Queues or refuses a request.
+    ///
+    /// A *backlog* orders the waiting requests of one entity and decides which to refuse. Adding a
+    /// request can also refuse an earlier, less critical one.
     pub(super) fn admit(
         &mut self,
         resident: &mut Resident<E>,
         mut envelope: EnvelopeOf<E>,
         protection: Protection<E::Msg>,
     ) {
+        // Every request is counted first, because `refuse` subtracts each one that it refuses.
         self.note_enqueued();
         let hash = resident.hash;
         let extra = resident.extra();
@@ -99,6 +103,7 @@ where
         let context = envelope.travelling.get();
         let criticality = context.map(MessageContext::criticality).unwrap_or_default();
         let terms = Terms {
+            // `None` marks a durable delivery, which is not refused because of overload.
             criticality: (!(protection.is_delivery)(&envelope.message)).then_some(criticality),
             deadline: context
                 .and_then(MessageContext::deadline)
@@ -173,12 +178,14 @@ where
         self.lifecycle.overload.timer = Some(cx.send_after(CHECK_EVERY, check));
     }
 
+    /// Refuses the requests that have waited too long, updates the overload state of the host, and
+    /// repeats the check later if any backlog remains.
     pub(super) fn check_backlogs(&mut self, cx: &mut Context<Self>) {
         let now = Instant::now().into_std();
         let is_overloaded = self.lifecycle.overload.congestion.is_overloaded();
 
         // These cover the entities that wait for the host, and not for their own handlers.
-        let mut longest = None;
+        let mut longest_wait = None;
         let mut calls = 0;
         let mut refused = 0;
         for hash in self.lifecycle.overload.take_waiting() {
@@ -191,9 +198,11 @@ where
                 continue;
             };
 
+            // `is_scheduled` means that the entity is in the run queue. The overload of the host
+            // does not delay any other entity, so it is no reason to refuse their calls.
             backlog.shed(now, is_overloaded && extra.is_scheduled, &mut shed);
             if extra.is_scheduled {
-                longest = longest.max(backlog.note_runnable(now));
+                longest_wait = longest_wait.max(backlog.note_runnable(now));
                 calls += backlog.calls();
                 refused += shed.len();
             }
@@ -208,7 +217,9 @@ where
         }
 
         let overload = &mut self.lifecycle.overload;
-        match longest {
+        // Without a call that waits for the host, the host is not congested. The patience of a call
+        // is the longest time that it may wait under overload.
+        match longest_wait {
             None => overload.congestion = Congestion::default(),
             Some((waited, patience)) => {
                 overload.congestion.note_refused(now, refused);

@@ -26,6 +26,7 @@ where
         let hash = resident.hash;
         let key = &resident.key;
         let extra = resident.extra.get_or_insert_default();
+        // A pending stop keeps its reason, which may be the failure of this handler.
         if requests.stops && extra.ends.is_none() {
             extra.ends = Some(EndReason::Stopped);
         }
@@ -57,6 +58,8 @@ where
         // The messages that were stashed after the call of `unstash` move to the front, and stay.
         extra.stash.rotate_left(replayed);
         self.queued += replayed;
+        // The replayed messages are at the back of the stash after the rotation. Taking the last
+        // one first puts them before the queued messages in their original order.
         for _ in 0..replayed {
             if let Some(envelope) = extra.stash.pop_back() {
                 extra.queue.push_front(envelope);

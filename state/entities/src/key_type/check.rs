@@ -60,6 +60,8 @@ impl KeyCheck {
     pub async fn run<K: Key, E: Stored>(&self, store: &Store, key: &K) -> Result<(), Failure> {
         self.check_nested(store, &key.text())?;
 
+        // The ID of the history changes when a store is restored or replaced, so such a store is
+        // checked again.
         let checked = self
             .checked
             .locked()
@@ -72,12 +74,14 @@ impl KeyCheck {
         let check = async || {
             // The last verdict holds until the record changes, which saves scanning the keys again.
             let revision = store.journal(journal_of(&self.kind)).last_sequence();
-            let known = checked.verdict.locked().clone();
-            let verdict = match known {
-                Some((judged, verdict)) if judged == revision => verdict,
+            let cached = checked.verdict.locked().clone();
+            let verdict = match cached {
+                Some((judged_revision, verdict)) if judged_revision == revision => verdict,
                 _ => match self.is_recorded::<K, E>(store, key).await {
                     Ok(true) => return Ok(()),
+                    // A transient failure is not cached, so the next activation retries.
                     Err(failure) if !failure.is_permanent() => return Err(Some(failure)),
+                    // `K` is either safe to record or permanently rejected.
                     verdict => verdict.map(drop),
                 },
             };
@@ -112,6 +116,8 @@ impl KeyCheck {
     }
 
     /// Returns `true` if the store records `K`, and `false` if `K` is safe to record.
+    ///
+    /// Fails permanently if `K` would hide stored entities, or if the record cannot be decoded.
     async fn is_recorded<K: Key, E: Stored>(
         &self,
         store: &Store,
@@ -136,7 +142,9 @@ impl KeyCheck {
             return Ok(true);
         };
 
-        // In a single store only the texts matter, so `u32` can become `u64`, for example.
+        // The record names another key type. In a single store only the texts matter, so `u32` can
+        // become `u64`, for example, if every stored name is the text of a `K`. With a store for
+        // each shard, the new type could look for a key in another store.
         let mut is_reachable = !self.by_shard;
         if is_reachable {
             let mut check = |text: &str| is_reachable &= key_of::<K>(text).is_some();
@@ -153,6 +161,8 @@ impl KeyCheck {
     ///
     /// Programs can keep other journals under the same prefix. So the key type is rejected only if
     /// at least half of the names are unreachable, and one of those holds data of this entity type.
+    ///
+    /// A name is *unreachable* if no key of type `K` has it as its text.
     async fn infer<K: Key, E: Stored>(&self, store: &Store) -> Result<(), Failure> {
         let mut reachable = 0_u64;
         let mut unreachable = 0_u64;
@@ -183,6 +193,8 @@ impl KeyCheck {
                     &self.kind, evidence,
                 )));
             }
+            // Most names are reachable, so the key type is accepted. The counts are the same for
+            // all samples, so further ones cannot change that.
             tracing::warn!(kind = %self.kind, "the key type may have changed: {evidence}");
             break;
         }

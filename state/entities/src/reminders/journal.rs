@@ -13,7 +13,8 @@ pub(super) async fn recover(
     machine: &mut Machine,
     now: Now,
 ) -> Result<(), Failure> {
-    // Waits for the appends of earlier incarnations.
+    // Committing an empty transaction waits for the appends of earlier incarnations, which the
+    // replay would otherwise miss.
     journal.store().transaction().commit().await?;
 
     let snapshot_sequence = restore(journal, machine, now).await;
@@ -25,6 +26,7 @@ pub(super) async fn recover(
     {
         for event in events.iter() {
             let decoded = Event::decode(event.name, event.version, event.payload);
+            // Skipping the event could lose a reminder, and a retry would read the same bytes.
             let decoded = decoded.map_err(|cause| {
                 Failure::permanent(RecoveryError::Unreadable {
                     journal: journal.name().clone(),
@@ -35,6 +37,8 @@ pub(super) async fn recover(
                 })
             })?;
             machine.replay(decoded, now);
+            // The log needs the sequence for its next append, and the size to decide on a
+            // compaction.
             machine.log.recovered(event.sequence, event.payload.len());
         }
 

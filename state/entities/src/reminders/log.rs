@@ -121,6 +121,10 @@ impl Log {
     }
 
     /// Copies one step of the live state, if a third of the journal is garbage.
+    ///
+    /// A compaction that has started always continues, and a purge starts one regardless of the
+    /// garbage. `table` holds the reminders, `keys` the entities that are activated after each
+    /// start, and `live_bytes` is the size of the events that describe both.
     pub(super) fn compact(&mut self, table: &Table, keys: &BTreeSet<Box<str>>, live_bytes: u64) {
         let has_garbage = self.bytes > live_bytes + live_bytes / 2 + self.step_bytes;
         let mut compaction = match self.compaction.take() {
@@ -130,7 +134,9 @@ impl Log {
                 // Only the events from here on remain after the compaction.
                 self.bytes = 0;
                 Compaction {
+                    // The pending events are written before the copies, so they are replaced too.
                     sequence: self.sequence + self.unwritten.len() as u64,
+                    // A reminder that is set later writes its own event, and needs no copy.
                     slots: 0..table.slots(),
                     keys: Some(Bound::Unbounded),
                     is_purge: std::mem::take(&mut self.is_purge_due),

@@ -256,6 +256,7 @@ impl Machine {
             Some(count) if *count > 1 => *count -= 1,
             _ => drop(self.in_flight_per_entity.remove(&entity)),
         }
+        // The entity has capacity for another delivery, whatever has become of this reminder.
         self.unblock(entity);
 
         let (first_pause, longest_pause) = self.limits.backoff;
@@ -263,6 +264,8 @@ impl Machine {
         let entry = self.table.get_mut(id)?;
         match outcome {
             Outcome::Handled => self.delete(id),
+            // No attempt was made, so the stored record is unchanged and no event is written. The
+            // pause prevents a busy loop while the shard is not open here.
             Outcome::Withdrawn => {
                 entry.at = now.after(first_pause);
                 self.due.insert((entry.at, id));
@@ -271,6 +274,8 @@ impl Machine {
                 let mut record = self.remove(id)?;
                 record.failures = record.failures.saturating_add(1);
                 record.is_dead = record.failures >= self.limits.attempts;
+                // A dead letter is stored but never dispatched, so it needs no pause. Otherwise the
+                // pause doubles with each failure.
                 let pause = if record.is_dead {
                     Duration::ZERO
                 } else {

@@ -170,6 +170,8 @@ where
         }
         match self.commit().await {
             Ok(()) => self.is_disk_full = false,
+            // The events stay pending and are written again after the pause. Any other error fails
+            // the actor, whose next incarnation recovers from the journal.
             Err(error @ AppendError::Full(_)) => {
                 if !std::mem::replace(&mut self.is_disk_full, true) {
                     tracing::warn!(kind = %self.entities.kind(), %error, "reminders are paused");
@@ -290,6 +292,8 @@ where
         // `Settle` needs.
         self.settle(cx.system());
 
+        // The timer is what ends the wait of a batch, so it must not start another one. Outcomes
+        // free capacity for further deliveries, which are dispatched only after a commit.
         let may_wait = !matches!(command, Command::Timer | Command::Settle);
         match command {
             Command::Set(record, delay, reply) => {
@@ -301,7 +305,9 @@ where
             Command::CancelAll(key, reply) => {
                 self.change(reply, |machine, _| machine.cancel_all(&key));
             }
+            // `advance` does not compact on a full disk, so the purge could not finish.
             Command::Purge(reply) if self.is_disk_full => reply.refuse(AskError::Refused),
+            // `commit` replies when the compaction is complete, which can take many appends.
             Command::Purge(reply) => {
                 self.machine.log.purge();
                 self.purges.push(reply);
@@ -311,6 +317,7 @@ where
             }
             Command::RetryDead(reply) => self.change(reply, Machine::retry_dead),
             Command::DiscardDead(reply) => self.change(reply, |machine, _| machine.discard_dead()),
+            // The argument of `list` is whether it selects the dead letters.
             Command::Pending(reply) => reply.send(self.list(false)),
             Command::DeadLetters(reply) => reply.send(self.list(true)),
             Command::Timer => self.timer = None,

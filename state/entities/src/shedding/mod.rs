@@ -205,6 +205,8 @@ impl Lanes {
     /// Refuses the requests that have waited too long. If the host is overloaded, all entities
     /// shed calls, the less critical ones sooner.
     fn shed(&mut self, now: Instant, is_host_overloaded: bool, shed: &mut Vec<Slot>) {
+        // A request is late if too little time remains before its deadline. This applies to
+        // deliveries too, and without overload. `next_refusal` saves the scan while none is late.
         if self.next_refusal.is_some_and(|at| at <= now) {
             let mut late = VecDeque::new();
             for lane in &mut self.lanes {
@@ -221,11 +223,13 @@ impl Lanes {
                 .flatten()
                 .filter_map(|entry| entry.refuse_at)
                 .min();
+            // Refusing can insert a later attempt into a lane, so it follows the scan.
             late.into_iter()
                 .for_each(|entry| self.refuse(now, entry, shed));
         }
 
-        // On an overloaded host, a call may wait for this many quarters of its patience.
+        // On an overloaded host, a call may wait for this many quarters of its patience. The array
+        // has one value for each lane of calls, the least critical first, and none for deliveries.
         for (lane, quarters) in [3, 4, 8].into_iter().enumerate() {
             let is_overloaded = self.is_overloaded_from(lane);
             // The last call stays, so that a slow entity does not run out of work.
@@ -241,6 +245,7 @@ impl Lanes {
 
     /// Returns the next request, and the attempts that have joined it.
     fn pop(&mut self, now: Instant, shed: &mut Vec<Slot>) -> Option<(Slot, Vec<Slot>)> {
+        // Only the periodic check of the host sheds for an overload of the host.
         self.shed(now, false, shed);
 
         // The most critical call and the oldest delivery go in the order of their arrival. Once
@@ -265,6 +270,8 @@ impl Lanes {
         let waiting = &mut self.lanes[lane];
         let oldest = waiting.front()?;
         let newest = waiting.back()?;
+        // The lane of deliveries has no congestion state, so it keeps its order. A congested lane
+        // serves its newest call, which is the most likely to finish before its deadline.
         let takes_newest = self.congestion.get_mut(lane).is_some_and(|congestion| {
             congestion.observe(now, now - oldest.since, oldest.patience);
             congestion.prefers_newest(now, newest.since, self.served_at, waiting.len())
@@ -278,6 +285,7 @@ impl Lanes {
         let joined = self.take_joined(entry.id);
         self.len -= 1 + joined.len();
         self.served_at = now;
+        // The entity has got its turn, so its wait for the host is over.
         self.runnable_since = None;
         self.was_delivery = lane == DELIVERIES;
 
