@@ -113,6 +113,9 @@ impl<A: EventSourced> Persistent<A> {
     }
 
     /// Writes the events of one message, changes the state, and schedules the effects.
+    ///
+    /// `prepared` is `None` if the message writes nothing. This normally returns before the write
+    /// is durable; the effects, such as replies, are held until it is.
     async fn carry_out(
         &mut self,
         wanted: Wanted<A>,
@@ -126,6 +129,7 @@ impl<A: EventSourced> Persistent<A> {
             transient,
             ..
         } = wanted;
+        // A transient event changes nothing that is stored, so it is neither written nor counted.
         if let Some(event) = transient {
             A::apply_owned(&mut self.state, *event);
         }
@@ -166,6 +170,8 @@ impl<A: EventSourced> Persistent<A> {
                 self.last,
                 &self.journal,
             );
+            // The outcome of a snapshot is not tracked. This flag makes the next incarnation wait
+            // for writes that may still be in flight.
             self.journal.has_saved_snapshot |= snapshot.is_some();
             effects.extend(snapshot.map(Effect::then));
         }
@@ -189,9 +195,11 @@ impl<A: EventSourced> Persistent<A> {
         // `push` returns a future only if none is serving the queue yet. That future waits for each
         // write and then runs its effects, normally in the background.
         match held.push(Held::new(appending, effects)) {
-            // This write will probably fail, and the reads behind it would fail with it.
+            // The last write failed on a full disk, so this one will probably fail too. Waiting
+            // here keeps later reads from being held behind it and failing with it.
             Some(release) if was_full => release.await,
             Some(release) => host.run(release),
+            // The number of held messages is limited, which slows the actor to the store.
             None => held.room().await,
         }
     }
@@ -223,6 +231,8 @@ impl<A: EventSourced> Persistent<A> {
         })
     }
 
+    /// Builds the transaction of one message: its events or state, the deletion of its journal, and
+    /// its changes to other journals ("beside" its own). Nothing is written yet.
     fn encode(&self, wanted: &mut Wanted<A>) -> Result<Prepared, CodecError> {
         let events = &mut wanted.events;
         // Most events fit, so the buffer rarely grows.
@@ -250,6 +260,7 @@ impl<A: EventSourced> Persistent<A> {
         let encoded: SmallVec<[_; 2]> = encoded.collect();
 
         let mut transaction = self.journal.store().transaction();
+        // The write fails if the journal has events that this actor has not applied.
         let expected = Expected::At(self.last);
         transaction = match encoded.last() {
             None => transaction,

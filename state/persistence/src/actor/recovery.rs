@@ -148,12 +148,15 @@ async fn earlier_writes(claim: &Claim, may_migrate: bool) -> Result<(), AppendEr
 }
 
 /// Fails if the journal holds data of another model, unless the migration converts it.
+///
+/// The model is whether a journal holds events or one whole state.
 async fn check_model<A: EventSourced>(
     journal: &Journal,
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<(), Failure> {
-    // A journal that has lost all its rows has no data from which to tell its model.
+    // In a store that keeps its entries as rows, a journal can lose all of them. It then has no
+    // data from which to tell its model, and is reported as missing from sequence 1 on.
     if journal.is_lost() {
         return Err(failed(
             journal,
@@ -206,6 +209,9 @@ async fn read_events<A: EventSourced>(
 }
 
 /// Applies the events that follow a snapshot.
+///
+/// `from` is the snapshot, or the default value to replay all events. An event that cannot be
+/// decoded or applied is a permanent failure.
 async fn replay<A: EventSourced>(
     journal: &Journal,
     from: Recovered<A::State>,

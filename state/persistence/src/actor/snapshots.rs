@@ -153,11 +153,13 @@ impl<S: Default> Snapshots<S> {
     pub(super) async fn load(&self, journal: &Journal) -> (Recovered<S>, Option<String>) {
         // Each snapshot that is unusable lowers this bound, so the next read finds an older one.
         let mut up_to = u64::MAX;
+        // A policy that saves no snapshots has no codec, and ignores the existing ones.
         while let Some(codec) = &self.codec {
             let error: CodecError = match journal.snapshot(up_to).await {
                 Ok(None) => break,
                 Ok(Some(snapshot)) => {
                     up_to = snapshot.sequence - 1;
+                    // `discard_before_version` has asked for this, so there is no warning.
                     if snapshot.version < self.version_min {
                         continue;
                     }
@@ -243,6 +245,8 @@ impl SinceSnapshot {
 
     /// Counts events that were just applied to `state`. If a snapshot is due, returns a function
     /// that starts saving it. Call that function once the events are durable.
+    ///
+    /// `sequence` is that of the last event in `state`.
     pub(super) fn count_events<S>(
         &mut self,
         snapshots: &Snapshots<S>,
@@ -255,6 +259,7 @@ impl SinceSnapshot {
         let codec = snapshots.codec.as_ref()?;
         self.events += events as u64;
         self.bytes += bytes as u64;
+        // `Duration::MAX` means that there is no time limit, and saves reading the clock.
         let is_due = self.events >= snapshots.events
             || self.bytes >= snapshots.bytes
             || (snapshots.time < Duration::MAX && self.begun.elapsed() >= snapshots.time);

@@ -241,6 +241,9 @@ impl Copying<'_, '_> {
     }
 
     /// Copies the frames of a segment from `from` on. `known` is the part that the backup has.
+    ///
+    /// `bound` is the first position of the next segment, if there is one. Entries from there on
+    /// are void, and are not copied. Returns the record of the segment for the manifest.
     fn copy_segment(
         &mut self,
         header: &Header,
@@ -255,15 +258,16 @@ impl Copying<'_, '_> {
             Some(_) => out.result = out.storage.truncate(&file, from.offset),
             None => {
                 out.result = out.storage.create(&file).map(drop);
+                // `from` is the first frame, but a new file starts with the header.
                 out.at = 0;
                 out.put(0, &header.encode());
             }
         }
 
         let mut latest_ms = known.map_or(0, |known| known.latest_ms);
-        let mut take = |found: &scan::Found| {
-            latest_ms = latest_ms.max(found.head.time_ms);
-            out.put(found.offset, &found.bytes);
+        let mut take = |frame: &scan::Found| {
+            latest_ms = latest_ms.max(frame.head.time_ms);
+            out.put(frame.offset, &frame.bytes);
         };
         let mut reading = Buffered::new(self.source.reader.clone(), file.clone(), PIECE);
         let scanned = block_on(scan(header.place(), &mut reading, from, bound, &mut take));
@@ -293,6 +297,7 @@ impl Copying<'_, '_> {
                 return Err(error);
             }
         };
+        // A failed read is reported before a failed write, which `Out` only records.
         written.map_err(BackupError::Backup)?;
 
         self.bytes += end.offset - known.map_or(0, |known| known.end.offset);
@@ -314,6 +319,8 @@ impl Copying<'_, '_> {
         mut manifest: Manifest,
         headers: &[Header],
     ) -> Result<Copied, BackupError> {
+        // The store may have started a new history since the last run. The next run compares the
+        // store's histories with these to detect a divergence.
         if let Some(newest) = headers.last() {
             manifest.histories.clone_from(&newest.histories);
         }

@@ -131,6 +131,7 @@ impl Backup {
         scratch: impl Fn() -> S,
         mut live: Option<&mut StoreFiles>,
     ) -> Result<Drill, BackupError> {
+        // A comparison with another store is meaningless, so this fails before the long restore.
         if let Some(live) = live.as_deref_mut() {
             let backup = self.info()?.store;
             let store = live.view()?.store();
@@ -146,6 +147,8 @@ impl Backup {
         let open = begun.elapsed();
 
         let begun = Instant::now();
+        // Computing the digest of a journal reads all its events and its newest snapshot. Only the
+        // number of events is needed here.
         let copy = store.inner.shared.clone();
         let journals = journals_of(&copy);
         let mut events = 0;
@@ -155,6 +158,7 @@ impl Backup {
         }
         let replay = begun.elapsed();
 
+        // Opening the store must recover exactly the entries that the restore has written.
         let position = *store.durable().borrow();
         if position != restored.position {
             let what = format!("it ends at position {position}, not {}", restored.position);
@@ -272,6 +276,8 @@ fn compare(
     })
 }
 
+/// Checks that a journal of the restored `copy` agrees with the `live` store. The live store may
+/// have appended or deleted events since the backup, or deleted the journal.
 fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Result<(), BackupError> {
     let different = |what: String| {
         let what = format!("journal {:?} {what}", journal.name);
@@ -279,19 +285,23 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
     };
 
     // A restore keeps the numbers of the journals.
-    let restored = copy.index().find(&journal.name);
+    let restored_number = copy.index().find(&journal.name);
     let (last, deleted) = {
         let index = live.index();
         let number = index.find(&journal.name);
 
         // `has_erased` only means that the log's format allows deletions. Numbers are not reused,
         // so a number below `next_number` shows that the store has had this journal.
-        if index.has_erased() && number != restored && restored < Some(index.next_number) {
+        if index.has_erased()
+            && number != restored_number
+            && restored_number < Some(index.next_number)
+        {
             // The store has deleted it since the backup.
             return Ok(());
         }
-        let theirs = number.and_then(|number| index.journal(number));
-        theirs.map_or((0, 0), |theirs| (theirs.last, theirs.deleted))
+        let in_store = number.and_then(|number| index.journal(number));
+        // A journal that the store lacks counts as empty, and fails the next check.
+        in_store.map_or((0, 0), |in_store| (in_store.last, in_store.deleted))
     };
     if last < journal.last {
         return different(format!(
@@ -303,18 +313,18 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
     // The store may have appended and deleted events since, so only those that both have are
     // compared.
     let common = deleted.max(journal.deleted) + 1..=journal.last;
-    let ours = Digest::of(copy, journal, common.clone());
-    let theirs = Digest::of(live, journal, common.clone());
-    let mut ours = ours.map_err(|error| unread(journal, &error))?;
-    let mut theirs = theirs.map_err(|error| unread(journal, &error))?;
+    let in_backup = Digest::of(copy, journal, common.clone());
+    let in_store = Digest::of(live, journal, common.clone());
+    let mut in_backup = in_backup.map_err(|error| unread(journal, &error))?;
+    let mut in_store = in_store.map_err(|error| unread(journal, &error))?;
 
     let sequence = |digest: &Digest| digest.whole.as_ref().map(|whole| whole.sequence);
-    if sequence(&ours) != sequence(&theirs) {
+    if sequence(&in_backup) != sequence(&in_store) {
         // The store has a newer snapshot or state.
-        ours.whole = None;
-        theirs.whole = None;
+        in_backup.whole = None;
+        in_store.whole = None;
     }
-    if ours != theirs {
+    if in_backup != in_store {
         let (first, last) = common.into_inner();
         return different(format!(
             "has other events in the store, between the sequences {first} and {last}"

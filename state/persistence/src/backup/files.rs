@@ -141,6 +141,8 @@ impl StoreFiles {
         self.refuse_unfinished()?;
         let mut current = self.view()?;
         let mut checked = Checked {
+            // Only the damage that the view has found prevents opening the store. Further damage
+            // fails only the reads of the affected events.
             opens: current.view.damages.is_empty(),
             damages: std::mem::take(&mut current.view.damages),
             torn: current.view.torn,
@@ -151,6 +153,7 @@ impl StoreFiles {
         let reader = self.storage.reader();
         for (at, header) in current.view.headers.iter().enumerate() {
             let file = file_of(header.segment);
+            // The bound is the first position of the next segment. `None` sets no rate limit.
             let read = || block_on(verify(&reader, header, current.view.bound(at), None));
             // A frame that is being written can appear damaged, but not in two consecutive reads.
             let verified = read().or_else(|_| read());
@@ -324,6 +327,8 @@ pub(super) fn journals_of(shared: &Shared) -> Vec<JournalInfo> {
 }
 
 /// Calls `visit` with each event from the sequence number `from` on, until it breaks.
+///
+/// Deleted events are skipped, and a journal that does not exist has no events.
 pub(super) fn read(
     shared: &Shared,
     journal: &str,

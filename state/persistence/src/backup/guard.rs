@@ -24,6 +24,8 @@ use crate::storage::FileInfo;
 const REPLACEABLE_FRAMES: usize = 2;
 
 /// Checks that the log with the segments `store` still has everything that the backup has.
+///
+/// `end` is what is known about the end of that log.
 pub(super) fn check_continues(
     backup: &Reading<'_>,
     store: &[Header],
@@ -58,6 +60,7 @@ pub(super) fn check_continues(
         (None, _) if same.is_none() => {
             lost(format!("{file} is in the backup but not in the store"))
         }
+        // `AtLeast` is only a lower bound, so it cannot show that the log is too short.
         (None, SourceEnd::Exactly(end)) if end < position => lost(format!(
             "it ends at position {end}, but the backup reaches {position}"
         )),

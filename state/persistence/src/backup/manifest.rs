@@ -106,6 +106,7 @@ impl Manifest {
         }
     }
 
+    /// Returns the text of the manifest, with only the newest [`CUTS_MAX`] cuts.
     pub(super) fn encode(&self) -> String {
         let mut text = format!("{FIRST_LINE}{VERSION}\nstore {}\n", self.store);
         // Writing to a string does not fail.
@@ -114,6 +115,8 @@ impl Manifest {
         }
 
         for kept in &self.segments {
+            // `kept.end` describes the frame that would come next, so its `previous` is the
+            // checksum of the last frame that was copied.
             let Expected {
                 offset,
                 position,

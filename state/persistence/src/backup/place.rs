@@ -49,6 +49,7 @@ pub(super) fn find(storage: &mut dyn Storage) -> Result<Found, BackupError> {
     // keeps only two.
     let manifests = found.files.iter().rev();
     for (file, number) in manifests.filter_map(|info| Some((info, manifest_of(&info.name)?))) {
+        // A longer file is read only in part, and then fails its checksum like a damaged one.
         let mut bytes = vec![0; file.length.min(MANIFEST_MAX) as usize];
         let read = storage.reader().read(&file.name, 0, &mut bytes);
         bytes.truncate(read.map_err(BackupError::Backup)?);
@@ -73,6 +74,7 @@ pub(super) fn find(storage: &mut dyn Storage) -> Result<Found, BackupError> {
             Err(Unreadable::Damaged) if found.manifest.is_none() => {
                 found.broken.get_or_insert(file.name.clone());
             }
+            // Damage in an older manifest is harmless, because a newer one is intact.
             Err(Unreadable::Damaged) => {}
         }
     }

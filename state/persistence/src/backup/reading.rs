@@ -72,25 +72,30 @@ impl Reading<'_> {
     }
 
     /// Finds the exact end of the restored log in its last segment.
+    ///
+    /// Fails if `moment` leaves no entry of the backup to restore.
     pub(super) fn end(&self, last: Kept, moment: Moment) -> Result<End, BackupError> {
         let header = self.header(last.segment)?;
         let mut end = End {
             position: last.first,
             oldest: header.oldest,
+            // It stays 0 if no entry of this segment is restored. The caller then takes the time
+            // from the earlier segments.
             written_ms: 0,
         };
 
         // The flag stays set, because the restored log must be a prefix even if the clock has gone
         // back.
         let mut is_past_moment = false;
-        self.scan(&last, &header, |found| {
-            is_past_moment |= matches!(moment, Moment::Time(time) if found.head.time_ms > time);
+        self.scan(&last, &header, |frame| {
+            is_past_moment |= matches!(moment, Moment::Time(time) if frame.head.time_ms > time);
+            // The frame is skipped. `None` would report it as malformed.
             if is_past_moment {
                 return Some(());
             }
 
-            let mut body = found.body();
-            let mut position = found.head.position;
+            let mut body = frame.body();
+            let mut position = frame.head.position;
             while let Some((entry, _)) = Entry::take(&mut body) {
                 position += 1;
                 if matches!(moment, Moment::Position(limit) if position > limit) {
@@ -100,7 +105,7 @@ impl Reading<'_> {
                 // The log may end only after the last entry of a transaction.
                 if !entry.is_more {
                     end.position = position;
-                    end.written_ms = found.head.time_ms;
+                    end.written_ms = frame.head.time_ms;
                 }
                 // In this kind of entry, `sequence` is the oldest segment that the log still needs.
                 if entry.kind == Kind::Retired {
@@ -110,6 +115,7 @@ impl Reading<'_> {
             Some(())
         })?;
 
+        // The newest moment is always valid, because the backup of an empty store has no entries.
         let begin = self.manifest.segments[0].first;
         if end.position == begin && moment != Moment::Newest {
             let what = format!("it begins at position {begin}, and has no older data");
@@ -190,6 +196,7 @@ impl Reading<'_> {
         mut visit: impl FnMut(&Found) -> Option<()>,
     ) -> Result<(), BackupError> {
         let mut source = Buffered::new(self.reader.clone(), file_of(kept.segment), PIECE);
+        // The callback cannot stop the scan, so the first malformed frame is reported afterwards.
         let mut malformed_at = None;
         // The bound is a log position. Entries from there on are void: they are not part of the
         // log.
@@ -199,14 +206,14 @@ impl Reading<'_> {
             &mut source,
             start_of(header),
             bound,
-            |found| {
-                if visit(found).is_none() {
-                    malformed_at.get_or_insert(found.offset);
+            |frame| {
+                if visit(frame).is_none() {
+                    malformed_at.get_or_insert(frame.offset);
                 }
             },
         ));
 
-        let wrong = |offset, what| BackupError::Damaged(Damage::new(kept.segment, offset, what));
+        let damaged = |offset, what| BackupError::Damaged(Damage::new(kept.segment, offset, what));
         match (scanned, malformed_at) {
             // No entry is void, so the end must equal that in the manifest, whose checksum covers
             // all frames.
@@ -217,15 +224,15 @@ impl Reading<'_> {
                 if end == kept.end {
                     Ok(())
                 } else {
-                    Err(wrong(end.offset, "this is not what was written"))
+                    Err(damaged(end.offset, "this is not what was written"))
                 }
             }
             // The scan has stopped before the void entries, so it cannot reach that end.
             (Ok(_), None) => Ok(()),
-            (Ok(_), Some(offset)) => Err(wrong(offset, "a frame is complete but malformed")),
+            (Ok(_), Some(offset)) => Err(damaged(offset, "a frame is complete but malformed")),
             (Err(ScanError::Storage(error)), _) => Err(missing(kept.segment, error)),
             (Err(ScanError::Damaged { expected, .. }), _) => {
-                Err(wrong(expected.offset, "this is not what was written"))
+                Err(damaged(expected.offset, "this is not what was written"))
             }
         }
     }

@@ -45,6 +45,7 @@ pub(crate) fn run(
 ) -> Result<Written, BackupError> {
     let found = place::find(backup)?;
     let manifest = found.manifest.ok_or(BackupError::NoBackup)?;
+    // A cut is the record of a finished backup run. Without one, the first run is incomplete.
     if manifest.cuts.is_empty() {
         return Err(BackupError::NoBackup);
     }
@@ -57,13 +58,14 @@ pub(crate) fn run(
     // The members are the segments that the restored log needs, from the oldest to `last`.
     let members = reading.members(last, &end, moment)?;
     if end.written_ms == 0 {
-        // The last segment has no entries.
+        // No entry of the last segment is restored, so the time comes from the earlier segments.
         let before = members.iter().rev().skip(1).map(|(kept, _)| kept.latest_ms);
         end.written_ms = before.max().unwrap_or_default();
     }
 
-    let there = list(&mut *storage).map_err(BackupError::Store)?;
-    if let Some(file) = there.into_iter().find(|file| is_own(&file.name)) {
+    // A restore never overwrites the files of a store or a backup. Other files may be present.
+    let existing = list(&mut *storage).map_err(BackupError::Store)?;
+    if let Some(file) = existing.into_iter().find(|file| is_own(&file.name)) {
         return Err(BackupError::NotEmpty { file: file.name });
     }
     let store = new_store_id()?;
@@ -75,6 +77,7 @@ pub(crate) fn run(
         shared: Arc::new(Shared::new(store, storage.reader())),
         storage: &mut *storage,
         end,
+        // The seed is a placeholder, because each frame starts with that of its segment.
         frame: FrameBuilder::new(ChecksumSeed::new(store, 0)),
         buffer: Vec::new(),
         bytes: 0,
@@ -87,6 +90,7 @@ pub(crate) fn run(
         });
     }
     let bytes = writing.bytes;
+    // The segments must be durable before the marker is removed.
     storage.sync().map_err(BackupError::Store)?;
 
     // `finish` opens the log once to start its new history, and then removes the marker.
@@ -140,6 +144,8 @@ struct Writing<'w> {
 }
 
 impl Writing<'_> {
+    /// Writes one segment under the ID of the new store, followed by its index table, which lists
+    /// the entries of the segment by journal.
     fn restore_segment(
         &mut self,
         backup: &Reading<'_>,
@@ -194,9 +200,12 @@ impl Writing<'_> {
             is_internal |= guard::names_internal_journal(found);
 
             // The restore point can be inside a frame, which then keeps only its first entries.
-            let left = limit.saturating_sub(expected.position);
-            let left = left.min(found.head.count.into());
-            let is_past_end = left == 0 && found.head.count > 0;
+            let entries = limit.saturating_sub(expected.position);
+            let entries = entries.min(found.head.count.into());
+            let is_past_end = entries == 0 && found.head.count > 0;
+            // Frames after the restore point are skipped, but the scan still verifies them. After a
+            // shortened or skipped frame, the positions differ, which also skips frames without
+            // entries.
             if is_past_end || found.head.position != expected.position {
                 return Some(());
             }
@@ -205,7 +214,7 @@ impl Writing<'_> {
             let offset = expected.offset;
             frame.begin(place, offset);
             let mut body = found.body();
-            for _ in 0..left {
+            for _ in 0..entries {
                 let (entry, _) = Entry::take(&mut body)?;
                 let offset = frame.push(&entry);
                 let mut index = shared.index();
@@ -222,11 +231,13 @@ impl Writing<'_> {
             out.put(offset, bytes);
             expected = Expected {
                 offset: offset + bytes.len() as u64,
-                position: expected.position + left,
+                position: expected.position + entries,
                 previous: checksum,
             };
             Some(())
         })?;
+        // Such a backup has the Raft log of one node's volumes, which cannot restore the data of
+        // the cluster. The marker stays, so the partial store cannot be opened.
         if is_internal {
             return Err(BackupError::Internal);
         }

@@ -101,10 +101,10 @@ impl Collection {
 /// Returns the collections around the last byte, from the outermost to the innermost.
 fn open_collections(read: &[u8]) -> Vec<Collection> {
     let mut open = Vec::<Collection>::new();
-    let mut next = 0;
-    while let Some(header) = read.get(next..).and_then(Header::read) {
-        let offset = next;
-        next += header.length;
+    let mut next_offset = 0;
+    while let Some(header) = read.get(next_offset..).and_then(Header::read) {
+        let offset = next_offset;
+        next_offset += header.length;
 
         // A complete collection is closed only when another header follows, because until then it
         // contains the last byte.
@@ -131,8 +131,9 @@ fn open_collections(read: &[u8]) -> Vec<Collection> {
         // The content of a string has no headers, unless the string consists of chunks.
         match (header.major, header.argument) {
             (BYTES | TEXT, Some(length)) => {
-                next = next.saturating_add(length.try_into().unwrap_or(usize::MAX));
+                next_offset = next_offset.saturating_add(length.try_into().unwrap_or(usize::MAX));
             }
+            // This covers arrays, maps, and strings of indefinite length, whose items are chunks.
             (BYTES..=MAP, _) => open.push(Collection {
                 offset,
                 header,

@@ -68,6 +68,10 @@ pub(super) fn is_declared(path: &[&str], drops: &[&str]) -> bool {
 
 /// Reports the fields of `stored` that its decoded value, encoded as `current`, has ignored.
 /// `digest_of` decodes bytes, and returns the digest of the value.
+///
+/// `name` is the name of the format, and `drops` lists the fields that it drops on purpose, which
+/// are not reported. `digest_of` returns `None` if decoding fails. The number of probes is limited,
+/// so some ignored fields may go unreported.
 pub(super) fn check(
     name: &'static str,
     drops: &[&str],
@@ -78,9 +82,10 @@ pub(super) fn check(
     let mut search = Search::default();
     search.compare(Item(stored), Item(current));
 
-    let mut probes = (PROBED_BYTES_MAX / stored.len().max(1)).clamp(PROBES_MIN, PROBES_MAX);
+    let mut probes_left = (PROBED_BYTES_MAX / stored.len().max(1)).clamp(PROBES_MIN, PROBES_MAX);
+    // This caches the digest of the unchanged value, which is computed only if a probe needs it.
     let mut expected = None;
-    while probes > 0
+    while probes_left > 0
         && let Some(suspect) = search.suspects.pop_front()
     {
         if is_declared(&suspect.path, drops) {
@@ -88,13 +93,14 @@ pub(super) fn check(
         }
 
         // The suspect is a slice of `stored`, so its address gives its offset.
-        probes -= 1;
+        probes_left -= 1;
         let start = suspect.value.0.as_ptr().addr() - stored.as_ptr().addr();
         let end = start + suspect.value.0.len();
         // The field was ignored if replacing its value with `PROBE` leaves the digest unchanged.
         let probed = digest_of(&[&stored[..start], PROBE, &stored[end..]].concat());
 
-        // A default such as the current time makes each decoded value differ from the others.
+        // A default such as the current time makes each decoded value differ from the others. There
+        // is then no stable digest, and a field counts as ignored if its probe decodes at all.
         let stable = || digest_of(stored).filter(|digest| digest_of(stored) == Some(*digest));
         let is_ignored = probed
             .is_some_and(|digest| expected.get_or_insert_with(stable).unwrap_or(digest) == digest);

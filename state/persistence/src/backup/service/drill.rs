@@ -52,11 +52,13 @@ impl ServiceBackup {
 
     /// Restores one part into `scratch`, reopens that store, and compares its journals with the
     /// summaries in the backup.
+    ///
+    /// A part is the backup of one range of one set of stores.
     async fn drill_part(&self, index: usize, scratch: &Path) -> Result<()> {
         let (name, manifest) = self.newest();
         let id = &manifest.parts[index].id;
         let open = async || {
-            // The drill itself reads all data.
+            // A rate of 0 disables the background verification, because the drill reads all data.
             let opened = StoreOptions::new()
                 .scrub_rate(0)
                 .open(Files::at(scratch).file_length(FILE_LENGTH))
@@ -66,12 +68,14 @@ impl ServiceBackup {
         let store = open().await?;
         let select = |stores: &str, range| stores == id.stores && range == id.range;
         let restored = self.restore_into(&store, select).await;
+        // The store is closed even after a failure, because the caller removes its directory.
         let closed = store.close().await;
         restored?;
         closed.map_err(ServiceBackupError::unavailable)?;
 
         let store = open().await?;
         let compared = async {
+            // `fold` applies all changes of the backup chain, which gives the final summaries.
             for (journal, folded) in self.fold(index).await? {
                 let Digest {
                     events,
@@ -79,6 +83,7 @@ impl ServiceBackup {
                     snapshots,
                 } = digest(&store.journal(&*journal)).await?;
                 let summary = folded.summary;
+                // A summary has no checksum if events were deleted after they were backed up.
                 if events != summary.last - summary.deleted
                     || summary
                         .checksum
@@ -110,6 +115,7 @@ struct Digest {
     snapshots: Vec<(u64, u32)>,
 }
 
+/// Reads all events and snapshots of a journal, and computes their checksums as a backup does.
 async fn digest(journal: &Journal) -> Result<Digest> {
     let value = |name: &str, version, payload: &[u8]| Value {
         name: name.to_owned(),
@@ -132,6 +138,7 @@ async fn digest(journal: &Journal) -> Result<Digest> {
     }
 
     let mut snapshots = Vec::new();
+    // A journal keeps at most two snapshots. `u64::MAX` selects the newest one, or the state.
     let bounds = [Some(u64::MAX), journal.older_snapshot()];
     for at_most in bounds.into_iter().flatten() {
         let read = journal.snapshot(at_most).await;

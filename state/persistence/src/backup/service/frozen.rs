@@ -90,6 +90,8 @@ enum View {
 }
 
 impl Frozen {
+    /// Freezes the current contents of `store`. `range` is the only range that the store has, or
+    /// `None` if it has all of them. `placement` returns the range of a journal.
     pub(super) fn new(store: &Store, range: Option<u16>, placement: Placement) -> Self {
         let live = &store.inner.shared;
         let log_bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
@@ -100,8 +102,11 @@ impl Frozen {
             .map_or(0, |table| 1024 * table.counts().0 as u64);
 
         // The hold precedes the view, so that compaction removes nothing to which the view refers.
+        // It ends if the files exceed twice the current size, or 1 GiB for a small store, so that a
+        // stalled backup cannot retain files without limit.
         let hold = store.hold((log_bytes + row_bytes).saturating_mul(2).max(1 << 30));
 
+        // A mark identifies this moment, so that a later backup can tell what has changed since.
         let mark = |history: u64, position, segment| Mark {
             store: live.store.0,
             // The constant distinguishes this mark from those of release 0.1.3, whose chains may
@@ -151,6 +156,7 @@ impl Frozen {
             && (proves(id) || proves(!id))
     }
 
+    /// Handles one request for the journals of `range`, and returns the encoded response.
     pub(super) async fn serve(
         self: Arc<Self>,
         range: u16,
@@ -242,6 +248,8 @@ pub(super) trait Contents {
     ) -> Result<Vec<(u64, Value)>, ReadError>;
 }
 
+/// Reads what the backup lacks of the wanted journals, in order, until about [`BLOCK_BYTES`] have
+/// been read. The caller requests the remaining journals again.
 pub(super) async fn read_piece(
     contents: &mut impl Contents,
     wants: &[Want],
@@ -258,6 +266,7 @@ pub(super) async fn read_piece(
             // backup.
             Err(error) if error.is_damage() && is_derived(&want.journal) => {
                 tracing::warn!(journal = want.journal, %error, "a backup omits unreadable derived data");
+                // The journal is recorded as empty and complete.
                 Ok((emptied(want), Body::default(), true))
             }
             copied => copied,
@@ -269,6 +278,7 @@ pub(super) async fn read_piece(
         } else {
             partial.clone_from(&change.summary);
         }
+        // A journal that the backup already has in this state needs no change.
         if !is_complete || change.summary != want.known {
             changes.push(change);
             bodies.push(body);
@@ -316,6 +326,8 @@ fn emptied(want: &Want) -> Change {
 
 /// Copies what the backup lacks of a journal, or the first events of that. Also returns
 /// whether the journal is complete.
+///
+/// `spent` counts the bytes that were read for the current request.
 async fn copy(
     contents: &mut impl Contents,
     want: &Want,
@@ -338,8 +350,10 @@ async fn copy(
     // it does, the checksums must match. Otherwise the whole journal is copied again.
     let overlaps =
         |known: &Summary| known.deleted <= deleted && deleted < known.last && known.last <= last;
-    let mut kept = want.known.clone().filter(overlaps);
-    if let Some(known) = kept.as_ref().filter(|_| !want.is_continued) {
+    let mut continued = want.known.clone().filter(overlaps);
+    if let Some(known) = continued.as_ref().filter(|_| !want.is_continued) {
+        // The known checksum starts after `known.deleted`, so it cannot be computed again once more
+        // events have been deleted.
         let is_comparable = known.deleted == deleted && bytes <= COMPARED_BYTES_MAX;
         let mut span = Span::events(number, deleted + 1, known.last);
         let mut checksum = 0;
@@ -351,19 +365,19 @@ async fn copy(
             checksum = events.iter().fold(checksum, |sum, event| event.add_to(sum));
         }
         if !is_comparable || known.checksum != Some(checksum) {
-            kept = None;
+            continued = None;
         }
     }
 
-    let is_reset = kept.is_none();
-    let mut summary = match kept {
-        Some(kept) => Summary {
+    let is_reset = continued.is_none();
+    let mut summary = match continued {
+        Some(continued) => Summary {
             deleted,
             is_state,
             // The checksum covers the events after `deleted`, so it is unknown once more events
             // have been deleted.
-            checksum: kept.checksum.filter(|_| kept.deleted == deleted),
-            ..kept
+            checksum: continued.checksum.filter(|_| continued.deleted == deleted),
+            ..continued
         },
         None => Summary {
             deleted,
@@ -395,6 +409,8 @@ async fn copy(
     }
 
     let is_complete = summary.last == last;
+    // Snapshots are copied only with the last events, so that a restore never writes one before the
+    // events that it covers. `has_snapshots` means that they replace those in the backup.
     let mut has_snapshots = false;
     if is_complete {
         let values = contents.snapshots(&want.journal, *spent).await?;

@@ -128,7 +128,7 @@ impl Listings {
         ranges: RangeInclusive<u16>,
     ) -> Result<BTreeMap<u16, Listing>, StorageError> {
         let mut listed: BTreeMap<_, _> = ranges.map(|range| (range, Listing::default())).collect();
-        let own = self.range;
+        let store_range = self.range;
         let placement = self.placement;
         let mut next = Some(0);
 
@@ -142,13 +142,17 @@ impl Listings {
                     .await?;
 
                 for (number, journal) in page {
-                    // These describe the store itself, and mean nothing in another one.
+                    // The marker of a restore and the journals of followers describe the store
+                    // itself, and mean nothing in another one.
                     let is_local =
                         *journal.name == *MARKER || journal.name.starts_with("$follower/");
+                    // A journal with `last == 0` was never written, and `placement` returns `None`
+                    // for one that backups omit. In the store of a single range, every journal
+                    // belongs to that range, whichever one `placement` returns.
                     if journal.last > 0
                         && !is_local
                         && let Some(range) = placement(&journal.name)
-                        && let Some(listing) = listed.get_mut(&own.unwrap_or(range))
+                        && let Some(listing) = listed.get_mut(&store_range.unwrap_or(range))
                     {
                         listing.journals.push(number, &journal);
                     }

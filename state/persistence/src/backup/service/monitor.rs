@@ -46,6 +46,7 @@ fn path(inner: &Inner) -> String {
     format!("backup/{}", inner.service)
 }
 
+/// Returns the metrics of the backups, or none if this node has no directory for backups.
 fn metrics(inner: &Inner) -> Vec<MetricFamily> {
     let Some(config) = &inner.config else {
         return Vec::new();
@@ -122,11 +123,14 @@ fn actions(inner: Arc<Inner>) -> Vec<Action> {
     ]
 }
 
+/// Starts a backup in the background, and returns a reply that ends with the number of its run.
+/// Fails if the oldest of [`RUNS_MAX`] remembered runs is still unfinished.
 fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     if !["incremental", "full"].contains(&kind) {
         let message = format!("the value is {kind:?}; enter incremental or full");
         return Err(Failure::msg(message));
     }
+    // Without a directory for backups, the request fails at once instead of in the background.
     inner.config()?;
 
     let run = Arc::new(Run {
@@ -159,6 +163,7 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     Ok(reply)
 }
 
+/// Returns the state of the run with this number, in the format that the module describes.
 fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
     let runs = inner.runs.locked();
     let Some(run) = runs.iter().find(|run| run.number == number) else {

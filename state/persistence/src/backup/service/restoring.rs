@@ -329,6 +329,9 @@ impl ServiceBackup {
     }
 
     /// Checks the number of a part's journals, and that each ends in `store` where the backup does.
+    ///
+    /// A part is the backup of one range. `journals` holds its journals after all changes of the
+    /// chain of backups. A mismatch is reported as damage of the backup.
     async fn check_part(
         &self,
         store: &Store,
@@ -337,7 +340,8 @@ impl ServiceBackup {
     ) -> Result<()> {
         let (name, manifest) = self.newest();
         let part = &manifest.parts[part];
-        let mut is_whole = journals.len() as u64 == part.journals;
+        let mut is_complete = journals.len() as u64 == part.journals;
+        // A handle keeps its journal in memory, so only one page of them is loaded at a time.
         for page in journals
             .iter()
             .collect::<Vec<_>>()
@@ -351,14 +355,15 @@ impl ServiceBackup {
                 .load_all(&handles)
                 .await
                 .map_err(ServiceBackupError::unavailable)?;
-            is_whole &= handles
+            is_complete &= handles
                 .iter()
                 .map(Journal::last_sequence)
                 .eq(page.iter().map(|(_, journal)| journal.summary.end()));
+            // Loading may complete without waiting, and a large part must not block other tasks.
             tokio::task::coop::consume_budget().await;
         }
 
-        if !is_whole {
+        if !is_complete {
             let problem = format!("does not match the data of {}", part.id);
             return Err(ServiceBackupError::damaged(
                 self.archive.path(*name),
@@ -370,36 +375,42 @@ impl ServiceBackup {
 }
 
 /// Writes the events and snapshots of one block that the journal does not have yet.
+///
+/// `folded` describes the journal at the end of the restore, after all blocks.
 async fn write(journal: Journal, folded: &Folded, body: Body) -> Result<(), AppendError> {
     let summary = &folded.summary;
     if summary.deleted > 0 && journal.last_sequence() == 0 {
+        // The backup lacks the deleted events, but the others must keep their sequence numbers.
         // With `true`, the skipped sequence numbers count as deleted events.
         journal.skip_to(summary.deleted, true).await?;
     }
 
     // The first events may have been deleted later, or written by an interrupted restore.
-    let present = (journal.last_sequence() + 1).saturating_sub(body.first);
-    let mut rest = body.events.get(present as usize..).unwrap_or_default();
-    let mut last = (body.first + present).saturating_sub(1);
+    let skipped = (journal.last_sequence() + 1).saturating_sub(body.first);
+    let mut rest = body.events.get(skipped as usize..).unwrap_or_default();
+    let mut last = (body.first + skipped).saturating_sub(1);
     while !rest.is_empty() {
         let mut bytes = 0;
         let fitting = rest.iter().take_while(|value| {
             bytes += value.size();
             bytes <= APPEND_BYTES
         });
-        let (now, later) = rest.split_at(fitting.count().max(1));
-        let events: Vec<_> = now.iter().map(event).collect();
+        // An event that exceeds the limit is appended alone.
+        let (batch, later) = rest.split_at(fitting.count().max(1));
+        let events: Vec<_> = batch.iter().map(event).collect();
         last = journal.append(Expected::At(last), &events).await?.sequence;
         rest = later;
     }
 
-    // The body lists the newest snapshot first.
+    // The body lists the newest snapshot first, and they are written from the oldest on. Of the
+    // states, only the final one is written, unless an interrupted restore has done so.
     for (sequence, snapshot) in body.snapshots.iter().rev() {
         if !summary.is_state {
             journal.save_snapshot(*sequence, event(snapshot)).await?;
         } else if *sequence == summary.end() && journal.last_sequence() < *sequence {
             // A state keeps its revision, although the backup lacks the earlier ones.
             if journal.last_sequence() < sequence - 1 {
+                // With `false`, the events of a journal that was migrated to a state are kept.
                 journal.skip_to(sequence - 1, false).await?;
             }
             journal

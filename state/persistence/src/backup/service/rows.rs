@@ -72,6 +72,9 @@ impl FrozenRows {
     }
 
     /// Returns the page of a range's journals at `offset`. No page may be skipped.
+    ///
+    /// The *cut* is the position at which the store was frozen. A *head* describes the entries of a
+    /// journal at the cut. Its *weight* is a number whose sum the writer records for each range.
     pub(super) async fn list(&self, range: u16, offset: usize) -> Result<Vec<Listed>, String> {
         let start = self
             .page_start(range, offset)
@@ -81,10 +84,13 @@ impl FrozenRows {
             mut weights,
         } = self.read_candidates(range, start.first).await?;
 
-        // This follows the queries, because a sweep can pass the cut while they run.
+        // The floor is the lowest position at which the store can still be read. The sweep of
+        // obsolete rows raises it, and can pass the cut while the queries run, so this follows
+        // them.
         if self.shared.floor() > self.position {
             return Err("the store has changed too much since the backup began".into());
         }
+        // Every journal has an entry, unless rows are missing.
         if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
             let integrity = &self.table.integrity;
             let backend = &*self.table.backend;
@@ -99,18 +105,18 @@ impl FrozenRows {
 
         // The weight adds up from page to page, so only the last page can reveal lost journals.
         page.truncate(PAGE);
-        let end = page.get(PAGE - 1).map(|(row, _)| row.number + 1);
-        weights.retain(|(number, _)| end.is_none_or(|end| *number < end));
+        let next_first = page.get(PAGE - 1).map(|(row, _)| row.number + 1);
+        weights.retain(|(number, _)| next_first.is_none_or(|first| *number < first));
         let weight = weights
             .iter()
             .fold(start.weight, |sum, (_, weight)| sum.wrapping_add(*weight));
-        if end.is_none() {
+        if next_first.is_none() {
             self.check_total(range, weight)?;
         }
 
         let mut listings = self.listings.locked();
         let listing = listings.entry(range).or_default();
-        if let Some(first) = end {
+        if let Some(first) = next_first {
             listing
                 .starts
                 .insert(offset + PAGE, PageStart { first, weight });
@@ -138,7 +144,10 @@ impl FrozenRows {
         let mut page = Vec::new();
         let mut weights = Vec::new();
         while page.len() < PAGE {
+            // The minimum avoids many small queries when the page is nearly full and rows are
+            // omitted. The caller truncates the page.
             let limit = (PAGE - page.len()).max(PAGE / 4);
+            // A store that has only this range lists all its journals, with the empty prefix.
             let select = if self.is_divided {
                 Select::Part {
                     first,
@@ -152,21 +161,21 @@ impl FrozenRows {
                     prefix: "".into(),
                 }
             };
-            let found = heads(&*self.table.backend, select, self.position).await;
-            let found = found.map_err(|error| format!("failed to list the journals: {error}"))?;
+            let rows = heads(&*self.table.backend, select, self.position).await;
+            let rows = rows.map_err(|error| format!("failed to list the journals: {error}"))?;
 
             // Journals are numbered in the order of their creation, so one that is newer than the
             // cut ends the search, as a short response does.
-            let last = found
+            let last = rows
                 .get(limit - 1)
                 .filter(|(row, _)| row.created < self.position);
             let next = last.map(|(row, _)| row.number + 1);
 
             // A journal that has lost its entries stays on the page, so that the caller reports it.
-            let counted = found.iter().filter(|(row, _)| self.has(row));
+            let counted = rows.iter().filter(|(row, _)| self.has(row));
             weights.extend(counted.map(|(row, head)| (row.number, head.weight())));
             page.extend(
-                found.into_iter().filter(|(row, head)| {
+                rows.into_iter().filter(|(row, head)| {
                     (head.last > 0 || !head.has_entries) && self.includes(row)
                 }),
             );
@@ -213,6 +222,8 @@ impl FrozenRows {
             && placement(&row.name).is_some()
     }
 
+    /// Reads what the backup lacks of the wanted journals, which must be on the page of `range`
+    /// that was listed last.
     pub(super) async fn read(&self, range: u16, wants: &[Want]) -> Result<Piece, String> {
         let page = self
             .listings
@@ -234,6 +245,7 @@ impl FrozenRows {
                 want.skipped().max(deleted) + 1,
                 last,
             ));
+            // These are the spans of the state or of the snapshots.
             upcoming.extend(head.values());
         }
 

@@ -90,9 +90,10 @@ impl Settings {
             .or(self.get(Key::Endpoint))
             .is_some();
         let is_word = is_word(value);
-        let is_host = value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        let fits_host_name = value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
 
         match key {
+            // A PEM certificate has line breaks, so it is exempt from the check for them below.
             Key::Client(ClientConfigKey::ProxyCaCertificate) => None,
             // These are overridden, and not used.
             Key::DefaultRegion if self.get(Key::Region).is_some() => None,
@@ -100,8 +101,9 @@ impl Settings {
             _ if value.contains(char::is_control) => {
                 Some("remove the line break or control character in it")
             }
-            // Only Amazon's host names contain the region.
-            Key::Region | Key::DefaultRegion if !(is_host || is_word && has_endpoint) => {
+            // Only Amazon's host names contain the region. With a custom endpoint, the region need
+            // not be valid in a host name.
+            Key::Region | Key::DefaultRegion if !(fits_host_name || is_word && has_endpoint) => {
                 Some("write a region such as eu-west-1, without quotes")
             }
             Key::AccessKeyId | Key::Token if !is_word => {
