@@ -108,6 +108,10 @@ fn spin_for_callers(queue: &Queue, expected: usize, until: Instant) -> bool {
 
 impl Writer {
     /// Serves the queue until it is closed.
+    ///
+    /// The writer *seals* the log after `seal_after` without a write: it appends an empty frame,
+    /// which proves that the last events are durable. If rows have replaced the log, it uses that
+    /// idle time to remove the old log instead.
     pub(crate) async fn run(
         mut self,
         queue: &Arc<Queue>,
@@ -129,6 +133,8 @@ impl Writer {
             let seal_at = wrote_at.checked_add(seal_after);
             let seal_at = seal_at.filter(|_| self.log.has_idle_work());
             let release_at = (!is_released).then_some(wrote_at + IDLE_AFTER);
+
+            // This is the time until held acknowledgements stop waiting for a replica.
             let time_left = self.copies.time_until_expiry();
             let expire_at = time_left.and_then(|left| env::now().checked_add(left));
             let deadline = [seal_at, release_at, expire_at].into_iter().flatten().min();
@@ -176,6 +182,7 @@ impl Writer {
                     self.log.release_idle();
                     is_released = true;
                 }
+                // The remaining deadline is `expire_at`, which is handled below.
                 Taken::Nothing => {}
                 Taken::Closed => break,
             }
@@ -189,6 +196,8 @@ impl Writer {
         pool::yield_now().await;
         self.stop_if_converted();
         let closed = self.log.close().await;
+
+        // Callers whose writes still wait for a replica get their outcome before the writer exits.
         self.copies.settle().await;
         closed
     }
@@ -235,6 +244,9 @@ impl Writer {
     }
 
     /// Sends the outcomes of a commit to its callers, or holds them until a replica has it.
+    ///
+    /// `outcomes` has one entry for each request of `group`, in the same order. `size` is the sum
+    /// of their weights, which occupy the queue's capacity until the outcomes are sent.
     fn answer(
         &self,
         group: impl Iterator<Item = Request>,
@@ -244,6 +256,8 @@ impl Writer {
     ) {
         // Replicas wait for `written`, so it must advance even while the outcomes are held.
         let position = self.log.position();
+
+        // The closure returns whether the position has changed. Only then are receivers woken.
         let advance = |known: &mut u64| std::mem::replace(known, position) != position;
         self.written.send_if_modified(advance);
 

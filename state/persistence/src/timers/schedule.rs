@@ -62,6 +62,8 @@ pub(super) struct Firing {
 
 impl Schedule {
     /// Decodes stored timers. Returns `None` if the bytes are malformed.
+    ///
+    /// If `is_after_crash` is set, no timer is offered until [`AFTER_A_CRASH`] has passed.
     pub(super) fn decode(mut bytes: &[u8], now: Now, is_after_crash: bool) -> Option<Self> {
         let next_id = varint::take(&mut bytes)?;
         let mut timers = BTreeMap::new();
@@ -176,8 +178,13 @@ impl Schedule {
 
     /// Fires a timer that was offered. Returns `None` if it was cancelled or replaced, or has
     /// already fired.
+    ///
+    /// A timer that fires once is removed. A periodic timer moves to its next tick.
     pub(super) fn take(&mut self, id: u64, now: Instant) -> Option<Firing> {
         let (name, timer) = self.timers.iter_mut().find(|(_, timer)| timer.id == id)?;
+
+        // A periodic timer keeps its ID, so a repeated offer of a tick that has already fired finds
+        // the next tick here.
         if now < timer.at {
             return None;
         }

@@ -122,11 +122,16 @@ impl<M: Send + 'static> Timers<M> {
 
         // Each event has all timers, so only the last one is read.
         let last = timers.journal.last_sequence();
+
+        // A sequence number of 0 means that the journal has never had an event.
         if last > 0 {
             let mut replay = timers.journal.replay(last..=last);
             let events = replay.next().await?;
             let event = events.and_then(|events| events.iter().next());
             let event = event.filter(|event| (event.name, event.version) == (TIMERS, VERSION));
+
+            // Incarnations count from 1. Every restart of the actor is treated as a crash, which
+            // delays the first timers.
             let is_after_crash = timers.actor.incarnation() > 1;
             let schedule = event
                 .and_then(|event| Schedule::decode(event.payload, timers.now(), is_after_crash));
