@@ -95,6 +95,8 @@ impl Address {
         address.map_err(|error| error.with_variables(&parameters.variables))
     }
 
+    /// Validates `parameters`, which already include the defaults from the environment.
+    /// `environment` and `home` only locate libpq's default files.
     fn new(
         parameters: &Parameters,
         environment: Environment<'_>,
@@ -103,6 +105,7 @@ impl Address {
         let config = config(parameters)?;
         let servers = servers(parameters)?;
 
+        // `prefer` permits a connection without GSSAPI, so it can be honored.
         if !matches!(
             parameters.get("gssencmode"),
             None | Some("disable" | "prefer")
@@ -135,6 +138,8 @@ impl Address {
 
         // This form of the address appears in messages, so it omits the password and the options.
         let hosts: Vec<_> = servers.iter().map(Server::to_string).collect();
+
+        // Without a database name, the server selects the database that is named after the user.
         let database = config.get_dbname().or(config.get_user());
         let place = format!("postgres://{}/{}", hosts.join(","), database.unwrap_or(""));
 
@@ -198,6 +203,8 @@ impl fmt::Display for Server {
     }
 }
 
+/// Returns the configuration that all servers share. The host, the port and the TLS mode are set
+/// for each connection attempt.
 fn config(parameters: &Parameters) -> Result<Config, AddressError> {
     // tokio-postgres validates these values itself when it parses its `name='value'` format.
     let mut text = String::new();
@@ -209,6 +216,8 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
     }
     let invalid = |error| AddressError::new(describe(&error));
     let mut config: Config = text.parse().map_err(invalid)?;
+
+    // The password need not be UTF-8, so it cannot be part of the text above.
     if let Some(password) = &parameters.password {
         config.password(password);
     }
@@ -224,6 +233,8 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
     if config.get_tcp_user_timeout().is_none() {
         config.tcp_user_timeout(TCP_USER_TIMEOUT);
     }
+
+    // The defaults form a set: one keepalive parameter in the address turns off all of them.
     if KEEPALIVE_PARAMETERS.map(|name| parameters.get(name)) == [None; 4] {
         config
             .keepalives_idle(KEEPALIVE_IDLE)
@@ -240,6 +251,7 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
     Ok(config)
 }
 
+/// Combines the lists `host`, `hostaddr` and `port` into one entry for each server.
 fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
     let hosts = parameters.list("host");
     let ips = parameters.list("hostaddr");
@@ -275,6 +287,7 @@ fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
                 .map_err(|_| AddressError::new("a port must be a number up to 65535"))?,
         };
 
+        // TLS verification and messages need a name, so the IP address stands in for a missing one.
         let host = hosts.get(at).filter(|host| !host.is_empty());
         let host = host.or(ips.get(at)).unwrap_or(&"localhost").to_string();
         if host.starts_with('@') {

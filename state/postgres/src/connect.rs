@@ -65,6 +65,8 @@ impl Address {
         Ok(self.open(listener).await?.0)
     }
 
+    /// Tries each server once, and returns the first connection with the handle that the pool's
+    /// watchdog uses to observe and close it. An error lists the distinct failures of all attempts.
     pub(crate) async fn open(
         &self,
         listener: Option<Listener>,
@@ -80,6 +82,7 @@ impl Address {
             servers.rotate_left(self.first_server.load(Relaxed));
         }
 
+        // `Other` is the greatest kind, so any failure's kind replaces it in `min` below.
         let mut kind = ConnectErrorKind::Other;
         let mut causes = Vec::new();
         for (index, server) in servers {
@@ -95,6 +98,7 @@ impl Address {
                 .try_server(server, &tls, &listener, &mut failures)
                 .await
             {
+                // This server works, so the drop of `turn` must not move on to the next one.
                 turn.next = index;
                 self.first_server.store(index, Relaxed);
                 return Ok(client);
@@ -117,6 +121,9 @@ impl Address {
 
     /// Tries each IP address of a server. As in libpq, the timeout covers the whole attempt at one
     /// address, including TLS and authentication.
+    ///
+    /// Returns `None` if no address accepts the connection. The cause of each failed attempt is
+    /// added to `failures`.
     async fn try_server(
         &self,
         server: &Server,
@@ -135,6 +142,8 @@ impl Address {
             ))
         };
 
+        // `None` stands for a Unix socket. A host name is resolved here, so that each of its
+        // addresses gets a separate timeout.
         let mut ips = vec![server.ip];
         if server.ip.is_none() && !server.is_socket() {
             ips.clear();
@@ -145,6 +154,7 @@ impl Address {
             }
         }
 
+        // Like libpq, this never uses TLS on a Unix socket, whatever `sslmode` is.
         let modes = if server.is_socket() {
             &[SslMode::Disable]
         } else {
@@ -202,6 +212,8 @@ impl Address {
         config
     }
 
+    /// Classifies the error of a connection attempt, and appends a remedy to its text if one is
+    /// known.
     fn explain(&self, error: &Error) -> ConnectError {
         use ConnectErrorKind::{Certificate, Denied, Other, Transient};
         let text = describe(error);
@@ -289,6 +301,8 @@ impl Address {
     }
 }
 
+/// Makes one connection attempt, and spawns the task that drives the connection. `config` selects
+/// the server; `peer` only records it in the returned [`Socket`].
 async fn open(
     config: &Config,
     peer: Peer,

@@ -134,6 +134,8 @@ impl Parameters {
         Ok(parameters)
     }
 
+    /// Applies the `name=value` options after the `?` of a URL. An option replaces an earlier
+    /// value, except that `host`, `hostaddr` and `port` extend their lists.
     fn set_options(&mut self, query: &str) -> Result<(), AddressError> {
         // Text after an unescaped & in a password looks like another option.
         let mut follows_password = false;
@@ -215,15 +217,21 @@ impl Parameters {
             let Some((source, value)) = source.zip(source.and_then(variable)) else {
                 continue;
             };
+
+            // The password is stored apart from `values`, so `get` cannot tell whether it is set.
             if name == "password" {
                 self.password.get_or_insert(value.into_bytes());
                 continue;
             }
 
+            // `PARAMETERS` lists `sslmode` before `sslrootcert`, so this includes `PGSSLMODE`.
             let is_verified = matches!(self.get("sslmode"), Some("verify-ca" | "verify-full"));
             let is_missing = || !Path::new(&value).exists();
+
+            // This is the reason to ignore the variable, or `None` if it is used.
             let ignored = match name {
                 _ if self.get(name).is_some() => continue,
+                // With an explicit database, the user name cannot change which store is opened.
                 "user" if names_database => None,
                 "host" | "hostaddr" | "port" | "dbname" | "user" if names_host => {
                     Some("the PostgreSQL address names a host; add the value to the address")
@@ -232,6 +240,8 @@ impl Parameters {
                     "it would turn off the verification of the PostgreSQL server; to confirm that, \
                      set sslmode or uselibpqcompat=true in the address",
                 ),
+                // If verification is demanded, a missing file must fail the connection instead of
+                // being ignored. `system` is not a file name.
                 "sslrootcert" if is_verified || value == "system" => None,
                 // libpq ignores these too, and some environments rely on that.
                 "sslcert" | "sslrootcert" if is_missing() => Some("its file does not exist"),

@@ -48,6 +48,8 @@ pub(crate) struct Tls {
 }
 
 impl Tls {
+    /// Validates the TLS parameters, without reading any file. `directory` contains libpq's default
+    /// files, and is `None` if its location is unknown.
     pub(crate) fn new(
         parameters: &Parameters,
         directory: Option<PathBuf>,
@@ -129,6 +131,7 @@ impl Tls {
         Ok(MakeRustlsConnect::new(config))
     }
 
+    /// Decides how much of the server's certificate to verify, and reads the root certificate file.
     fn verifier(&self) -> Result<Verifier, String> {
         let file = match &self.roots {
             Roots::Default => self.default_file("root.crt"),
@@ -140,6 +143,7 @@ impl Tls {
         let check = match (self.mode, &file) {
             (Mode::VerifyFull, _) => Check::ChainAndName,
             _ if !self.is_libpq => Check::ChainAndName,
+            // In libpq, a root certificate file turns on the check of the chain in every mode.
             (_, Some(_)) => Check::Chain,
             (Mode::VerifyCa, None) => {
                 return Err("sslmode=verify-ca needs the CA's certificate; set \

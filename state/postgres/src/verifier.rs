@@ -64,6 +64,8 @@ impl Verifier {
         }
     }
 
+    /// Verifies the server's certificate `der` against the root certificate file alone, including
+    /// the three exceptions in the module's documentation.
     fn verify_with_file(
         &self,
         der: &CertificateDer<'_>,
@@ -82,6 +84,9 @@ impl Verifier {
             let tbs = &certificate.tbs_certificate;
             let is_self_issued = tbs.subject == tbs.issuer;
             let is_pinned = is_self_issued && self.trusted.iter().any(|trusted| trusted == der);
+
+            // Version 1 has no extensions. A certificate that has some anyway is not exempted,
+            // because they would go unchecked.
             let is_version_1 = tbs.version == Version::V1 && tbs.extensions.is_none();
             let is_trusted = is_pinned || is_version_1 && self.has_issuer_of(&certificate);
             if !is_trusted {
@@ -92,6 +97,8 @@ impl Verifier {
                     error
                 });
             }
+
+            // The check of the chain has failed, so it does not vouch for the validity period.
             check_validity(&certificate, now)?;
         }
 

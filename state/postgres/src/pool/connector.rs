@@ -101,6 +101,7 @@ impl Connector {
         opening.await
     }
 
+    /// Opens a connection, checks its server, and registers it with the watchdog.
     async fn open_once(&self) -> Result<Pooled, PoolError> {
         let address = self.watchdog.address();
         // This is read first, so that the connection is obsolete if the pool replaces all
@@ -126,6 +127,9 @@ impl Connector {
         self.watchdog.note_instance(greeting.instance);
 
         let session = Session::new(&client, greeting.backend.pid).await;
+
+        // Behind a pooler, the server process can serve other clients later. It is therefore
+        // recorded only for a direct connection, where the watchdog may terminate it.
         let watched = Watched {
             watchdog: self.watchdog.clone(),
             socket,

@@ -82,6 +82,8 @@ impl Session {
         Some(statements.remove(index))
     }
 
+    /// Runs a statement that is not in the cache. A direct connection also prepares it for the next
+    /// use, in the same round trip.
     async fn query_unprepared(
         &self,
         client: &Client,

@@ -385,6 +385,9 @@ impl Watched {
     }
 
     /// Returns when the connection counts as dead. The caller then closes it.
+    ///
+    /// `begun` is when the request began, and `interruptions` is the number of network outages that
+    /// had ended by then. There is no fixed timeout, because a statement may only be slow.
     async fn until_lost(&self, begun: Instant, interruptions: u64) -> Loss {
         let watchdog = &*self.watchdog;
         let mut activity = self.socket.activity.load(Relaxed);
@@ -402,10 +405,14 @@ impl Watched {
                 watchdog.report_slow(now - begun, &watchdog.cause_of_delay());
             }
 
+            // The counter changes whenever bytes move, which restarts the silence.
             let current = self.socket.activity.load(Relaxed);
             if std::mem::replace(&mut activity, current) != current {
                 silence.since = now;
             }
+
+            // Probing starts after the fixed limit. `silence.limit` can be longer, and only delays
+            // the verdict of `is_fatal`.
             if now - silence.since < LIMIT {
                 continue;
             }
@@ -415,12 +422,18 @@ impl Watched {
             if interruptions != watchdog.interruptions() {
                 return Loss::Server;
             }
+
+            // The silence is fatal if a recent probe found no server process that works on the
+            // statement. Recording the limit gives a repetition of the statement more time.
             if silence.is_fatal(watchdog.server.report.locked().as_ref(), now) {
                 *watchdog.last_silence.locked() = Some((now, silence.limit));
                 let server = watchdog.address().place();
                 tracing::warn!(server, "replacing a silent connection to PostgreSQL");
                 return Loss::Connection;
             }
+
+            // There is no verdict yet. The probes run in the background, and a later round reads
+            // their results.
             watchdog.probe_network();
             watchdog.probe_server();
         }

@@ -130,6 +130,9 @@ impl ExportTable {
     }
 
     /// Returns the script for the table and its index.
+    ///
+    /// The script checks the catalog instead of using `IF NOT EXISTS`, so that it needs no
+    /// privilege and locks no table if both exist.
     #[must_use]
     pub fn script(&self, schema: &str) -> String {
         let Self {
