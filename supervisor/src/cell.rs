@@ -79,6 +79,9 @@ pub(crate) struct SupervisorCell {
 
 impl SupervisorCell {
     /// Builds the supervisor and all its descendants without starting them.
+    ///
+    /// `parent` is `None` for a root. Otherwise it has the observer that receives this supervisor's
+    /// start and exit, and this supervisor's position among the parent's children.
     pub(crate) fn build(
         supervisor: &Supervisor,
         path: Arc<str>,

@@ -9,9 +9,13 @@ use crate::machine::{Exceeded, Report};
 use crate::report::{TreeEvent, escalation};
 
 /// Converts a tree event. Returns `None` if another event covers it.
+///
+/// `exceeded` has the configured values of the limit if the event is an escalation.
 pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<SystemEvent> {
+    // An incarnation of 0 means that the report names none.
     let (kind, severity, reason, incarnation) = match &event.report {
         Report::Started { generation, .. } => {
+            // A first start is routine. A later one is shown, like the exit that it follows.
             let severity = match generation {
                 1 => Severity::Debug,
                 _ => Severity::Info,
@@ -82,6 +86,7 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
             None,
             *generation,
         ),
+        // `Escalated` follows, and its text includes the limit.
         Report::LimitExceeded { .. } => return None,
         Report::Escalated { reason, .. } => (
             keys::event::CHILD_ESCALATED,

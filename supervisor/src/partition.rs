@@ -235,6 +235,7 @@ impl<M: Send + 'static> Partitions<M> {
         // partitions without starting them.
         tree.change(plan.of_size(after)).await?;
 
+        // The range is empty when shrinking. Each partition receives keys only after its start.
         for number in before..after {
             let id = number.to_string();
             let found = match tree.restart_child(&*id).await {

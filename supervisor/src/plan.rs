@@ -138,6 +138,8 @@ impl ShutdownPlan {
 }
 
 impl Phase {
+    /// Runs the steps concurrently, until all have finished or the deadline has passed. The
+    /// remaining steps are dropped on return.
     async fn run(self, tree: &Tree) -> PhaseReport {
         let began = Instant::now();
         // Cap the deadline at a year, so that the addition cannot overflow.
@@ -164,6 +166,8 @@ impl Phase {
                 tracing::error!(phase = %self.name, action = %name, "an action of the shutdown panicked");
                 continue;
             }
+
+            // Steps may share a name, so only one entry is removed.
             if let Some(position) = unfinished.iter().position(|other| *other == name) {
                 unfinished.remove(position);
             }

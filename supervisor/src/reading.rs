@@ -176,6 +176,7 @@ impl SupervisorCell {
         ranked.sort_by_key(|(rank, _)| *rank);
         let mut children: Vec<_> = ranked.into_iter().map(|(_, node)| node).collect();
 
+        // One-shot futures have a separate table and no start order, so they are listed last.
         let mut next = Some(0);
         while let Some(from) = next {
             let (nodes, next_slice) = self.read_one_shots(from);
@@ -218,6 +219,8 @@ impl Inspect for SupervisorCell {
     }
 
     fn read(&self, from: usize) -> Slice {
+        // `from` is a slot in the table of children. From `ONE_SHOTS_FROM` on, it is that offset
+        // plus a slot in the table of one-shot futures.
         let mut slice = Slice::of(self.path.clone());
         if let Some(from) = from.checked_sub(ONE_SHOTS_FROM) {
             let (nodes, next) = self.read_one_shots(from);
@@ -240,6 +243,9 @@ impl Inspect for SupervisorCell {
         let removed = core.removed_totals.of_slice(from);
         slice.left = removed.own;
         slice.left_below = removed.below;
+
+        // The supervisor's own counters belong to no slot. Only the first slice has them, so that
+        // they count once.
         if from == 0 {
             slice.left += core.outcomes;
             slice.left.overruns += self.overruns.load(Ordering::Relaxed);

@@ -58,7 +58,10 @@ impl Repeated {
 
 impl Repeats {
     /// Counts a warning, and returns whether the caller should log it.
+    ///
+    /// A *kind* of warning is the pair of `what` and the path without its numbers.
     pub(crate) fn admit(&self, path: &str, what: &'static str) -> bool {
+        // All kinds share one period, which begins with the oldest entry.
         let is_over = |oldest: &Repeated| oldest.since.elapsed() >= PERIOD;
         if self.0.locked().first().is_some_and(is_over) {
             self.summarize();

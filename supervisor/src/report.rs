@@ -190,6 +190,8 @@ impl fmt::Display for ShutdownReport {
             write!(f, "\n{path} was restarted too often: {exceeded}")?;
         }
 
+        // An unfinished child was either dropped or waiting for its restart. Only the former is
+        // also in `dropped`.
         let dropped: HashSet<_> = self.dropped.iter().collect();
         for path in self.unfinished.iter().filter(|path| namesakes.admit(path)) {
             if dropped.contains(path) {

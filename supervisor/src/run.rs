@@ -167,6 +167,8 @@ where
     let begun = Arc::default();
     let nodes = HeldRoots::default();
     let start = nodes.during(start);
+
+    // The same future covers the start and the run, so no signal is lost between them.
     let mut first_signal = pin!(signal());
 
     // Poll the signal first, so that its handlers are installed before anything runs.

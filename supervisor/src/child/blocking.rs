@@ -173,12 +173,16 @@ impl ChildKind for BlockingKind {
         let function = self.function.clone();
         let killed = self.killed.clone();
         let last_exit = self.last_exit.clone();
+
+        // The thread gets a clone, because `context` is still needed if it cannot be spawned.
         let on_thread = context.clone();
         let spawned = thread_of(&self.child.path).spawn(move || {
             let _context = runtime.enter();
             let reason = run(&*function, &on_thread, &killed);
             // After the exit, the supervisor usually has the last reference.
             drop(Contained::new(function, on_thread.child.path.clone()));
+
+            // This precedes the report, which may start the next incarnation that reads it.
             *last_exit.locked() = Some(reason.clone());
             let mut reporter = on_thread.reporter.locked();
             // An orderly exit implies a successful start, even without a call to `ready`.

@@ -102,6 +102,9 @@ async fn run(
     reason
 }
 
+/// Starts the actor, forwards the supervisor's commands to it, and returns its exit reason. `ends`
+/// receives that reason from the sentinel. With `drain`, a stop lets the actor handle its queued
+/// messages first.
 async fn supervise(
     factory: &Mutex<RactorFactory>,
     sentinel: &ActorRef<u8>,
@@ -134,12 +137,15 @@ async fn supervise(
     let reason = loop {
         tokio::select! {
             biased;
+            // The channel closes without a reason only if the sentinel itself is gone.
             end = ends.recv() => break end.unwrap_or(ExitReason::Killed),
             command = next_command(&mut commands, last_command) => {
                 last_command = command;
                 match command {
                     ChildCommand::Kill => actor.kill(),
                     ChildCommand::Stop if drain && actor.drain().is_ok() => {}
+                    // `next_command` returns only stronger commands, so `Run` cannot occur. `None`
+                    // is ractor's optional reason for the stop.
                     ChildCommand::Stop | ChildCommand::Run => actor.stop(None),
                 }
             }
@@ -151,6 +157,7 @@ async fn supervise(
         tracing::debug!("waiting for an end without a limit cannot time out");
     }
     match reason {
+        // The sentinel reports every orderly exit as `Normal`, even one that was commanded.
         ExitReason::Normal if last_command != ChildCommand::Run => ExitReason::Shutdown,
         reason => reason,
     }

@@ -217,6 +217,7 @@ impl ChildKind for TaskKind {
             }
         };
 
+        // Each incarnation has its own channel, so that an earlier stop does not affect it.
         let commands = self.commands.renew();
         let readiness = Arc::new(Readiness {
             observer: self.child.observer.clone(),
@@ -250,6 +251,9 @@ impl ChildKind for TaskKind {
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.
                 let running = std::pin::pin!(run(&factory, context, commands, style, &readiness));
+
+                // The scope tells the supervisor if this child spawns one-shot futures, which can
+                // make it stop earlier in a shutdown.
                 crate::spawn::as_source(path, running).await
             };
             // After the exit, the supervisor has the last reference, and contains its drop.
@@ -331,6 +335,8 @@ async fn run(
         Ok(future) => Some(future),
         Err(payload) => return ExitReason::Panicked(Panic::from_payload(payload)),
     };
+
+    // A plain future has no context with which it could report readiness.
     if style == Style::Future {
         readiness.announce();
     }
@@ -341,6 +347,8 @@ async fn run(
         Style::Future => ChildCommand::Stop,
     };
     let mut contexts_live = true;
+
+    // The result is `None` if a command ends the future before it completes.
     let result = loop {
         tokio::select! {
             biased;

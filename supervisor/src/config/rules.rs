@@ -143,6 +143,8 @@ impl Pattern {
 }
 
 /// Removes the settings of the tree from a document, and returns them.
+///
+/// The rest of the document holds the program's own settings.
 pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
     let tree = match &mut document.root.value {
         Value::Table(fields) => fields.extract_if(.., |field| field.name == "tree").next(),
@@ -176,6 +178,8 @@ pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
 
     // The variables come last, so that they override the file.
     for (path, field) in &document.tree_variables {
+        // A variable is wrapped in a table of one field, so that it is read like a section of the
+        // file. A lenient section reads the value from its text, so quotes are optional.
         let section = Section::new(&Field::table("", Place::Whole, vec![field.clone()]));
         read(
             document,

@@ -58,6 +58,8 @@ pub(super) fn tree(nodes: &[Node]) -> String {
     text
 }
 
+/// Appends the section of the node at `path` to `text`, followed by those of its descendants.
+/// `nodes` has all nodes of the tree.
 fn write(path: &str, nodes: &[Node], text: &mut String) {
     // A nested supervisor has two nodes: one as a supervisor and one as a child.
     let own = nodes.iter().filter(|node| node.path == path);
@@ -69,6 +71,8 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
             .rsplit_once('/')
             .is_some_and(|(above, _)| above == path)
     };
+
+    // The direct children are collected with one node for each path.
     let mut children: Vec<&Node> = Vec::new();
     for node in nodes.iter().filter(is_below) {
         if children.iter().all(|child| child.path != node.path) {

@@ -25,11 +25,15 @@ impl Core {
         }
     }
 
+    /// Applies the settings and children of `supervisor`. New children are added but not started.
+    /// After an error, the settings and the children are unchanged.
     fn change(
         &mut self,
         cell: &SupervisorCell,
         mut supervisor: Supervisor,
     ) -> Result<Changed, CallError> {
+        // The external configuration overrides the new values too. `false` means that the
+        // supervisor is not new, so its configured number of workers is not applied again.
         if let Some(tune) = cell.log.tune() {
             tune.supervisor(&cell.path, &mut supervisor, false);
         }
@@ -45,6 +49,7 @@ impl Core {
         if self.machine.flags().strategy != Strategy::Dynamic {
             for child in &children {
                 if self.machine.child_by_id(&child.spec.id).is_none() {
+                    // `None` means that the tree is already built.
                     let entry = self.make(cell, child, None);
                     let entry = entry
                         .map_err(|failure| AdminError::StartFailed(ExitReason::Failed(failure)))?;
@@ -58,6 +63,7 @@ impl Core {
         let abandons_hung = self.machine.flags().abandon_hung;
         cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
 
+        // `change` has validated the list, and has updated the existing children.
         for child in &children {
             if let Some(entry) = made.remove(&child.spec.id)
                 && let Ok(key) = self.machine.add(child.spec.clone(), entry)

@@ -255,6 +255,7 @@ impl Core {
         child: &Child,
         built: Option<Building<'_>>,
     ) -> Result<ChildEntry, Failure> {
+        // Dynamic children may share an ID, so a number from 1 upward makes each path unique.
         let number = self.is_dynamic().then(|| {
             self.dynamic_children_made += 1;
             self.dynamic_children_made

@@ -79,6 +79,8 @@ impl Core {
                 }
                 Command::Ready => cell.announce_start(),
                 Command::Report { child, report } => self.report(cell, child, report),
+                // One-shot futures may still be running, so the cause is only recorded. `end`
+                // completes the exit once they are gone.
                 Command::Exit(cause) => {
                     self.cause = Some(cause);
                     return;
@@ -199,10 +201,14 @@ impl Core {
         });
     }
 
+    /// Counts a report of the machine, adds the child's path, and publishes it as a tree event.
     fn report(&mut self, cell: &SupervisorCell, child: ChildKey, report: Report<ExitReason>) {
         let Some(entry) = self.machine.handle_mut(child) else {
             return;
         };
+
+        // The *suspect* is the message that the child was handling when it exited. The machine does
+        // not know it, so the entry has kept it for the report of that exit.
         let suspect = match report {
             Report::Exited { .. } | Report::Stopped { .. } | Report::StoppedBadly { .. } => {
                 entry.suspect.take().map(|suspect| *suspect)
@@ -238,6 +244,8 @@ impl Core {
             _ => {}
         }
 
+        // The machine reports `LimitExceeded` just before `Escalated`. Only the former has the
+        // configured values, which the log line of the escalation shows.
         let exceeded = match report {
             Report::Escalated { .. } => self.blamed.as_ref().and_then(|(_, exceeded)| *exceeded),
             _ => None,
@@ -253,6 +261,8 @@ impl Core {
     /// Returns how the supervisor ends, once the machine has commanded its exit and the one-shot
     /// futures are gone.
     pub(crate) fn end(&mut self, cell: &SupervisorCell) -> Option<End> {
+        // The order matters: `finish_drain` stops the remaining one-shot futures, so it must not
+        // run before the exit. The cause stays in place until the drain is complete.
         if self.cause.is_none() || !self.finish_drain(cell) {
             return None;
         }
@@ -280,6 +290,7 @@ impl Core {
                 }
             }
             ExitCause::Escalated { id, limit, reason } => match self.machine.flags().escalation {
+                // With this setting, giving up is an orderly exit, as in OTP.
                 Escalation::Shutdown => End::of(ExitReason::Shutdown),
                 Escalation::Escalated => {
                     let gave_up = GaveUp {

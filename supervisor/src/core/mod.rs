@@ -283,6 +283,8 @@ impl Core {
         // A restart restores the specification: removed children return, and added ones are
         // removed.
         if self.machine.has_ended() {
+            // A child is lost if it has no key, or if the machine has removed it. The flags are
+            // collected first, because adding a child borrows all of `self`.
             let lost: Vec<_> = self
                 .initial
                 .iter()
@@ -390,6 +392,7 @@ impl Core {
 
             // These two do not correspond to a single event of the machine.
             Message::Requested(control) => return self.apply_requests(&control),
+            // A change waits until the machine is idle; see `make_changes`.
             Message::Change { supervisor, reply } => {
                 self.changes.push_back((supervisor, reply));
                 return;
@@ -443,6 +446,7 @@ impl Core {
             Message::Begin => Event::Begin,
             Message::Shutdown => Event::Shutdown,
             Message::Kill => {
+                // The machine does not know the one-shot futures, so it cannot kill them.
                 self.cut_one_shots();
                 Event::Kill
             }
@@ -504,6 +508,7 @@ impl Core {
         life: Life,
     ) -> Option<Event<ChildEntry, ExitReason>> {
         Some(match life {
+            // The child's observer has already recorded the overrun, without the inbox.
             Life::Overran { .. } => return None,
             Life::Started {
                 incarnation: generation,

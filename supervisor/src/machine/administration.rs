@@ -9,10 +9,14 @@ use super::{
 };
 
 impl<H, R: Reason> Machine<H, R> {
+    /// Handles a call while the supervisor is idle. A call that starts or stops a child becomes the
+    /// supervisor's activity, and gets its reply when the child has started or exited.
     pub(super) fn handle_request(&mut self, call: CallId, request: Request<H>, now: Duration) {
         match request {
             Request::StartChild { spec, handle } => match self.admit(*spec, handle) {
                 Ok(child) => {
+                    // With `added`, a failed start removes the child again. After a failed
+                    // `RestartChild`, the child stays.
                     self.activity = Activity::StartForCall {
                         call,
                         child,

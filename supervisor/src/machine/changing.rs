@@ -35,9 +35,14 @@ impl<H, R: Reason> Machine<H, R> {
     /// Fails if a specification is invalid. Nothing is changed in that case.
     pub fn change(&mut self, flags: Flags, specs: &[ChildSpec]) -> Result<Changed, SpecError> {
         let is_dynamic = |flags: &Flags| flags.strategy == Strategy::Dynamic;
+
+        // The table of children is created with or without an index of IDs, depending on whether
+        // the supervisor is dynamic.
         if is_dynamic(&flags) != is_dynamic(&self.flags) {
             return Err(SpecError::DynamicForEver);
         }
+
+        // A child may depend only on siblings that start before it.
         let mut listed = HashSet::with_capacity(specs.len());
         for (index, spec) in specs.iter().enumerate() {
             spec.check(flags.auto_shutdown)?;
@@ -58,6 +63,8 @@ impl<H, R: Reason> Machine<H, R> {
             .collect();
         for (index, spec) in kept.iter().enumerate() {
             spec.check(flags.auto_shutdown)?;
+
+            // Unlisted children start after all listed ones, so they may depend on any of those.
             let is_before = |other: &ChildSpec, id: &str| *other.id == *id;
             spec.check_needs(|id| {
                 specs.iter().any(|spec| is_before(spec, id))

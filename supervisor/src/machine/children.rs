@@ -323,6 +323,8 @@ impl<H, R> Children<H, R> {
     }
 
     /// Adds a child after all others, if its id is free.
+    ///
+    /// Returns `None` if the id is taken or the table is full. The child is not started.
     pub(crate) fn push(&mut self, spec: ChildSpec, handle: H) -> Option<ChildKey> {
         if self.ids_are_unique && self.by_id.contains_key(&spec.id) {
             return None;
@@ -332,6 +334,7 @@ impl<H, R> Children<H, R> {
         // Free slots form a list through their `later` links.
         let index = match self.first_free {
             NONE => {
+                // `NONE` marks the end of a list, so it cannot be the index of a slot.
                 let index = u32::try_from(self.slots.len())
                     .ok()
                     .filter(|index| *index != NONE)?;
@@ -357,7 +360,9 @@ impl<H, R> Children<H, R> {
         self.supervisors += usize::from(spec.role == ChildRole::Supervisor);
 
         self.slots[index as usize].child = Some(Child {
+            // This is what a child supervisor assumes until it is told another type.
             told_restart: Restart::Permanent,
+            // `Machine::add` sets this afterwards. A child that a call adds stays unspecified.
             is_specified: false,
             spec,
             handle,

@@ -44,6 +44,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Reports a child that has missed `deadline`, and kills it unless it was killed before.
+    /// `abandon` applies only to a hung child, which then counts as stopped without its exit.
     fn kill_overdue(&mut self, key: ChildKey, deadline: Deadline, abandon: bool) {
         let Some(child) = self.visit(key) else { return };
         let id = child.spec.id.clone();
@@ -91,6 +93,8 @@ impl<H, R: Reason> Machine<H, R> {
         let abandon = self.flags.abandon_hung && is_hung;
         let longest = self.longest_timeout;
 
+        // `next_timeout` is the shortest timeout that has not expired. `left` counts the children
+        // that are still awaited, which includes killed ones but not abandoned ones.
         let mut next_timeout: Option<Duration> = None;
         let mut left = 0;
         let mut next = self.children.first();
@@ -102,6 +106,8 @@ impl<H, R: Reason> Machine<H, R> {
             left += 1;
             // The shared deadline does not apply to children with `Shutdown::Infinity`.
             let is_overdue = match child.spec.timeout_together(longest) {
+                // They have not been killed, and so cannot be hung, unless the supervisor itself
+                // was killed.
                 timeout if is_hung => timeout.is_some() || matches!(cause, ExitCause::Killed),
                 Some(timeout) if timeout > deadline.waited => {
                     next_timeout = Some(next_timeout.map_or(timeout, |next| next.min(timeout)));

@@ -13,6 +13,9 @@ use super::{
 impl<H, R: Reason> Machine<H, R> {
     /// Starts a graceful shutdown and abandons the current activity. A child that is currently
     /// starting or stopping is stopped first.
+    ///
+    /// The *drain* stops the children that bring in work, and waits for the work in flight; see
+    /// `draining`. If it is incomplete, `stop_all_from` stops the other children later.
     pub(super) fn begin_shutdown(&mut self, cause: ExitCause<R>, now: Duration) {
         // `cancel_restarts` below only records the pending restarts for the shutdown report. `stop`
         // cancels their backoffs.
@@ -40,6 +43,8 @@ impl<H, R: Reason> Machine<H, R> {
             return self.stop_together(cause, now);
         }
 
+        // The busy child stops out of turn, because only one child at a time may be starting or
+        // stopping. The others then follow from the last one.
         let last = self.children.last();
         if let Some(stopping) = busy_with
             && self.stop(stopping, self.restart_after_end(stopping, &cause), now) == Stopping::Waits
@@ -92,6 +97,8 @@ impl<H, R: Reason> Machine<H, R> {
         let mut next = next;
         while let Some(key) = next {
             next = self.children.earlier(key);
+
+            // If the child has to be awaited, its exit resumes this loop.
             if self.stop(key, self.restart_after_end(key, &cause), now) == Stopping::Waits {
                 self.activity = Activity::StopAll {
                     cause,
@@ -151,6 +158,7 @@ impl<H, R: Reason> Machine<H, R> {
                 self.longest_timeout = longest;
                 self.set_deadline(DeadlinePurpose::Stop, longest.min(shortest_own), now);
             }
+            // No child has a timeout, so each one was either killed or is awaited without a limit.
             None if left > 0 => self.expect_end_of_killed(now),
             _ => {}
         }
@@ -167,6 +175,8 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Kills all children together.
+    ///
+    /// A kill also takes over a graceful shutdown that is in progress.
     pub(super) fn begin_kill(&mut self, now: Duration) {
         match self.activity {
             Activity::Ended
@@ -183,6 +193,8 @@ impl<H, R: Reason> Machine<H, R> {
         self.refuse_waiting_calls();
         self.clear_deadline();
         let cause = ExitCause::Killed;
+
+        // For a kill, this only records the cause. No work in flight is awaited.
         self.begin_drain(cause.clone(), now);
         self.close_addresses_without_instance(&cause);
 
@@ -201,6 +213,8 @@ impl<H, R: Reason> Machine<H, R> {
                 self.children.set_status(key, Status::Stopping);
                 self.kill(key);
             } else {
+                // For a child that is not live, `stop` only reports an unhandled exit or cancels a
+                // backoff.
                 self.stop(key, restart_after, now);
                 self.children.set_status(key, Status::Stopped);
             }

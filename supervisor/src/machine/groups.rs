@@ -30,6 +30,8 @@ impl<H, R: Reason> Machine<H, R> {
         self.stop_group_from(last, origin, then, now);
     }
 
+    /// Stops `next` and the earlier children in the group of `origin`, which is the child that
+    /// failed. When all have stopped, `then` decides whether the group starts at once.
     pub(super) fn stop_group_from(
         &mut self,
         next: Option<ChildKey>,
@@ -51,6 +53,7 @@ impl<H, R: Reason> Machine<H, R> {
                 continue;
             }
 
+            // This is read before `stop`, which consumes an unhandled exit.
             let had_just_ended = self
                 .visit(key)
                 .is_some_and(|child| child.status() == Status::Ended);
@@ -86,6 +89,7 @@ impl<H, R: Reason> Machine<H, R> {
                 };
                 self.start_group_from(first, now);
             }
+            // The end of the origin's pause stops the group once more, and then starts it.
             AfterGroupStop::Wait => self.activity = Activity::Idle,
         }
     }

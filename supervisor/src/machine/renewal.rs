@@ -98,8 +98,11 @@ impl<H, R: Reason> Machine<H, R> {
         } else {
             old_at
         };
+
+        // A policy without an age, a message limit and a memory limit never makes the child due.
         let Some(at) = at else { return };
 
+        // The timer of the previous incarnation may still be pending.
         self.forget_renewal(key);
         let timer = self.set_timer(TimerSubject::Renewal(key), at);
         let watched = Watched {
@@ -120,10 +123,15 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Handles the timer for a child's renewal check.
+    ///
+    /// It renews the child if that is due and no other renewal is in progress. Otherwise it
+    /// schedules the next check. A measurement only marks the child as due for that check.
     pub(super) fn look_at_age(&mut self, key: ChildKey, timer: Timer, now: Duration) {
         let Some(watched) = self.renewals.watched.get_mut(&key) else {
             return;
         };
+
+        // The timer may have been replaced while its message waited in the inbox.
         if watched.timer != timer {
             return;
         }

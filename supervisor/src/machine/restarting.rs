@@ -18,6 +18,9 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         };
         let class = reason.class();
+
+        // While the whole program shuts down, a permanent child is treated as transient, and a
+        // recycled child is not started again.
         let decision = child.spec.restart.in_force(winds_down).decide(class);
         let generation = child.generation;
 
@@ -29,6 +32,9 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.children.get_mut(key) else {
             return;
         };
+
+        // The history also has orderly exits that cause a restart, because they can explain why the
+        // supervisor gives up. `give_up` takes its reason from there.
         if decision == RestartDecision::Restart
             || !matches!(class, ExitClass::Normal | ExitClass::Shutdown)
         {
@@ -58,6 +64,8 @@ impl<H, R: Reason> Machine<H, R> {
                 self.restart_when_possible(key, now);
                 return;
             }
+            // `forgets` is true for a dynamic child and for one that `Tree::spawn` has added. Those
+            // are removed, even if their restart type would keep them.
             RestartDecision::Keep if !self.forgets(key) => {
                 self.children.set_status(key, Status::Stopped);
                 self.command(Command::Mark {
@@ -99,6 +107,8 @@ impl<H, R: Reason> Machine<H, R> {
             let restarts = limit;
             return self.give_up(key, Exceeded::Intensity { restarts, period }, now);
         }
+
+        // The count includes this failure, and `max_consecutive` failures are still allowed.
         if let Some(failures) = most_in_a_row.filter(|most| failures_in_a_row > *most) {
             return self.give_up(key, Exceeded::Consecutive { failures }, now);
         }

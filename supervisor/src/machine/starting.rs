@@ -60,6 +60,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Marks a starting child as running, and continues the activity that has started it.
     pub(super) fn handle_started(&mut self, key: ChildKey, generation: u64, now: Duration) {
         let Some(child) = self.visit(key) else { return };
         // A child that was stopped while starting may still report that it started. Its exit
@@ -77,9 +78,14 @@ impl<H, R: Reason> Machine<H, R> {
         let brings_work = child.spec.brings_work();
         self.children.set_status(key, Status::Running);
         self.clear_deadline();
+
+        // Only a child with extras can have a recycling policy.
         if has_extras {
             self.expect_renewal(key, now);
         }
+
+        // A child that brings in new work may have to stop again at once, if a shutdown has begun
+        // while it was starting.
         if brings_work {
             self.review_intake(key, now);
         }
@@ -143,6 +149,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Handles the exit of a child that was still starting. The activity that has started it
+    /// decides whether the start is retried. The caller has checked the generation and the status.
     pub(super) fn handle_start_failed(&mut self, key: ChildKey, reason: R, now: Duration) {
         self.clear_deadline();
         self.children.set_status(key, Status::Stopped);
@@ -167,6 +175,9 @@ impl<H, R: Reason> Machine<H, R> {
             }
             Activity::StartForCall { call, added, .. } => {
                 self.activity = Activity::Idle;
+
+                // The call that supplied the specification has failed, so it leaves no child
+                // behind.
                 if added {
                     self.remove_child(key);
                 } else {
@@ -198,6 +209,9 @@ impl<H, R: Reason> Machine<H, R> {
                     child: key,
                     mark: Mark::Restarting,
                 });
+
+                // The retry goes through the inbox, so that calls which arrived earlier are handled
+                // first. It counts toward the limits like any other restart.
                 self.try_again_later(key, generation);
             }
             _ => {}

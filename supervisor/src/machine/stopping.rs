@@ -20,6 +20,9 @@ pub(super) enum Stopping {
 impl<H, R: Reason> Machine<H, R> {
     /// Stops or kills a child according to its specification, and sets the deadline.
     /// `restart_after` is the restart type that applies to this exit.
+    ///
+    /// If it returns [`Stopping::Done`], the child's status is unchanged, and the caller must set
+    /// it.
     pub(super) fn stop(
         &mut self,
         key: ChildKey,
@@ -39,6 +42,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         match status {
             Status::Starting | Status::Running => {
+                // A start deadline must not outlast the stop, even if no new deadline replaces it.
                 self.clear_deadline();
                 self.order_to_end(key, restart_after);
                 match shutdown {
@@ -50,6 +54,8 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 Stopping::Waits
             }
+            // The stop and its deadline stand. Only whether another incarnation follows may have
+            // changed.
             Status::Stopping => {
                 self.tell_own_restart(key, restart_after);
                 Stopping::Waits
@@ -108,12 +114,17 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Reports the exit of a child that the supervisor stops: as `Stopped` if the reason is
+    /// expected, and as `StoppedBadly` otherwise.
     fn report_stop(&mut self, key: ChildKey, reason: R) {
         let Some(child) = self.children.get(key) else {
             return;
         };
         let id = child.spec.id.clone();
         let generation = child.generation;
+
+        // A kill of the supervisor overrides each child's shutdown setting, so any reason is
+        // expected.
         let is_killed_with_all = matches!(
             self.activity,
             Activity::StopTogether {
@@ -124,6 +135,9 @@ impl<H, R: Reason> Machine<H, R> {
 
         // A consumer may return before its turn, because its producer has released their channel.
         let has_lost_producer = self.has_released_child && child.status() == Status::Ended;
+
+        // In that case, and while the whole program shuts down, a permanent child counts as
+        // transient, so that its normal exit is expected.
         let restart = child
             .spec
             .restart
@@ -161,9 +175,12 @@ impl<H, R: Reason> Machine<H, R> {
         self.proceed_after_stop(key, now);
     }
 
+    /// Marks a child as stopped after its exit, and resumes the activity that has waited for it.
     fn proceed_after_stop(&mut self, key: ChildKey, now: Duration) {
         self.children.set_status(key, Status::Stopped);
         self.close_address_if_last(key);
+
+        // The deadline is shared with the other children, so it is not cleared here.
         if let Activity::StopTogether { left, .. } = &mut self.activity {
             *left = left.saturating_sub(1);
             return self.end_if_all_ended();
@@ -196,6 +213,7 @@ impl<H, R: Reason> Machine<H, R> {
                 self.clear_deadline();
                 self.stop_all_from(next, cause, now);
             }
+            // Intake, which brings in new work, is stopped beside the activity; see `draining`.
             _ => {}
         }
     }

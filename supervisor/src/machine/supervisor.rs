@@ -377,6 +377,8 @@ impl<H, R: Reason> Machine<H, R> {
             }
             Event::Started { child, generation } => self.handle_started(child, generation, now),
             Event::Ignored { child, generation } => self.handle_ignored(child, generation, now),
+            // The child's status, and not the kind of event, decides whether this is a failed
+            // start.
             Event::StartFailed {
                 child,
                 generation,
@@ -401,6 +403,8 @@ impl<H, R: Reason> Machine<H, R> {
                     self.inbox.push_back(Message::LookAtAge { child, timer })
                 }
             },
+            // A measurement only updates the child's record, so it need not wait in the inbox. The
+            // result of a probe can start a child, so it must.
             Event::Measured {
                 child,
                 generation,
@@ -416,6 +420,8 @@ impl<H, R: Reason> Machine<H, R> {
                 generation,
                 missing,
             }),
+            // While a requested shutdown only drains, the activity is none of these. Calls are then
+            // still served, because the work in flight may depend on them.
             Event::Call { call, request } => match self.activity {
                 Activity::Drain { .. }
                 | Activity::StopAll { .. }
@@ -465,6 +471,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.inbox.is_empty()
     }
 
+    /// Handles the queued messages in order, until one of them makes the supervisor busy.
     fn handle_inbox(&mut self, now: Duration) {
         while self.is_idle() {
             let Some(message) = self.inbox.pop_front() else {
@@ -499,6 +506,8 @@ impl<H, R: Reason> Machine<H, R> {
                             until: Until::Start,
                             ..
                         }) => self.attempt_restart(child, now),
+                        // The child waits for a dependency or for an unanswered probe, so its
+                        // dependencies are checked again.
                         Some(Pause { waits_for, .. }) => self.look(child, waits_for, now),
                     }
                 }

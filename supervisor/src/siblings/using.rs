@@ -52,6 +52,7 @@ impl<S> Using<S> {
         F: FnMut(Init<A::Msg>, Given) -> Fut + Send + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
+        // The child can be built more than once, and all its copies share the `FnMut` factory.
         let factory = Arc::new(Mutex::new(factory));
         let mut child = Child::placed(id, move |context, place| {
             // This runs when the supervisor builds the child, and checks the dependencies only if
@@ -72,12 +73,14 @@ impl<S> Using<S> {
                 async move {
                     match instance {
                         Some(instance) => instance.await.map(Some),
+                        // The start has been failed above, so no actor is created.
                         None => Ok(None),
                     }
                 }
             })
         });
 
+        // This makes the mailbox settings of the external configuration apply to the child.
         child.options.has_mailbox = true;
         child
     }

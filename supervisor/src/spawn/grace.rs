@@ -84,6 +84,8 @@ pub(super) async fn run(
     match control.wait() {
         Wait::No => return None,
         Wait::Interrupted { had_time } => {
+            // A failure has denied the future the time that a shutdown would have given it, which
+            // makes the shutdown report unclean.
             if had_time {
                 supervisor.upgrade()?.log.note_unfinished(cx.path());
             }
@@ -103,6 +105,7 @@ pub(super) async fn run(
         return Some(result);
     }
 
+    // The future was idle, or has not returned within the grace period.
     if supervisor
         .upgrade()?
         .log

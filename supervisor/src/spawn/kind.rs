@@ -106,6 +106,8 @@ pub(super) struct SpawnedKind {
 }
 
 impl SpawnedKind {
+    /// Creates the kind, without starting it. `ending` reports the final exit to the handle, and is
+    /// `None` for a child that is listed in a specification and so has no handle.
     pub(super) fn build(
         context: ChildContext,
         site: &ChildSite<'_>,
@@ -125,6 +127,9 @@ impl SpawnedKind {
 
             // The guard reports the future as dropped, unless the future completes.
             let unfinished = Unfinished(Some((log.clone(), cx.path().clone())));
+
+            // A future with a token learns of the stop, and runs until it returns or is killed. For
+            // any other future, `grace::run` decides when to drop it.
             let run = if recipe.stops == Stops::Unaware {
                 grace::run(cx, future, shared.clone(), supervisor.clone()).left_future()
             } else {
@@ -132,6 +137,7 @@ impl SpawnedKind {
             };
             let spawned_at = recipe.spawned_at;
             Box::pin(async move {
+                // The future was dropped after a stop, which is an orderly exit.
                 let Some(result) = run.await else {
                     return Ok(());
                 };

@@ -263,6 +263,8 @@ impl Tree {
         Spawned(Handle::Once(shared))
     }
 
+    /// Asks the supervisor to add and start a restartable child, and returns its handle without
+    /// waiting.
     #[track_caller]
     fn spawn_task(&self, name: Arc<str>, recipe: Recipe) -> Spawned {
         let (told, end) = oneshot::channel();

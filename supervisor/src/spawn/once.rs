@@ -212,6 +212,9 @@ pub(super) fn start(
     setting: Option<Setting>,
     spawned_at: &'static Location<'static>,
 ) -> Arc<OneShot> {
+    // There is no number if the caller has rejected the future, or if the supervisor has exited or
+    // takes no more work. A rejected future still needs `shared`, from which its handle reads the
+    // reason.
     let number = setting.as_ref().and_then(|_| core.admit_one_shot());
     let shared = Arc::new(OneShot {
         name,
@@ -226,6 +229,7 @@ pub(super) fn start(
     drop(core);
 
     let Some(slot) = slot else {
+        // The future's destructor is the user's code, so its panic is contained.
         drop(Contained::new(future, cell.path_of(&shared.name)));
         let reason = not_started(&cell.log, &cell.path, &shared.name);
         shared.state.locked().exit = Some(reason);
@@ -310,6 +314,7 @@ impl Task {
 
     /// Drops the future, reports an abnormal exit, and leaves the supervisor.
     fn finish(&mut self, end: End) {
+        // `Drop` calls this again after a regular exit.
         let Some(future) = self.future.take() else {
             return;
         };
@@ -325,6 +330,8 @@ impl Task {
             self.cell.log.note_unfinished(&path());
         }
 
+        // Only an abnormal exit is reported as an event and counted. A cut was requested, so it is
+        // not abnormal, whatever its reason is.
         let (mut reason, mut is_abnormal) = match end {
             End::Exited(ExitReason::Normal) => (ExitReason::Normal, false),
             End::Exited(reason) => (reason, true),

@@ -254,6 +254,8 @@ fn setting_of(core: &Core, cell: &SupervisorCell, path: &str) -> Option<Setting>
 }
 
 /// Waits for a free slot, and then for a connection. It retries after every error.
+///
+/// Returns `None` if the listener has no more connections.
 async fn accept<L: Listener>(
     listener: &mut L,
     cell: &SupervisorCell,
@@ -271,6 +273,7 @@ async fn accept<L: Listener>(
             error.kind(),
             ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset
         ) {
+            // The yield keeps a listener that fails at once from monopolizing its thread.
             tokio::task::yield_now().await;
             continue;
         }

@@ -99,6 +99,9 @@ fn spawn(mut command: Command, begin: &Begin) -> std::io::Result<Child> {
 }
 
 /// Supervises the process from its start until its group is empty.
+///
+/// The *leader* is the spawned process. Its process group also contains the processes that it has
+/// started. `termination` decides which signals the group gets.
 async fn follow(
     child: &mut Child,
     group: &mut Group,
@@ -111,6 +114,8 @@ async fn follow(
     let mut termination = Termination::new(shutdown);
     let mut leader_runs = true;
     let mut failed_wait = None;
+
+    // These are the names of the members that had to be killed after the leader's exit.
     let mut killed = None;
 
     // The child has exited only when its whole group has, so the loop outlasts the leader.
@@ -126,6 +131,9 @@ async fn follow(
                 if group.is_gone() {
                     break;
                 }
+
+                // Other members have outlived the leader. If no stop is under way, they are stopped
+                // now.
                 termination.handle_left_over(Instant::now())
             }
             () = group.gone(), if !leader_runs => break,
@@ -154,6 +162,10 @@ async fn follow(
     // A service manager may signal the process just before this program. That is no failure.
     let may_be_the_signal =
         |status| was_terminated(status) || (status.success() && restart == Restart::Permanent);
+
+    // A process that handles the signal may exit successfully. That matters only for a permanent
+    // child, which would be restarted. The wait lets this program receive the signal before the
+    // supervisor handles the exit.
     let service_ends =
         termination.ended_by_itself(may_be_the_signal) && program::ends_within(SAME_SIGNAL).await;
     termination.reason(killed, service_ends)
