@@ -132,6 +132,7 @@ impl Adjust for Arc<Breaker> {
         };
 
         Box::new(move || {
+            // `None` means that the breaker was dropped, which withdraws the switches too.
             let threshold = threshold.action()?;
             let offered = switches.iter().map(|switch| {
                 let Switch {

@@ -100,6 +100,8 @@ impl<T: Stored + PartialEq + Debug> StoredSamples<T> {
         sample.map(|(_, value)| value)
     }
 
+    /// Returns a description of each problem. With `is_recording`, a sample that the file lacks is
+    /// no problem, and is appended to the file.
     fn problems(&self, is_recording: bool) -> io::Result<Vec<String>> {
         if self.samples.is_empty() {
             return Ok(vec![
@@ -116,6 +118,8 @@ impl<T: Stored + PartialEq + Debug> StoredSamples<T> {
         // The current code must still read everything that earlier versions have recorded.
         let mut problems = Vec::new();
         let mut recorded = Vec::new();
+
+        // An editor may have added a byte order mark.
         for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim))
         {
             if line.is_empty() || line.starts_with('#') {
