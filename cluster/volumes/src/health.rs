@@ -32,6 +32,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
     }
 }
 
+/// Returns the problems of a node that has read the assignment table.
 fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem> {
     let me = shared.node.id().name;
     let mut waiting = 0;
@@ -42,8 +43,11 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
     for volume in 0..shared.expected_volumes() {
         match shared.assignment(volume) {
             Some(known) if known.stage != Stage::New => {
+                // A replica is lost if the table lists this node under an earlier ID, from before
+                // it lost its disk or its log.
                 lost += usize::from(known.has_lost_replica(me.as_str(), local.id));
             }
+            // The volume has no assignment yet, or its Raft group has not been bootstrapped.
             _ => waiting += 1,
         }
         if let Some(hosted) = shared.hosted(volume) {

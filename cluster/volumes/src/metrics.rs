@@ -13,6 +13,7 @@ use crate::table::Stage;
 pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let shared = Arc::downgrade(shared);
     system.metrics().add(move || {
+        // The reference is weak, so that the system does not keep the volumes alive.
         let shared = shared.upgrade()?;
         let counts = ReplicaCounts::of(&shared);
         let changing = {

@@ -31,11 +31,13 @@ impl NodePeers {
 }
 
 impl Peers for NodePeers {
+    /// Sends an encoded request to the replica `to`, and waits up to `limit` for its response.
     fn call(&self, to: VoterId, request: Vec<u8>, limit: Duration) -> Call<'_> {
         Box::pin(async move {
             let unreachable = |why: &str| PeerError::Unreachable(why.to_owned());
             let shared = self.shared.upgrade();
             let shared = shared.ok_or_else(|| unreachable("this node has stopped"))?;
+            // Raft passes only the replica's ID. The assignment table has the name of its node.
             let node = shared.node_of(self.volume, to.0);
             let node = node
                 .ok_or_else(|| unreachable("the assignment table no longer lists the replica"))?;
@@ -56,7 +58,9 @@ impl Peers for NodePeers {
             };
             match remote.ask(question).timeout(limit).await {
                 Ok(Some(answer)) => Ok(answer.0.into()),
+                // The node has not opened the replica, or has another ID since it lost its log.
                 Ok(None) => Err(unreachable("its node does not have the replica")),
+                // `Expired` means that the same deadline passed before the request was handled.
                 Err(RemoteAskError::Ask(AskError::Timeout | AskError::Expired)) => {
                     Err(PeerError::TimedOut)
                 }

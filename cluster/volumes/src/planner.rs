@@ -59,6 +59,9 @@ impl Planner {
     }
 
     /// Returns the assignments to write. `fresh` returns an unused group ID.
+    ///
+    /// `table` has the current assignment of each volume, and `nodes` are the nodes that respond.
+    /// `now` is measured from any fixed instant, and times how long a node has been silent.
     pub(crate) fn plan(
         &mut self,
         now: Duration,
@@ -91,9 +94,11 @@ impl Planner {
                 // A new volume starts once all its nodes are present.
                 Some(known) if known.replicas.keys().all(|id| nodes.is_there(*id)) => {}
                 // The volume has no assignment, or it is new and one of its nodes is missing. In
-                // both cases it is planned from scratch, with a fresh group ID.
+                // both cases it is planned from scratch, with a fresh group ID. That loses nothing,
+                // because a new volume holds no data.
                 _ => {
                     let replicas = nodes.choose(self.replicas, &BTreeMap::new(), volume);
+                    // With too few nodes, the volume waits instead of starting with fewer replicas.
                     if replicas.len() == self.replicas {
                         let new = Assignment {
                             group: fresh(),
@@ -142,6 +147,9 @@ impl Planner {
     }
 
     /// Replaces a lost replica, or adds one if the volume has too few.
+    ///
+    /// Returns the next assignment, or `None` if nothing is needed or possible now. A change that
+    /// starts is deducted from `changes_left`.
     fn repair(
         &self,
         known: &Assignment,
@@ -151,6 +159,7 @@ impl Planner {
     ) -> Option<Assignment> {
         let lost = known.replicas.keys().find(|id| gone.contains(id)).copied();
         let is_changing = known.stage == Stage::Changing;
+        // A lost replica is replaced even during a change, but a volume grows only between changes.
         if lost.is_none() && (known.replicas.len() >= self.replicas || is_changing) {
             return None;
         }
@@ -160,6 +169,7 @@ impl Planner {
             return None;
         }
 
+        // A leaving replica keeps running, if it can, until its replacement has all data.
         let mut next = known.clone();
         if let Some(lost) = lost
             && let Some(node) = next.replicas.remove(&lost)
@@ -168,6 +178,7 @@ impl Planner {
         }
         let others = next.replicas.clone();
         next.replicas = nodes.choose(others.len() + 1, &others, known.group as u16);
+        // If no node is free, the volume keeps its assignment, including any lost replica.
         if next.replicas.len() == others.len() {
             return None;
         }
@@ -222,6 +233,9 @@ impl<'n> Nodes<'n> {
     }
 
     /// Adds nodes to `chosen` until there are `count`, or no node is left.
+    ///
+    /// It prefers the zone with the fewest chosen nodes, and then the node with the fewest
+    /// replicas. `salt` differs between volumes, and breaks the remaining ties.
     fn choose(
         &mut self,
         count: usize,
@@ -239,18 +253,20 @@ impl<'n> Nodes<'n> {
                     && !chosen.values().any(|name| *name == node.node)
             });
 
-            // Ties are broken differently for each volume.
+            // The multiplication scatters the bits of the ID, and the rotation gives each volume
+            // another order of the nodes.
             let next = free.min_by_key(|node| {
-                let turn = node
+                let tie_breaker = node
                     .id
                     .wrapping_mul(0x9E37_79B9_7F4A_7C15)
                     .rotate_left(salt.into());
-                (in_zone(&node.zone), self.load[&node.id], turn)
+                (in_zone(&node.zone), self.load[&node.id], tie_breaker)
             });
             let Some(next) = next else {
                 break;
             };
 
+            // The other volumes of the same plan must see this replica, or all would pick one node.
             *self.load.entry(next.id).or_default() += 1;
             chosen.insert(next.id, next.node.clone());
         }
@@ -260,6 +276,7 @@ impl<'n> Nodes<'n> {
     /// Moves one replica to a zone with fewer replicas of its volume. Failing that, moves one to a
     /// node with at least two fewer replicas, without crowding any zone.
     fn improve(&self, table: &BTreeMap<u16, Assignment>) -> Option<(u16, Assignment)> {
+        // A cordoned node neither gives nor takes a replica, and `repair` empties a draining one.
         let active = self
             .by_id
             .values()
@@ -273,21 +290,23 @@ impl<'n> Nodes<'n> {
                 continue;
             }
 
-            let (with, without): (Vec<&Candidate>, Vec<_>) = active
+            let (sources, targets): (Vec<&Candidate>, Vec<_>) = active
                 .clone()
                 .copied()
                 .partition(|node| known.replicas.contains_key(&node.id));
-            for from in with {
+            for from in sources {
                 let in_zone = |zone: &str| {
                     let others = known.replicas.keys().filter(|id| **id != from.id);
                     others.filter(|id| self.zone(**id) == zone).count()
                 };
                 let crowd = in_zone(&from.zone);
-                for to in &without {
+                for to in &targets {
+                    // The replica never moves to a zone where it would have more neighbors.
                     let Some(spreads) = crowd.checked_sub(in_zone(&to.zone)) else {
                         continue;
                     };
                     let evens = self.load[&from.id] as isize - self.load[&to.id] as isize;
+                    // With a difference of one, the two nodes would only swap their loads.
                     if spreads > 0 || evens >= 2 {
                         best = best.max(Some(Move {
                             spreads,

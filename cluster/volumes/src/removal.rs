@@ -32,6 +32,8 @@ pub(crate) async fn inspect(shared: Arc<Shared>, removal: Removal) -> Remaining 
 }
 
 /// Returns whether a volume still has a replica on the old node, or why that replica cannot move.
+///
+/// `nodes` are the nodes that respond.
 fn must_move(
     (volume, assignment): (u16, &Assignment),
     nodes: &[Candidate],
@@ -45,11 +47,13 @@ fn must_move(
             .iter()
             .filter(|node| node.node != *old || removal.is_new_disk())
     };
+    // A leaving replica still counts, because it runs until its replacement has all data.
     let mut replicas = assignment.replicas.iter().chain(&assignment.leaving);
     if !replicas.any(|(id, node)| node == old && !staying().any(|node| node.id == *id)) {
         return Ok(false);
     }
 
+    // Only a leader with a majority can commit the membership change.
     if !nodes.iter().any(|node| node.leads.contains(&volume)) {
         return Err(format!(
             "volume {volume} has no leader with a majority; start its other nodes, or restore a \

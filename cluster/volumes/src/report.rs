@@ -50,6 +50,8 @@ impl VolumeReport {
     }
 }
 
+/// Asks all reachable nodes for the status of their replicas, and compares it with this node's copy
+/// of the assignment table. The replicas of a node that does not respond count as missing.
 pub(crate) async fn report(shared: &Shared) -> Report {
     let me = shared.node.id();
     let asked = shared.peers().into_iter().map(|peer| async move {
@@ -67,15 +69,20 @@ pub(crate) async fn report(shared: &Shared) -> Report {
             let found = heard.get(node)?.iter().find(|(other, _)| *other == volume);
             found.map(|(_, status)| status)
         };
+        // An unhealthy replica appears only as a problem, and counts for no other field.
         let status = |node: &str| any_status(node).filter(|status| status.failed.is_none());
         let problems = known.replicas.values().filter_map(|node| {
             let problem = any_status(node)?.failed.clone()?;
             Some((node.clone(), problem))
         });
 
-        let all = || known.replicas.values().filter_map(|node| status(node));
-        let newest = all().map(|status| status.applied).max().unwrap_or_default();
-        let leader = all().find_map(|status| status.leader);
+        let healthy = || known.replicas.values().filter_map(|node| status(node));
+        // The lag is measured against the most advanced replica, so it needs no leader.
+        let newest = healthy()
+            .map(|status| status.applied)
+            .max()
+            .unwrap_or_default();
+        let leader = healthy().find_map(|status| status.leader);
         let copies = known.replicas.values().map(|node| {
             let behind = status(node).map(|status| newest - status.applied);
             (node.clone(), behind)
@@ -85,7 +92,10 @@ pub(crate) async fn report(shared: &Shared) -> Report {
             copies: copies.collect(),
             problems: problems.collect(),
             is_changing: known.stage != Stage::Settled,
-            bytes: all().map(|status| status.bytes).max().unwrap_or_default(),
+            bytes: healthy()
+                .map(|status| status.bytes)
+                .max()
+                .unwrap_or_default(),
         };
         (volume, report)
     };

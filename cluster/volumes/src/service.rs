@@ -76,18 +76,22 @@ impl Stopped {
 /// Nothing relies on the bytes of a failed sync. Opening the log copies its last frame to a new
 /// file, and each replica rewrites its data files from its last durable checkpoint.
 pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> {
+    // This is set from the replacement of a damaged log until the next disk error.
     let mut is_log_new = false;
-    let mut delay = RESTART_DELAY_MIN;
-    // It outlasts a disk error, or the requests of other nodes would count as misdirected.
+    let mut restart_delay = RESTART_DELAY_MIN;
+    // The ingress receives the messages of other nodes. It outlasts a disk error, or their requests
+    // would count as misdirected.
     let mut exposed = None;
 
     let ended = loop {
-        let ended = match open_log(&shared.config).await {
-            Ok(store) => run_replicas(&stop, &shared, store, &mut exposed, &mut delay).await,
+        let attempt = match open_log(&shared.config).await {
+            Ok(store) => {
+                run_replicas(&stop, &shared, store, &mut exposed, &mut restart_delay).await
+            }
             Err(stopped) => Err(stopped),
         };
 
-        match ended {
+        match attempt {
             Ok(()) => break Ok(()),
             // Replacing a log that has just been replaced could repeat forever.
             Err(Stopped::LogDamaged(why)) if is_log_new => break Err(Failure::msg(why)),
@@ -99,6 +103,7 @@ pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> 
             Err(Stopped::Disk(error)) if exposed.is_some() => {
                 is_log_new = false;
                 let error = error.to_string();
+                // The health check reports the error. It is logged only if it is a different one.
                 if shared.failure.locked().replace(error.clone()).as_ref() != Some(&error) {
                     tracing::error!(error, "the volume replicas have failed; reopening them");
                 }
@@ -112,6 +117,7 @@ pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> 
         }
     };
 
+    // The health check keeps reporting a failure after the child has exited.
     *shared.failure.locked() = ended.as_ref().err().map(ToString::to_string);
     ended
 }
@@ -141,6 +147,9 @@ async fn until_stopped(local: &LocalReplicas, delay: &mut Duration) -> Failure {
 }
 
 /// [Sets the replicas aside](set_aside), so that this node starts again under a new ID.
+///
+/// A replica that may have lost entries or votes must not vote again. Under the new ID, it receives
+/// the data from the other replicas, as on a node with a new disk.
 async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
     let dir = shared.config.dir.clone();
     let replicas = shared.config.replicas;
@@ -202,6 +211,10 @@ async fn open_log(config: &VolumesConfig) -> Result<Store, Stopped> {
     })
 }
 
+/// Runs the replicas on an open log until the child stops or they fail, and then closes them and
+/// the log. `store` holds the Raft logs of all replicas of this node.
+///
+/// `exposed` and `restart_delay` belong to the caller, because they outlast a reopening of the log.
 async fn run_replicas(
     stop: &Stop,
     shared: &Arc<Shared>,
@@ -236,7 +249,10 @@ async fn run_replicas(
 
     shared.set_local(Some(local.clone()));
     let registration = Registration(shared.clone());
+    // The child has started although no replica is open yet. The health check keeps the node
+    // unready until it has read the assignment table.
     stop.cx.ready();
+    // Only `follow` returns in practice. The other futures run until they are dropped here.
     let ended = tokio::select! {
         ended = follow(stop, shared, &local, restart_delay) => ended,
         () = reconcile(shared.clone(), local.clone()) => Ok(()),
@@ -247,7 +263,8 @@ async fn run_replicas(
 
     let replicas: Vec<HostedReplica> = local.replicas.locked().values().cloned().collect();
     if !stop.is_killed() {
-        // The replicas stay reachable, because their votes may be needed.
+        // Leaders hand over, so that their volumes need not wait for an election timeout. The
+        // replicas stay reachable in the meantime, because their votes may be needed.
         let mut handing_over = Vec::new();
         for hosted in &replicas {
             handing_over.push(hosted.replica.hand_over(HAND_OVER_MAX));
@@ -287,7 +304,7 @@ async fn follow(
     let mut stopped = std::pin::pin!(until_stopped(local, restart_delay));
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
-    let mut is_current = false;
+    let mut is_table_complete = false;
     let mut changed_while_adjusting = false;
 
     loop {
@@ -304,11 +321,12 @@ async fn follow(
             () = sleep(REOPEN_PAUSE), if has_unopened => Change::Current,
             () = async {}, if changed_while_adjusting => Change::Current,
         };
-        is_current |= matches!(change, Change::Current);
+        // The watch sends `Current` once it has caught up with the Raft store.
+        is_table_complete |= matches!(change, Change::Current);
         update_table(shared, change).map_err(Stopped::Failed)?;
 
         // The table is incomplete until the watch has delivered all its initial entries.
-        if is_current {
+        if is_table_complete {
             changed_while_adjusting = false;
             // The planner and the stores need the table even while this node's disk hangs.
             let following = async {
@@ -322,6 +340,7 @@ async fn follow(
             let mut adjusting = std::pin::pin!(adjust(shared, local));
             tokio::select! {
                 adjusted = &mut adjusting => adjusted?,
+                // The adjustment is finished even then, so that no replica stays half opened.
                 failure = following => return adjusting.await.and(Err(Stopped::Failed(failure))),
             }
 
@@ -399,6 +418,7 @@ fn stored_replicas(local: &LocalReplicas) -> Vec<(u16, u64)> {
 /// Opens the replicas that are assigned to this node, and deletes those that have moved away. Fails
 /// if the assignment table was lost or the log is damaged.
 async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopped> {
+    // The adjustment works on a copy. If the table changes in the meantime, `follow` repeats it.
     let table = shared.table.borrow().clone();
 
     // All stored replicas are checked first, so that a lost table causes no deletion.
@@ -441,6 +461,7 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
     }
 
     for (volume, group) in removed {
+        // The replica is still stored after a failure, so the next adjustment tries again.
         if let Err(error) = remove(shared, local, volume, group).await {
             tracing::warn!(volume, %error, "failed to delete a replica that has moved to another node");
         }
@@ -472,9 +493,11 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
                 let hosted = HostedReplica { group, replica };
                 drop(local.replicas.locked().insert(volume, hosted));
             }
+            // All replicas share the log, so the caller must replace all of them.
             Err(OpenFailure::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
             Err(error) => {
                 let error = error.to_string();
+                // A retry that fails with the same error is not logged again.
                 if local.unopened.locked().get(&volume) != Some(&error) {
                     tracing::error!(volume, error, "failed to open a volume replica; retrying");
                 }
@@ -540,9 +563,11 @@ async fn reconcile_volume<F: Future<Output = ()>>(
                     attempt(known.clone()).await;
                     sleep(POLL).await;
                 },
+                // There is nothing to do until the assignment changes.
                 _ => std::future::pending().await,
             }
         };
+        // Even after a success, the attempts repeat until the table shows the volume as settled.
         let changes = async {
             let changed = table.wait_for(|table| table.get(&volume) != known.as_ref());
             changed.await.is_ok()
@@ -574,16 +599,17 @@ async fn complete(
         return;
     };
 
-    let done = match known.stage {
+    let outcome = match known.stage {
         // Only one replica may bootstrap a group, so it is the one with the lowest ID.
         Stage::New if known.replicas.keys().next() == Some(&local.id) => {
             replica.bootstrap(&known.replicas).await.map(|()| true)
         }
         Stage::Changing if replica.leads() => replica.reconfigure(&known.replicas).await,
+        // Another replica is responsible for this step.
         _ => Ok(false),
     };
 
-    match done {
+    match outcome {
         Ok(true) => {
             // The revision keeps this write from overwriting a newer plan.
             let written = write(&shared, volume, &known.settled(), Some(revision)).await;
@@ -591,6 +617,7 @@ async fn complete(
                 tracing::debug!(volume, %error, "failed to record a completed change; retrying");
             }
         }
+        // A change takes several steps, and `reconcile_volume` repeats the attempt.
         Ok(false) => {}
         Err(error) => {
             tracing::debug!(volume, %error, "failed to change the replicas of a volume; retrying")
@@ -623,6 +650,8 @@ async fn plan(shared: Arc<Shared>) {
         )
         .await;
 
+        // Each term starts with a new planner, so a silent node gets the full `replace_after`
+        // again. The 1 is a placeholder for the number of volumes, which each round sets.
         let begun = Instant::now();
         let mut planner = Planner::new(1, config.replicas, config.replace_after);
         let mut triage = Triage::default();
@@ -642,6 +671,8 @@ async fn plan(shared: Arc<Shared>) {
                 let known = shared.table.borrow().clone();
                 // Until the number is known, only volume 0 is created, which records it.
                 planner.volumes = table::volumes(config.volumes, &known).unwrap_or(1);
+                // Every assignment also records the number of volumes, unless the set began with
+                // nodes of an earlier release.
                 let count = table::count_to_record(config.volumes, &known, has_old_nodes);
                 let table = known
                     .iter()
@@ -678,6 +709,7 @@ async fn plan(shared: Arc<Shared>) {
 
         tokio::select! {
             () = planning => {}
+            // The loss of the lease cancels the planning, which never ends otherwise.
             _ = held.ended() => {}
         }
         // If the release fails, the lease expires.
@@ -716,7 +748,7 @@ pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
     (candidates.collect(), has_old_nodes)
 }
 
-/// Handles a message from another node.
+/// Handles a message from another node. Anything that may wait runs in a task of its own.
 fn receive(shared: Arc<Shared>, message: Message) {
     match message {
         Message::Greet { reply } => {
@@ -736,6 +768,8 @@ fn receive(shared: Arc<Shared>, message: Message) {
             let local = shared.local().filter(|local| local.id == to);
             let hosted = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
             let Some(HostedReplica { replica, .. }) = hosted else {
+                // The sender treats `None` as an unreachable replica, without waiting for a
+                // timeout.
                 reply.send(None);
                 return;
             };

@@ -215,12 +215,16 @@ impl VolumeStorage {
     }
 
     /// Sends the unsynced changes, in as few writes as their size allows.
+    ///
+    /// After an error, the writer rejects all changes until it claims the folder again.
     async fn commit(&mut self) -> Result<(), StorageError> {
         if let Some(ended) = &self.ended {
             return Err(ended.clone());
         }
 
         let mut changes = std::mem::take(&mut self.unsynced).into_iter().peekable();
+        // The initial value is never stored: a file with an unsynced tail also has a change to
+        // send.
         let mut seen = 0;
         while changes.peek().is_some() {
             // The replicas keep this vector in memory with their log, so it has no spare capacity.
@@ -228,12 +232,14 @@ impl VolumeStorage {
             let mut bytes = 0;
             while let Some(change) = changes.next_if(|change| {
                 bytes += change.size();
+                // The first change is always taken, because its overhead can exceed the limit.
                 group.is_empty() || bytes <= WRITE_BYTES
             }) {
                 group.push(change);
             }
 
-            // After an error, some of the changes may still be committed.
+            // After an error, some of the changes may still be committed. The local view of the
+            // files is then unreliable, so the writer ends.
             let written = self.write(group).await;
             seen = written.inspect_err(|error| self.ended = Some(error.clone()))?;
         }
@@ -573,6 +579,8 @@ impl AsyncReader for Folder {
 }
 
 impl Folder {
+    /// Fills `into` from `offset`, and returns the number of bytes, which is smaller only at the
+    /// end of the file. The writer's unsynced bytes are included.
     async fn read_file(
         &self,
         file: &FileName,
@@ -580,11 +588,13 @@ impl Folder {
         into: &mut [u8],
     ) -> Result<usize, StorageError> {
         let what = &format!("read {file}");
+        // The view is copied, so that the lock is not held during the calls below.
         let view = match &*self.files.locked() {
             // This storage has not claimed the folder, so it has no views of the files.
             None => None,
             Some(files) => match files.get(file) {
                 Some(view) => Some(view.clone()),
+                // After a claim, this is the only writer, so no replica needs to be asked.
                 None => return Err(self.error(StorageErrorKind::NotFound, what)),
             },
         };

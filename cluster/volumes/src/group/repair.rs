@@ -99,6 +99,9 @@ impl Repairer {
     }
 
     /// Asks all other replicas for a block, and returns as soon as the right bytes are known.
+    ///
+    /// Bytes are right if they match the block's checksum. For a block without one, another replica
+    /// must have verified them, or a majority of the voters must have the same bytes.
     async fn fetch(&self, suspect: &Suspect) -> Result<Vec<u8>, RepairError> {
         let (mut voters, seen) = {
             let inner = self.machine.lock().await;
@@ -133,7 +136,9 @@ impl Repairer {
                         return Ok(bytes.to_vec());
                     }
                 }
+                // A version without checksums refuses the request, which arrives as this error.
                 Err(PeerError::Unreachable(why)) => has_old_peer |= wire::is_from_version_1(&why),
+                // The remaining replicas may still supply the block.
                 _ => {}
             }
         }
@@ -148,18 +153,23 @@ impl Repairer {
     }
 
     /// Answers another replica that asks for a block.
+    ///
+    /// A block that is damaged here is not repaired first: the caller asks the other replicas too.
     pub(super) async fn offer<R: AsyncRuntime>(&self, fetch: Fetch) -> Offer {
         let find = || async {
             let inner = self.machine.lock().await;
-            // A replica is whole if its files match its state, which they may not right after a
-            // snapshot or a restart.
-            let has = inner.is_whole() && inner.disk.has(fetch.id, fetch.cuts, fetch.range.end);
+            // Replicas have the same bytes only if they have truncated the file equally often
+            // (`cuts`). A replica is whole if its files match its state, which they may not right
+            // after a snapshot or a restart.
+            let has_same_content =
+                inner.is_whole() && inner.disk.has(fetch.id, fetch.cuts, fetch.range.end);
             inner
                 .disk
                 .range(fetch.id, fetch.range.clone())
-                .filter(|_| has)
+                .filter(|_| has_same_content)
         };
 
+        // `fetch` asks for one block at a time, so a longer range is not a valid request.
         if fetch.range.end.saturating_sub(fetch.range.start) > BLOCK {
             return Offer::Nothing;
         }
@@ -167,7 +177,7 @@ impl Repairer {
         // This replica may lag behind the caller, and have the block a moment later.
         let mut file = find().await;
         if file.is_none() {
-            // After a timeout the second attempt fails too.
+            // A timeout needs no handling, because the second attempt decides.
             let _ = R::timeout(CATCH_UP_MAX, self.machine.reached(fetch.seen)).await;
             file = find().await;
         }
@@ -175,6 +185,7 @@ impl Repairer {
             return Offer::Nothing;
         };
 
+        // Bytes without a checksum are offered too, because a majority can confirm them.
         let has_checksums = file.has_checksums();
         let read = move || file.read(Accept::Unconfirmed);
         let bytes = match self.machine.blocking::<R, _, _>(read).await {

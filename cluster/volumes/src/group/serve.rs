@@ -20,7 +20,13 @@ const SMALL_FILE: u64 = 64 << 10;
 const SMALL_FILES: u64 = 512 << 10;
 
 impl<R: AsyncRuntime> Replica<R> {
+    /// Serves one call. A read works on any replica, and all other calls need the leader.
+    ///
+    /// `seen` is a log index: a replica that has applied all entries before it has the state that
+    /// the caller knows. The caller gets it with a result, and passes it to later reads.
     pub(crate) async fn serve(&self, call: Call) -> Result<Served, ReplicaError> {
+        // The client checks the limits too, but an entry that cannot be stored or applied would
+        // stop every replica of the volume.
         call.check().map_err(ReplicaError::unknown)?;
 
         match call {
@@ -142,34 +148,39 @@ impl<R: AsyncRuntime> Replica<R> {
 
     /// Reads the small ones among these files, newest first. Unreadable files are left out, and a
     /// later read reports their error.
+    ///
+    /// The contents go into the response to a claim, which saves the new writer a call for each
+    /// file. `files` has the names and lengths. Unlike `read`, this repairs no damaged block.
     async fn read_small(
         &self,
         folder: &str,
         files: &[(String, u64)],
     ) -> Vec<(String, SharedBytes)> {
         let machine = &self.0.machine;
-        let mut found = Vec::new();
+        let mut selected = Vec::new();
         let mut bytes_left = SMALL_FILES;
 
         let inner = machine.lock().await;
         for (file, length) in files.iter().rev() {
+            // An empty file is skipped, because the writer needs no call to read it.
             if (1..=SMALL_FILE.min(bytes_left)).contains(length)
                 && let Some(state) = inner.state.find(folder, file)
                 && let Some(range) = inner.disk.range(state.id, 0..*length)
             {
                 bytes_left -= length;
-                found.push((file.clone(), range, *length as usize));
+                selected.push((file.clone(), range, *length as usize));
             }
         }
         drop(inner);
-        if found.is_empty() {
+        if selected.is_empty() {
             return Vec::new();
         }
 
         // The lock has been released, so writes continue while the disk is read.
         let read = move || {
-            let whole = found.into_iter().filter_map(|(file, range, length)| {
+            let whole = selected.into_iter().filter_map(|(file, range, length)| {
                 let bytes = range.read(Accept::Verified).ok()?;
+                // The content must have the length that the claim reports for the file.
                 (bytes.len() == length).then(|| (file, bytes.into()))
             });
             whole.collect()

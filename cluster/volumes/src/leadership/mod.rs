@@ -27,14 +27,17 @@ const DELAY_IN_ELECTIONS: u32 = 3;
 const CATCH_UP: Duration = Duration::from_millis(250);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// Transfers volumes to their preferred leaders, and away from this node if its disk is faulty.
 /// Runs until it is cancelled.
 pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
+    // The second value is the upper bound of the election timeout.
     let delay = shared.config.timing.election.1 * DELAY_IN_ELECTIONS;
     let mut balancer = Balancer::new(local.id, delay);
     let started = Instant::now();
     let mut triage = Triage::default();
 
     loop {
+        // The verdict follows from the disk faults that all nodes have published.
         let disks = triage.poll(&shared.config.consensus);
         let led: BTreeSet<u16> = {
             let replicas = local.replicas.locked();
@@ -42,6 +45,7 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
             led.map(|(volume, _)| *volume).collect()
         };
         let due = balancer.poll(started.elapsed(), view(shared, &disks), &led);
+        // `VolumeStorage::is_primary` reads this set.
         *local.preferred.locked() = balancer.own().collect();
 
         // A node with a faulty disk resigns from all its volumes, without waiting for the balancer.

@@ -222,13 +222,15 @@ fn interrupted_change_is_completed_before_the_next_replica_catches_up() {
         let case = Case::with_checkpoint(20_000).await;
         let leader = case.replica(case.leader);
         let [old, next] = case.followers();
-        // The test changes the membership itself.
+        // The test changes the membership itself, so this flag ends the world's loop that does so.
         case.world.lock().is_over = true;
         let raft = &leader.0.group.raft;
         let new = case.world.add();
         case.world.start(new).await;
         let mut wanted = case.world.lock().wanted.clone();
         let member = crate::group::member(&wanted[&new]);
+        // `true` waits until the learner has caught up. Below, `false` removes the old voter
+        // instead of keeping it as a learner.
         raft.add_learner(new, member, true).await.unwrap();
         wanted.remove(&old);
         let change = raft.change_membership(wanted.clone().into_keys(), false);
@@ -237,7 +239,7 @@ fn interrupted_change_is_completed_before_the_next_replica_catches_up() {
         // before its second step.
         assert!(change.now_or_never().is_none());
         SimRuntime::sleep(Duration::from_secs(1)).await;
-        let sets = || {
+        let voter_sets = || {
             let server = raft.server_metrics().borrow_watched().clone();
             server
                 .membership_config
@@ -245,12 +247,14 @@ fn interrupted_change_is_completed_before_the_next_replica_catches_up() {
                 .get_joint_config()
                 .len()
         };
-        assert_eq!(sets(), 2);
+        assert_eq!(voter_sets(), 2);
 
+        // The next change can never finish. The joint configuration must end nevertheless, or each
+        // commit would still need a majority of its old voters.
         wanted.remove(&next);
         wanted.insert(case.world.add(), "never starts".into());
         let _ = SimRuntime::timeout(Duration::from_secs(1), leader.reconfigure(&wanted)).await;
-        assert_eq!(sets(), 1);
+        assert_eq!(voter_sets(), 1);
     });
 }
 
@@ -326,6 +330,8 @@ fn writes_in_batches_count_toward_the_next_checkpoint() {
     });
 }
 
+/// Commits a fenced, an invalid and a valid write in one call, and checks their outcomes. `entries`
+/// is the number of Raft entries that the call must take.
 fn write_mixed_batch(batches_entries: bool, entries: u64) {
     use crate::message::{Call, Served};
 
@@ -351,10 +357,12 @@ fn write_mixed_batch(batches_entries: bool, entries: u64) {
         SimRuntime::sleep(Duration::from_secs(1)).await;
         let batch = [
             write("fenced", 1, vec![create(FILE)]),
+            // The file does not exist in this folder.
             write("invalid", 1, vec![append(FILE, 0, vec![3])]),
             case.command(vec![append(FILE, 20_000, vec![1])]),
         ];
         let batch = Call::Writes(Vec::from(batch.map(|one| SharedCommand(one.into()))));
+        // Each replica stores its Raft log in a journal. These are the events of those journals.
         let events = |case: &Case| {
             let replicas = case.world.ids().into_iter().map(|id| case.replica(id));
             replicas.map(|one| one.0.log.last_event()).sum::<u64>()
@@ -377,6 +385,8 @@ fn write_mixed_batch(batches_entries: bool, entries: u64) {
         case.assert_all_have(FILE, &[1; 20_001]).await;
         assert_eq!(events(&case) - before, 3, "one event on each replica");
         assert_eq!(seen - applied, entries);
+
+        // The stored form of the batch must give the same result.
         case.restart(&case.world.ids()).await;
         case.assert_all_have(FILE, &[1; 20_001]).await;
     });

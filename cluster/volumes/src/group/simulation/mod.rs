@@ -150,7 +150,8 @@ impl World {
         }
     }
 
-    /// Fails if the log is damaged.
+    /// Opens the replica of a machine, unless it is running or has lost its disk. Fails if the log
+    /// is damaged. Any other error is a bug, and panics.
     async fn open(&self, id: u64) -> Result<(), String> {
         let (log, files) = match self.lock().machines.get(&id) {
             Some(machine) if machine.running.is_none() => {
@@ -164,9 +165,12 @@ impl World {
             store => store.unwrap_or_else(|error| panic!("the log of {id}: {error}")),
         };
 
+        // A stopped replica closes in the background. This flag keeps its messages off the network
+        // in the meantime.
         let is_alive = Arc::new(AtomicBool::new(true));
         let environment = Environment {
             me: id,
+            // Any group ID works, as long as all replicas have the same one.
             group: 7,
             peers: Arc::new(Network {
                 world: self.clone(),
@@ -260,10 +264,11 @@ impl World {
         }
     }
 
+    /// Injects random faults for `LASTS`, and then restores the network and starts all machines.
     async fn trouble(&self) {
         let until = Instant::now() + LASTS;
         while Instant::now() < until {
-            let (what, one, other, pause) = {
+            let (fault, one, other, pause) = {
                 let mut inner = self.lock();
                 let ids: Vec<u64> = inner.machines.keys().copied().collect();
                 let one = ids[inner.random.up_to(ids.len() as u64 - 1) as usize];
@@ -272,7 +277,10 @@ impl World {
                 (inner.random.up_to(12), one, other, pause)
             };
 
-            match what {
+            // `victim` keeps damage to one machine at a time, so that the others can repair it. A
+            // fault whose guard fails is skipped.
+            match fault {
+                // `false` cuts only the power, and `true` also destroys the disk.
                 0..=2 => self.stop(one, false),
                 // Only one disk is lost at a time, and its replacement must catch up first.
                 3 if self.is_whole().await && self.victim(one).await == Some(one) => {
@@ -291,11 +299,13 @@ impl World {
                 6 => self.lock().cuts.clear(),
                 7 => {
                     let mut inner = self.lock();
+                    // The network loses no messages, one in ten, or one in three.
                     inner.lost_in = [0, 10, 3][inner.random.up_to(2) as usize];
                 }
                 8..=9 if let Some(id) = self.victim(one).await => self.damage_files(id),
                 10 if let Some(id) = self.victim(one).await => self.damage_log(id).await,
                 11 => {
+                    // Every replica is asked, because only the leader can transfer.
                     for (replica, _) in self.ids().into_iter().filter_map(|id| self.running(id)) {
                         SimRuntime::spawn(async move { replica.transfer_leadership(other).await });
                     }
@@ -369,9 +379,11 @@ impl World {
     }
 
     /// Returns all records on the replica `id`, once it has applied the entries before `seen`.
+    ///
+    /// Returns `None` if the replica is down or too slow, or if a file cannot be read in full.
     async fn records(&self, id: u64, seen: u64) -> Option<Vec<u64>> {
         let (replica, _) = self.running(id)?;
-        let look = async {
+        let reading = async {
             let files = replica.list(FOLDER, seen).await;
             let mut contents = Vec::new();
             for (file, length) in files {
@@ -380,17 +392,21 @@ impl World {
                 let records = bytes.chunks_exact(RECORD as usize);
                 let records = records.map(|record| u64::from_le_bytes(record.try_into().unwrap()));
                 let records: Vec<u64> = records.collect();
+                // Another writer may have truncated the file since the listing.
                 if records.len() as u64 * RECORD != length {
                     return None;
                 }
                 contents.push(records);
             }
 
+            // The listing is sorted by name, so `FILE` precedes `SIDE`.
             let [records, side] = &mut contents[..] else {
                 assert!(contents.is_empty(), "both files are made in one step");
                 return Some(Vec::new());
             };
             while records.pop_if(|record| *record == FILLER).is_some() {}
+            // `writer` fills `SIDE` with four copies of a record, in the write that adds the
+            // record.
             assert!(
                 records.contains(&side[0]) && *side == [side[0]; 4],
                 "{side:x?}"
@@ -398,8 +414,8 @@ impl World {
             Some(std::mem::take(records))
         };
 
-        let looked = SimRuntime::timeout(Duration::from_secs(2), look).await;
-        looked.ok()?
+        let finished = SimRuntime::timeout(Duration::from_secs(2), reading).await;
+        finished.ok()?
     }
 }
 
@@ -457,14 +473,18 @@ fn remove(file: &str) -> Change {
 }
 
 /// Claims the folder, checks its content, and writes records until it is fenced. Then repeats.
+///
+/// `number` identifies the writer. All writers add their acknowledged records to `told`.
 async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
     let folder = || FOLDER.to_owned();
+    // The upper half of a record names its writer and the lower half counts, as `check` expects.
     let mut record = number << 32;
     loop {
         let claim = Command::Claim {
             folder: folder(),
             floor: 0,
         };
+        // `write` retries until the run is over, so only that ends the writer.
         let Some((Outcome::Claimed { epoch }, seen, id)) = world.write(&claim).await else {
             return;
         };
@@ -475,9 +495,10 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
 
         let mut length = records.len() as u64 * RECORD;
         let rounds = world.lock().random.up_to(60);
+        // The writes of each epoch are numbered from 1, so that a retried one is applied once.
         for write in 1..=rounds {
             let mut changes = Vec::new();
-            let (replaces, fillers) = {
+            let (replaces_side, fillers) = {
                 let random = &mut world.lock().random;
                 let fillers = random.one_in(4).then(|| random.below(200));
                 (random.one_in(8), fillers.unwrap_or(0))
@@ -496,7 +517,7 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
                 let fillers = FILLER.to_le_bytes().repeat(fillers);
                 changes.push(append(FILE, length + RECORD, fillers));
             }
-            if length == 0 || replaces {
+            if length == 0 || replaces_side {
                 changes.extend((length > 0).then(|| remove(SIDE)));
                 changes.extend([create(SIDE), append(SIDE, 0, bytes.repeat(4))]);
             }

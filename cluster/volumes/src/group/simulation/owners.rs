@@ -69,13 +69,14 @@ impl Accounts {
             Err(error) => panic!("range {range}: {error}"),
         };
 
+        // The store has accepted the token, so no later owner may have opened it before.
         let books = self.books.entry(range).or_default();
         assert!(token >= books.opened_by, "a stale owner has opened {range}");
         self.counts.take_overs += u64::from(token > books.opened_by && !books.told.is_empty());
         books.opened_by = token;
 
         let mut replay = store.journal("account").replay(..);
-        let mut found = BTreeMap::new();
+        let mut stored = BTreeMap::new();
         loop {
             let events = match replay.next_blocking() {
                 Ok(Some(events)) => events,
@@ -83,30 +84,35 @@ impl Accounts {
                 Err(ReadError::Storage(_)) => return None,
                 Err(error) => panic!("range {range}: {error}"),
             };
-            found.extend(
+            stored.extend(
                 events
                     .iter()
                     .map(|one| (one.sequence, one.payload.to_vec())),
             );
         }
 
+        // Every acknowledged event must be stored. There may be more, because an append that timed
+        // out can still have been committed.
         for (sequence, event) in &books.told {
-            assert_eq!(found.get(sequence), Some(event), "{range}: {sequence}");
+            assert_eq!(stored.get(sequence), Some(event), "{range}: {sequence}");
         }
-        // Each event starts with the token of its writer.
-        let tokens = found.values().map(|event| &event[..8]);
+        // Each event starts with the big-endian token of its writer, so the bytes sort like the
+        // tokens. A token that falls would show a write by a stale owner.
+        let tokens = stored.values().map(|event| &event[..8]);
         assert!(tokens.is_sorted(), "the events of {range} are not one line");
 
         Some(Awake {
             store,
             token,
-            sequence: found.len() as u64,
+            sequence: stored.len() as u64,
             is_alive,
         })
     }
 }
 
 impl Entities for Accounts {
+    /// Sometimes appends an event as the owner of `range`. `node` believes that it owns the range
+    /// with the fencing token `token`, but a later owner may have opened the store since.
     fn work(&mut self, node: usize, range: u16, token: u64) {
         // A stale owner always tries to write, because those are the writes that must be fenced.
         let is_stale = self
@@ -118,6 +124,7 @@ impl Entities for Accounts {
         }
         self.counts.stale += u64::from(is_stale);
 
+        // A store that was opened with another token belongs to an earlier ownership of this node.
         let awake = self.awake.remove(&(node, range));
         let awake = awake.filter(|awake| awake.token == token);
         let Some(mut awake) = awake.or_else(|| self.wake(range, token)) else {

@@ -177,6 +177,8 @@ async fn lose_all_but_the_truncated_replica(kept: usize) {
     let [late, lost] = case.followers();
     let leader = case.leader;
 
+    // `false` cuts only the power. The write exceeds the size limit of the log, so the leader takes
+    // a checkpoint during the pause.
     case.world.stop(late, false);
     case.write(vec![append(FILE, 20_000, vec![1; LENGTH - 20_000])])
         .await;
@@ -189,6 +191,8 @@ async fn lose_all_but_the_truncated_replica(kept: usize) {
         .await;
     SimRuntime::sleep(Duration::from_secs(2)).await;
 
+    // The disk is lost too. No other replica runs, so the leader's checksums must survive the
+    // restarts without help.
     case.world.stop(lost, true);
     for _ in 0..2 {
         case.restart(&[leader]).await;
@@ -200,6 +204,7 @@ async fn lose_all_but_the_truncated_replica(kept: usize) {
     for id in [late, new] {
         case.world.start(id).await;
     }
+    // An empty write returns once the volume can commit again.
     case.write(Vec::new()).await;
     case.becomes_whole().await;
     case.assert_all_have(FILE, &[&CONTENT[..kept], &[2; 5]].concat())
@@ -364,6 +369,7 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
 
             case.world.stop(stale, false);
             let log = case.world.lock().machine(forgetful).log.clone();
+            // This is the last file of the log, and its length before the write.
             let before = written(&log).pop().unwrap();
             // Only the leader and the replica that will lose it have this write.
             case.write(vec![append(FILE, 20_000, vec![2])]).await;
@@ -371,6 +377,8 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
             case.world.kill_for_log_damage(forgetful);
 
             let (file, length) = written(&log).pop().unwrap();
+            // A truncation removes the whole write if the log is still in the same file. All other
+            // damage hits the last byte.
             let offset = match damage {
                 Damage::Truncated if file == before.0 => before.1,
                 _ => length - 1,
@@ -387,6 +395,7 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
                 "{damage:?}: a stale replica leads"
             );
 
+            // With the old leader back, the volume commits again and must still have the write.
             case.world.start(leader).await;
             case.write(Vec::new()).await;
             case.becomes_whole().await;

@@ -49,44 +49,49 @@ fn payload(sequence: u64) -> Vec<u8> {
 /// last round runs after all faults have ended. Returns the number of events.
 fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool) -> u64 {
     let mut random = Random::new(seed);
-    let mut told = 0;
-    let mut before = None::<Store>;
+    let mut acknowledged = 0;
+    let mut left_open = None::<Store>;
     loop {
+        // The flag is read first, so that the whole last round runs without faults.
         let is_last = is_repaired.load(Ordering::Relaxed);
-        let store = open(questions, told);
+        // Each round appends at least one event, so their number serves as a rising fencing token.
+        let store = open(questions, acknowledged);
 
         // Opening the store must have fenced a writer that was left open.
-        if let Some(before) = before.take() {
+        if let Some(left_open) = left_open.take() {
             let event = [NewEvent::new("ordered", 1, b"late")];
-            let journal = before.journal("orders");
+            let journal = left_open.journal("orders");
             journal.append(Expected::Any, &event).wait().unwrap_err();
         }
 
         let journal = store.journal("orders");
         let mut replay = journal.replay(..);
-        let mut found = 0;
+        let mut replayed = 0;
         while let Some(events) = replay.next_blocking().unwrap() {
             for event in events.iter() {
-                assert_eq!(event.payload, payload(found));
-                found += 1;
+                assert_eq!(event.payload, payload(replayed));
+                replayed += 1;
             }
         }
-        assert_eq!(found, told);
+        assert_eq!(replayed, acknowledged);
 
         for _ in 0..=random.up_to(30) {
-            let payload = payload(told);
+            let payload = payload(acknowledged);
             let event = [NewEvent::new("ordered", 1, &payload)];
-            journal.append(Expected::At(told), &event).wait().unwrap();
-            told += 1;
+            journal
+                .append(Expected::At(acknowledged), &event)
+                .wait()
+                .unwrap();
+            acknowledged += 1;
         }
 
         if is_last {
-            return told;
+            return acknowledged;
         }
         if random.one_in(2) {
             store.close_blocking().unwrap();
         } else {
-            before = Some(store);
+            left_open = Some(store);
         }
     }
 }
@@ -194,6 +199,7 @@ fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
     let (passing, passed) = channel::<Question>();
     let calls = Arc::new(AtomicUsize::new(0));
     let counted = calls.clone();
+    // This thread counts the calls on their way from the store to the simulation.
     std::thread::spawn(move || {
         for question in passed {
             counted.fetch_add(1, Ordering::Relaxed);
@@ -204,6 +210,7 @@ fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
     let openings = std::thread::spawn(move || {
         let opening = |sequence| {
             let before = calls.load(Ordering::Relaxed);
+            // Each opening appends one event, so `sequence` also serves as a rising fencing token.
             let store = open(&passing, sequence);
             let needed = calls.load(Ordering::Relaxed) - before;
             let event = [NewEvent::new("ordered", 1, b"one")];
@@ -218,6 +225,7 @@ fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
         (0..20).map(opening).collect::<Vec<_>>()
     });
 
+    // `serve` returns once both threads have exited and dropped their senders.
     run_seeded(7, async {
         serve(World::begin(7, false).await, asked).await
     });
