@@ -35,28 +35,35 @@ impl Bank {
         let transfers = Outbox::new(&store, "transfers");
         let ledger = watch::Sender::new(Ledger::default());
 
+        // Each account has a journal, so the journals tell which accounts exist.
         let names = store.journals(ACCOUNTS);
         let names = names.iter().filter_map(|name| name.strip_prefix(ACCOUNTS));
         let accounts = names.map(|name| account(&store, name, &transfers));
         let accounts = Supervisor::one_for_one("accounts").children(accounts);
 
         let system = System::new("bank");
-        let there = system.clone();
+        // The sender delivers each transfer in the outbox at least once, and the receiving account
+        // ignores repeats. It looks the account up each time, because accounts can be opened later.
+        let lookup = system.clone();
         let sender = transfers.sender("transfers", move |delivery| {
-            let there = there.clone();
+            let lookup = lookup.clone();
             async move {
                 let transfer: Transfer = delivery.message;
                 let path = format!("/bank/accounts/{}", transfer.to);
-                let account: ActorRef<Msg> = there.actor(&path)?;
+                let account: ActorRef<Msg> = lookup.actor(&path)?;
                 account.ask(|reply| Msg::Receive(transfer, reply)).await?;
                 Ok::<_, NotDelivered>(())
             }
         });
+
+        // The bookkeeper sums the events of all accounts into the ledger.
         let watching = ledger.subscribe();
         let follow = Follow::journals(ACCOUNTS);
         let bookkeeper = Child::projection("ledger", &store, follow, move || {
             Bookkeeper::new(ledger.clone())
         });
+
+        // Children start in order, so the accounts run before the sender resumes its deliveries.
         let tree = Supervisor::one_for_one("bank")
             .child(accounts)
             .child(sender)

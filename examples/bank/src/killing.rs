@@ -27,9 +27,12 @@ const ONCE: Entries = Entries {
     received: 1,
 };
 
+/// Kills the transferring process `kills` times. Fails if an acknowledged transfer is missing, if
+/// any transfer is incomplete or duplicated, or if the sum of all money has changed.
 pub(crate) async fn run(directory: &Path, kills: u32) -> Result<(), Failure> {
     let bank = Bank::open(directory).await?;
     let ledger = bank.with_accounts().await?;
+    // The child process opens the same directory, so this one must not keep it open.
     bank.close().await?;
     println!(
         "{} in {} accounts. Transfers run, and kill -9 ends their process: {kills} times.\n",
@@ -42,16 +45,18 @@ pub(crate) async fn run(directory: &Path, kills: u32) -> Result<(), Failure> {
         // Some rounds kill the process while it starts.
         answered.extend(transfer_until_killed(directory, kill % 4 == 0)?);
 
+        // Opening the bank completes the transfers that the kill has interrupted.
         let bank = Bank::open(directory).await?;
         let sum = bank.settled().await.sum();
         let books = books(&bank).await?;
         bank.close().await?;
-        let there = answered.iter().filter(|id| books.get(*id) == Some(&ONCE));
-        let there = there.count();
-        let cut_off = books.len() - there;
+        let recorded = answered.iter().filter(|id| books.get(*id) == Some(&ONCE));
+        let recorded = recorded.count();
+        // A transfer can be durable although the process died before it printed the ID.
+        let cut_off = books.len() - recorded;
         let count = answered.len();
-        println!("{kill:>4} {count:>10} {there:>13} {cut_off:>17} {sum:>14}");
-        if there < count || books.values().any(|entries| *entries != ONCE) {
+        println!("{kill:>4} {count:>10} {recorded:>13} {cut_off:>17} {sum:>14}");
+        if recorded < count || books.values().any(|entries| *entries != ONCE) {
             return Err(Failure::msg("a transfer is missing or duplicated"));
         }
         if sum != ledger.deposits {
@@ -67,6 +72,7 @@ pub(crate) async fn run(directory: &Path, kills: u32) -> Result<(), Failure> {
 
 /// Returns the IDs of the transfers that were acknowledged before the process was killed.
 fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<String>, Failure> {
+    // With `--ids`, the process prints the ID of each acknowledged transfer on a line of its own.
     let mut moving = Command::new(std::env::current_exe()?)
         .arg("--data")
         .arg(directory)
@@ -80,8 +86,8 @@ fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<
     let (answer, answers) = mpsc::channel();
     let reader = thread::spawn(move || forward_lines(output, &answer));
 
-    // If the process exits on its own, it prints no acknowledgment, and its status gives the
-    // reason.
+    // The first acknowledgment shows that the start is over. If the process exits on its own, it
+    // prints none, and its status gives the reason.
     let first = if while_it_starts {
         None
     } else {

@@ -25,6 +25,7 @@ pub(crate) enum Audience {
     Program,
 }
 
+/// Makes random transfers with `PAYERS` concurrent tasks. Returns only if one of the tasks fails.
 pub(crate) async fn run(directory: &Path, audience: Audience) -> Result<(), Failure> {
     let bank = Arc::new(Bank::open(directory).await?);
     let accounts: Arc<[String]> = bank.with_accounts().await?.balances.into_keys().collect();
@@ -39,6 +40,7 @@ pub(crate) async fn run(directory: &Path, audience: Audience) -> Result<(), Fail
             answered.fetch_add(1, Ordering::Relaxed);
             match audience {
                 Audience::Person => Ok(()),
+                // The ID is printed only once the transfer is durable, so it must survive a kill.
                 Audience::Program => writeln!(io::stdout().lock(), "{}", transfer.id),
             }
         }));
