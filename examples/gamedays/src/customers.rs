@@ -64,7 +64,8 @@ pub(crate) fn child(
     let orders = store.journal("orders");
     let shop = Shop {
         payments: payments?.into(),
-        // Orders that earlier processes stored count as confirmed.
+        // Orders that earlier processes stored count as confirmed, because `missing` compares this
+        // counter with the length of the whole journal.
         confirmed: Arc::new(AtomicU64::new(orders.last_sequence())),
         orders,
         requests: operate.requests("shop"),
@@ -73,9 +74,9 @@ pub(crate) fn child(
     };
     report_missing_orders(tree, shop.clone());
 
-    // The fault lasts until its `Peak` is dropped.
-    let at_once = Arc::new(AtomicU64::new(1));
-    let peak = at_once.clone();
+    // The custom fault "peak" multiplies the load. It lasts until its `Peak` is dropped.
+    let load_factor = Arc::new(AtomicU64::new(1));
+    let peak = load_factor.clone();
     chaos.add("peak", "sends ten times as many customers", move || {
         peak.store(10, Ordering::Relaxed);
         Peak(peak.clone())
@@ -84,10 +85,10 @@ pub(crate) fn child(
     // Each customer is a task, so that a slow shop does not reduce the load.
     Ok(Child::future("customers", move || {
         let shop = shop.clone();
-        let at_once = at_once.clone();
+        let load_factor = load_factor.clone();
         async move {
             loop {
-                for _ in 0..at_once.load(Ordering::Relaxed) {
+                for _ in 0..load_factor.load(Ordering::Relaxed) {
                     tokio::spawn(shop.clone().serve());
                 }
                 tokio::time::sleep(PAUSE).await;

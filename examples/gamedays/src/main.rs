@@ -83,6 +83,7 @@ async fn run(arguments: Arguments) -> Result<(), Failure> {
     }
 }
 
+/// Reads the command line. Returns `None` if it asks for help.
 fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
     let dir_name = format!("treewarden-gamedays-{}", std::process::id());
     let mut arguments = Arguments {
@@ -104,6 +105,7 @@ fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
                     .filter(|ports| matches!(ports.len(), 1 | 3))
                     .ok_or_else(|| format!("--pages is {text:?}; it has to be three ports"))?;
             }
+            // The program passes these three to its own copies, so the help omits them.
             Long("node") => arguments.node = Some(parser.value()?.string()?),
             Long("neighbour") => arguments.neighbour = Some(parser.value()?.string()?),
             Long("dir") => arguments.dir = parser.value()?.into(),
@@ -118,9 +120,10 @@ fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
     Ok(Some(arguments))
 }
 
-/// Runs three nodes, and restarts each one that exits.
+/// Runs three nodes, and restarts each one that exits. `pages` has the ports of their dashboards.
 async fn supervise_nodes(pages: &[u16], dir: PathBuf) -> Result<(), Failure> {
     std::fs::create_dir_all(&dir)?;
+    // Each node appends its address to the seed file, but does not create the file.
     std::fs::write(node::seeds(&dir), "")?;
     certificates::make(&dir)?;
 
