@@ -53,6 +53,7 @@ async fn main() -> Result<(), Failure> {
             _ => Criticality::Sheddable,
         };
         let pages = pages.clone();
+        // Each request is a task, so that a slow service does not reduce the load.
         requests.push(tokio::spawn(async move {
             let asking = pages
                 .ask(|reply| Render(number, reply))
@@ -60,6 +61,7 @@ async fn main() -> Result<(), Failure> {
                 .timeout(Duration::from_millis(100));
             (criticality, asking.await)
         }));
+        // Five requests in each millisecond make 5000 per second.
         if number % 5 == 4 {
             sleep(Duration::from_millis(1)).await;
         }
@@ -83,6 +85,8 @@ async fn main() -> Result<(), Failure> {
                 .filter(|(_, outcome)| wanted(outcome))
                 .count()
         };
+        // A refused request never entered the mailbox, and a shed one was discarded from it. An
+        // expired one reached its deadline before it was handled.
         let served = count(Result::is_ok);
         let refused = count(|outcome| matches!(outcome, Err(AskError::Refused)));
         let shed = count(|outcome| matches!(outcome, Err(AskError::Shed)));

@@ -43,6 +43,7 @@ impl Actor for Greeter {
 /// A node that hosts greeters, and that takes part in keeping two of them running.
 async fn start(name: &str, zone: &str, seeds: &[Arc<Node>]) -> Result<Arc<Node>, Failure> {
     let system = System::new(name);
+    // The fixed key and the unencrypted links suit only a demonstration on one machine.
     let config = NodeConfig::new("demo", name)
         .preset(Preset::Local)
         .key(Key::from_bytes([7; 32]))
@@ -54,6 +55,7 @@ async fn start(name: &str, zone: &str, seeds: &[Arc<Node>]) -> Result<Arc<Node>,
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
     let node = Arc::new(Node::start(&system, config).await?);
 
+    // A kind tells the host how to build a child from an item's arguments, here the greeting.
     let here = name.to_owned();
     let kinds = Kinds::new().actor::<Greet, String>("greeter", move |id, greeting| {
         let text = format!("{greeting} from {here}");
@@ -65,6 +67,10 @@ async fn start(name: &str, zone: &str, seeds: &[Arc<Node>]) -> Result<Arc<Node>,
     let wanted = Item::new("greeters", "greeter", &"hello")
         .map_err(Failure::msg)?
         .replicas(2);
+
+    // The keeper is the placement controller, which is active on one node at a time. The first
+    // duration is the margin between two active controllers. The second is how long a new one
+    // observes the cluster before it acts.
     let mut config = KeeperConfig::new(Duration::from_millis(300));
     config.pace.settling = Duration::from_millis(500);
     Supervisor::one_for_one("app")

@@ -50,12 +50,14 @@ async fn main() -> ExitCode {
     .await
 }
 
+/// Assembles the node, and starts its supervision tree.
 async fn start() -> Result<Tree, Failure> {
     let settings: Config<Settings> = Sources::new().env("SHOP").read()?;
     let node_config = env::var("NODE_CONFIG")
         .map_err(|error| Failure::permanent(format!("failed to read NODE_CONFIG: {error}")))?;
 
     let system = System::new(NAME);
+    // The edge counts the HTTP requests, and makes the node unready when it starts to shut down.
     let edge = Operate::attach(&system).edge(NAME);
     let node = Arc::new(Node::start(&system, NodeConfig::from_toml(&node_config)?).await?);
     let consensus = Consensus::new(node.clone(), ConsensusConfig::of(&node)?)?;
@@ -63,6 +65,8 @@ async fn start() -> Result<Tree, Failure> {
     let volumes = Volumes::new(node.clone(), volumes.volumes(settings.volume_count));
     let sharding = Sharding::new(node.clone(), ShardingConfig::new(NAME, &consensus))?;
 
+    // Each range of counters has its own store in a replicated folder, which the range's next owner
+    // can open on another node.
     let storage = volumes.clone();
     let stores = Stores::new(move |range| storage.storage(format!("counters/{range}")));
     let kind = Kind::state_stored_in("counters", stores.by_shard(), |_key: String, _init| async {

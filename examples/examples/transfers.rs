@@ -89,6 +89,7 @@ fn main() -> ExitCode {
     }
 }
 
+/// Reads the command line. Returns `None` if it asks for help.
 fn parse() -> Outcome<Option<Plan>> {
     let program = std::env::current_exe()?;
     let mut plan = Plan {
@@ -116,6 +117,7 @@ fn parse() -> Outcome<Option<Plan>> {
         }
     }
 
+    // A transfer needs two accounts. The rate is divided among five nodes, and none may get 0.
     check_range("accounts", plan.accounts, 2, 100_000_000)?;
     check_range("rate", plan.rate.into(), 5, 100_000)?;
     check_range("rounds", plan.rounds as u64, 0, 1000)?;
@@ -139,6 +141,7 @@ fn program(args: &[String]) -> Outcome<Command> {
     Ok(program)
 }
 
+/// Starts the nodes, runs the rounds and storms under load, and checks the outcome.
 fn run(plan: &Plan) -> Outcome {
     let mut random = Random::new(plan.seed);
     println!(
@@ -153,6 +156,7 @@ fn run(plan: &Plan) -> Outcome {
         nodes.start(name)?;
     }
     nodes.wait_for_all()?;
+    // Computing the total reads every account, which activates it.
     println!("all accounts are active; the total is {}", nodes.total()?.0);
 
     // Reading the longest wait resets it, so the warm-up does not count toward the first round.
@@ -179,7 +183,8 @@ fn run(plan: &Plan) -> Outcome {
 fn run_rounds(plan: &Plan, nodes: &mut Nodes, random: &mut Random) -> Outcome<Waits> {
     let mut waits = Waits::default();
     for round in 0..plan.rounds {
-        // Let the restarted node catch up, and measure a baseline.
+        // Let the restarted node catch up, and measure a baseline. Each call of `slowest` returns
+        // the longest wait since the previous call.
         std::thread::sleep(2 * CALM);
         println!("baseline   callers waited {} ms at most", nodes.slowest()?);
 
@@ -200,6 +205,7 @@ fn run_rounds(plan: &Plan, nodes: &mut Nodes, random: &mut Random) -> Outcome<Wa
 
         nodes.start(name)?;
         nodes.wait_for_all()?;
+        // Only the restarted node needs this. The others ignore it, and continue their transfers.
         nodes.start_transfers(plan.rate)?;
         std::thread::sleep(CALM);
         println!(

@@ -216,6 +216,7 @@ fn default_seeds(listen: SocketAddr) -> Vec<SocketAddr> {
 ///
 /// The failure contains a [`BadInput`] if the node cannot start with these options.
 pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(), Failure> {
+    // Names must differ between nodes. Port 0 stands for any free port, so it cannot serve as one.
     let name = options.name.unwrap_or_else(|| match options.listen.port() {
         0 => format!("node-{}", std::process::id()),
         port => format!("node-{port}"),
@@ -248,10 +249,12 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
         .start(&system)
         .await?;
     let greeter = tree.actor::<GreeterMsg>(GREETER)?;
+    // Other nodes reach the greeter by its name, and discover it through the group.
     node.expose(GREETER, &greeter)?;
     node.groups().join(GREETERS, &greeter)?;
 
     let here = node.local_addr();
+    // This is only a suggestion for the next node. The fallback applies after the highest port.
     let other = SocketAddr::new(here.ip(), here.port().checked_add(1).unwrap_or(7001));
     println!("{name} listens on {here}; in another terminal:");
     let certs = options.certs.map_or(String::new(), |certs| {
@@ -260,6 +263,9 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
     println!(
         "  cargo run -p treewarden-examples --example node -- --listen {other} --seed {here}{certs}"
     );
+
+    // A member that joined between the subscription and the listing is in both, so its event is
+    // skipped.
     let watch = async {
         for member in &known {
             tell(&node, &name, Event::MemberJoined(member.clone())).await;
@@ -277,6 +283,8 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
             () = stop => println!("stopping: leaving the cluster"),
         }
     };
+
+    // The node shuts down even if the tree has failed.
     let ended = tree.run_until(leave).await;
     node.shutdown().await;
     ended?;

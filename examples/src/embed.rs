@@ -131,6 +131,8 @@ pub async fn serve(
         .child(Child::actor("visits", |_| async {
             Ok(Visits { count: 0 })
         }))
+        // The reporter gets the address of "visits". It starts after that actor, and so stops
+        // before it.
         .child(
             Child::using("visits")
                 .task("reporter", report)
@@ -149,7 +151,8 @@ pub async fn serve(
         .route("/tree", get(self::tree))
         .with_state(app);
 
-    // The tree stops after the server. If it gives up earlier, the server is dropped.
+    // The tree stops after the server. If it gives up earlier, the server is dropped. An error of
+    // the server is kept in `served`, and returned once the tree has stopped.
     let mut served = Ok(());
     let serving = async {
         served = axum::serve(listener, router)

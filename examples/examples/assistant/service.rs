@@ -24,9 +24,11 @@ pub(crate) struct Service {
     pub(crate) office: OfficeClient,
 }
 
+/// Registers all entity types and background work with `app`, and returns the handles for callers.
 pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     let users = app.entities::<User>()?;
     let office = app.entities::<Office>()?.of("main");
+    // Only users call the entities that reserve their names, so the handle is not kept.
     app.entities::<Name>()?;
 
     // Only active users have a row, so the index of logins finds no others.
@@ -35,12 +37,14 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     })?;
 
     app.activity("model", complete)?;
+    // Unlike the model's, the attempts of a tool have no limit, so that its result becomes known.
     app.activity_with("tool", ActivityOptions::new().retry_forever(), use_tool)?;
     app.outbox::<Webhook>("webhooks", async |delivery| {
         tracing::info!(text = delivery.message.0, "calling a webhook");
         Ok(())
     })?;
 
+    // All bulk operations of one name share a rate of 200 per second on each node.
     for name in ["billing", "backfill", "erasure"] {
         app.bulk_shared(name, 200)?;
     }

@@ -53,6 +53,10 @@ fn log_to(path: &Path) -> Outcome {
         .try_init()?)
 }
 
+/// Starts the node, and executes the commands that the parent process writes to standard input. The
+/// parent parses the lines that this prints.
+///
+/// `session` overrides how long a silent node keeps its ranges of accounts.
 async fn serve(
     name: &str,
     directory: &Path,
@@ -63,8 +67,11 @@ async fn serve(
     let system = System::new(name);
     let seeds: Result<Vec<std::net::SocketAddr>, _> =
         seeds.iter().map(|seed| seed.parse()).collect();
+    // The commands `cut` and `heal` use the gate to partition the network.
     let gate = Gate::new();
     let directory = directory.join(name);
+    // The fixed key and the unencrypted links suit only a demonstration on one machine. The nodes
+    // a, b and c are the voters of the Raft store.
     let node = NodeConfig::new("bank", name)
         .gate(gate.clone())
         .key(Key::from_bytes([7; 32]))
@@ -92,8 +99,9 @@ async fn serve(
     let tree = Supervisor::one_for_one("node").child(app.child());
     let tree = tree.start(&system).await?;
 
+    // This is the longest wait of a customer in milliseconds, since the parent last asked for it.
     let slowest = Arc::new(AtomicU64::new(0));
-    let ends = Arc::new(AtomicBool::new(false));
+    let is_stopping = Arc::new(AtomicBool::new(false));
     let mut customers = None;
     let mut commands = commands();
     while let Some(command) = commands.recv().await {
@@ -105,7 +113,7 @@ async fn serve(
                     accounts,
                     rest.parse()?,
                     slowest.clone(),
-                    ends.clone(),
+                    is_stopping.clone(),
                 );
                 // The parent repeats this command to all nodes after it has restarted one.
                 customers.get_or_insert_with(|| tokio::spawn(serving));
@@ -114,6 +122,7 @@ async fn serve(
             "heal" => gate.heal_all(),
             "paid" => println!("paid {}", read(&handle, rest.parse()?).await.payments),
             "degraded" => {
+                // Volumes that are absent from the report count as degraded too.
                 let report = volumes.report().await;
                 let whole = report
                     .volumes
@@ -140,7 +149,7 @@ async fn serve(
             "state" => println!("state {}", state(&node, &sharding)),
             "slowest" => println!("slowest {}", slowest.swap(0, Ordering::Relaxed)),
             "stop" => {
-                ends.store(true, Ordering::Relaxed);
+                is_stopping.store(true, Ordering::Relaxed);
                 if let Some(customers) = customers.take() {
                     customers.await?;
                 }
@@ -150,6 +159,7 @@ async fn serve(
                 // The parent sends the same list of owners to all nodes, so each account is read
                 // once even if its range moves in the meantime.
                 let is_mine: Vec<_> = rest.split(' ').map(|owner| owner == name).collect();
+                // The ranges divide the shards evenly, and the list has one owner for each range.
                 let range = |account: &u64| {
                     usize::from(ShardId::of(&account.to_string()).get()) * is_mine.len() / SHARDS
                 };
@@ -157,7 +167,8 @@ async fn serve(
                 println!("total {}", total(&handle, mine).await);
             }
             "drain" => {
-                ends.store(true, Ordering::Relaxed);
+                // Unlike `stop`, this does not wait for the transfers in flight.
+                is_stopping.store(true, Ordering::Relaxed);
                 tree.shutdown().await;
                 node.retire(TIMEOUT).await;
                 return Ok(());
@@ -190,17 +201,20 @@ fn state(node: &Node, sharding: &Sharding) -> String {
 }
 
 /// Starts transfers at a fixed rate, whether or not earlier ones have finished.
+///
+/// `rate` is per second, and `slowest` receives the longest wait in milliseconds. Once
+/// `is_stopping` is set, this returns after the transfers in flight have finished.
 async fn serve_customers(
     handle: Entities<Account>,
     accounts: u64,
     rate: u32,
     slowest: Arc<AtomicU64>,
-    ends: Arc<AtomicBool>,
+    is_stopping: Arc<AtomicBool>,
 ) {
     let mut random = Random::new(fresh_seed());
     let mut arrivals = tokio::time::interval(Duration::from_secs(1) / rate);
     let mut waiting = JoinSet::new();
-    while !ends.load(Ordering::Relaxed) {
+    while !is_stopping.load(Ordering::Relaxed) {
         arrivals.tick().await;
 
         // Finished tasks count toward the length of the set until they are joined.
