@@ -97,6 +97,8 @@ impl Shared {
     }
 
     /// Starts a fault. The start event is emitted before the fault has any effect.
+    ///
+    /// `by` names the operator in events. A fault that fails to start leaves no entry behind.
     pub(crate) fn begin(
         self: &Arc<Self>,
         system: &System,
@@ -119,6 +121,8 @@ impl Shared {
         // The entry is added before the fault starts, so that a request to end it can find it.
         let id = {
             let mut state = self.state.locked();
+            // The lease sets when the fault expires. It is refused if the fault exceeds a limit, or
+            // would distort another experiment.
             let begun =
                 state
                     .leases
@@ -137,6 +141,7 @@ impl Shared {
             // This runs the first turn, and ends the fault if that was requested during its start.
             Ok(effect) => self.bring_back(id, effect, Instant::now()),
             Err(why) => {
+                // The start event is already out, so a second event must report the failure.
                 let mut state = self.state.locked();
                 state.leases.end(id);
                 let entry = state.faults.remove(&id);
@@ -196,6 +201,8 @@ impl Shared {
         count
     }
 
+    /// Ends a fault that was removed from the table, by dropping its effect, and emits the event.
+    /// The caller must not hold the lock, because the drop may run user code.
     fn finish(&self, entry: Option<Entry>, end: End) {
         let Some(Entry {
             kind,
@@ -210,8 +217,8 @@ impl Shared {
         };
 
         // A panic while one fault ends must not keep the others from ending.
-        let ended = catch_unwind(AssertUnwindSafe(|| drop(effect)));
-        if ended.is_err() {
+        let dropped = catch_unwind(AssertUnwindSafe(|| drop(effect)));
+        if dropped.is_err() {
             tracing::error!(%path, "panic while ending a fault: {what}");
         }
 
@@ -318,12 +325,13 @@ impl Shared {
         }
     }
 
-    /// The loop of the expiry thread.
+    /// Runs the expiry thread until no fault is left. It ends the faults whose leases have expired,
+    /// and runs the turns of effects, which are their periodic work, such as a repeated crash.
     fn keep(&self) {
         let mut state = self.state.locked();
         loop {
             let now = Instant::now();
-            let over = state.leases.over(now);
+            let expired = state.leases.over(now);
             let due = state.faults.iter_mut().filter_map(|(id, entry)| {
                 let is_due = entry.next_turn.is_some_and(|turn| turn <= now);
                 let effect = if is_due { entry.effect.take() } else { None };
@@ -331,11 +339,12 @@ impl Shared {
             });
             let due: Vec<_> = due.collect();
 
-            if !over.is_empty() || !due.is_empty() {
+            if !expired.is_empty() || !due.is_empty() {
                 // Effects may run user code, so they run outside the lock.
                 drop(state);
-                // A fault that is also due is only marked here. `bring_back` ends it after a last turn.
-                self.end(over);
+                // An expired fault that is also due is only marked here. `bring_back` ends it after
+                // a last turn.
+                self.end(expired);
                 for (id, effect) in due {
                     self.bring_back(id, effect, now);
                 }

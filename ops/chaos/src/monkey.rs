@@ -148,6 +148,8 @@ impl Monkey {
 
         while left != Some(0) {
             let Some(number) = schedule.look(begun.elapsed(), self.window.is_open()) else {
+                // A short mean wait needs more frequent polls, or they would lengthen it
+                // noticeably.
                 thread::sleep(LOOK.min(self.every / 10));
                 continue;
             };
@@ -160,11 +162,15 @@ impl Monkey {
                     let verdict = ran.verdict.clone();
                     report(ran);
                     left = left.map(|left| left - 1);
+                    // An inconclusive experiment has shown no weakness, so the monkey continues. A
+                    // failed one is not an error of the monkey: the caller has its report.
                     if matches!(verdict, Conclusion::Failed(_)) {
                         tell("stopping, because an experiment failed");
                         return Ok(());
                     }
                 }
+                // Both conditions pass with time. An experiment can have a narrower window than the
+                // monkey. A skipped one does not count toward the limit.
                 Err(error @ (RunError::Busy { .. } | RunError::Closed { .. })) => {
                     tell(&format!("skipped: {error}"));
                 }

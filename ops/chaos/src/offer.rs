@@ -35,10 +35,12 @@ fn register_metrics(system: &System, shared: &Arc<Shared>) {
 
 fn register_actions(system: &System, shared: &Arc<Shared>) {
     let offered = Arc::downgrade(shared);
+    // The system calls this closure whenever it needs the actions, so the texts show the faults
+    // that are active at that time.
     system.actions().add(move || {
         let shared = offered.upgrade()?;
         let active = shared.active();
-        let (now, under_way) = match active.len() {
+        let (current_value, under_way) = match active.len() {
             0 => ("none".to_owned(), "None is active.".to_owned()),
             _ => (active.join("; "), format!("Active: {}.", active.join("; "))),
         };
@@ -51,18 +53,20 @@ fn register_actions(system: &System, shared: &Arc<Shared>) {
         );
         let start = start.input(
             "a fault, such as: slow path=/app/mail by=200ms for=60s",
-            &now,
+            &current_value,
         );
 
         let stop = format!("Ends all faults immediately. {under_way}");
         let stop = action(&shared, "stop", stop, |shared, _| {
+            // `None` includes the faults of running experiments.
             Ok(match shared.end_all(None) {
                 0 => "there was no fault".into(),
                 count => format!("ended {count}"),
             })
         });
 
-        // Experiments call these four, and operators do not see them.
+        // Experiments call these four, and operators do not see them, so they need no description.
+        // `renew` and `end` take the ID of a run, and return the number of its faults.
         let plan = action(&shared, "plan", "", plan).for_programs();
         let begin = action(&shared, "begin", "", start_of_run).for_programs();
         let renew = action(&shared, "renew", "", |shared, order| {

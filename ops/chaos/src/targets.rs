@@ -80,6 +80,9 @@ impl fmt::Display for NoTargets {
 }
 
 /// Selects the targets, and returns their paths.
+///
+/// `share_max` is the largest share of the candidates that faults may affect at once.
+/// `may_hit_last` lifts that limit, and also allows the last healthy child to be selected.
 pub(crate) fn choose(
     candidates: Vec<Candidate>,
     wanted: Wanted,
@@ -101,6 +104,7 @@ pub(crate) fn choose(
         return Err(NoTargets::NoneHealthy);
     }
 
+    // A share is at least one child, so that faults also work on small groups.
     let part = |share: f64| ((all as f64 * share).round() as usize).max(1);
     let number = wanted.share.map_or(1, part).min(healthy);
     let max = part(share_max);

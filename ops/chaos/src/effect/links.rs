@@ -69,6 +69,8 @@ mod gated {
             *self.0.members.locked() = Some(Arc::new(node.whereabouts()));
         }
 
+        /// Plans a fault on the links to `member`, or to all other members if it is `*`. The
+        /// addresses are resolved here, so the fault misses a member that joins or moves later.
         pub(crate) fn plan(
             &self,
             member: &str,
@@ -112,6 +114,8 @@ mod gated {
 
             // The closure runs only when the fault starts. Dropping its `Held` ends the fault.
             Ok(Plan::new(path, format!("{text} {whom}"), move |counter| {
+                // The gate holds one impairment for each address and direction. Each fault
+                // therefore records its wishes under its own number, and `apply` combines them.
                 let fault = links.next();
                 let wishes = addrs.iter().flat_map(|addr| {
                     directions.iter().map(|direction| Wish {

@@ -187,6 +187,8 @@ struct AtMessages {
     fault: Arc<MessageFault>,
 }
 
+/// Plans a fault on the messages of the actors at `paths`, which were selected from `children`.
+/// Fails if one of them is not an actor.
 pub(super) fn plan(
     shared: &Arc<Shared>,
     system: &System,
@@ -221,6 +223,7 @@ pub(super) fn plan(
             let fault = Arc::new(fault);
             for (path, host) in &hosts {
                 shared.messages.add(path.clone(), fault.clone());
+                // An actor consults `Hook` about its messages only while this is switched on.
                 host.inject(true);
             }
             Ok(Box::new(AtMessages {

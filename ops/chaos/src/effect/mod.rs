@@ -119,6 +119,7 @@ impl Plan {
 pub(crate) fn plan(shared: &Arc<Shared>, system: &System, order: &Order) -> Result<Plan, String> {
     match &order.fault {
         Fault::Crash { children, every } => {
+            // A crash can repeat, so it keeps the pattern and selects its own targets.
             let crashes = crash::Crashes::new(shared, order, children.clone(), *every);
             crash::plan(system, crashes)
         }

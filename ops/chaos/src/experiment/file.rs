@@ -68,10 +68,12 @@ impl Experiment {
     }
 }
 
+/// Parses the TOML text of an experiment. `name` applies if the text sets none.
 fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
     let mut top = Fields::new(&Field::parse(written)?);
     let nodes = match top.table("nodes")? {
         Some(nodes) => places(nodes)?,
+        // Without `[nodes]`, the experiment targets one service at the default dashboard address.
         None => vec![Endpoint {
             name: "service".into(),
             addr: ADDR.into(),
@@ -93,6 +95,7 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
         day: game_day(top.table("day")?, top.tables("hint")?)?,
     };
 
+    // `end` rejects the fields of a table that were not read, so it follows each table.
     for mut fields in top.tables("steady")? {
         experiment.steady.push(Steady {
             condition: Condition::read(&mut fields)?,
@@ -133,7 +136,8 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
     Ok(experiment)
 }
 
-/// Reads the game day. Hints without a story are an error.
+/// Reads the game day: the story, roles and timed hints that turn an experiment into an exercise
+/// for people. Returns `None` without a `[day]`, in which case any hint is an error.
 fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, FieldError> {
     let mut timed_hints = Vec::new();
     let mut error_without_day = None;
@@ -147,11 +151,13 @@ fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, 
         })?;
         let text = fields.text("text")?;
         let text = text.ok_or_else(|| fields.wrong("text", "it is missing; write the hint"))?;
+        // The error is prepared here, where the line of the first hint is known.
         error_without_day
             .get_or_insert_with(|| fields.wrong("", "hints need a [day] with a story"));
         fields.end()?;
         timed_hints.push((at, text));
     }
+    // A run gives the hints in the order of this list, so it must be sorted by time.
     timed_hints.sort();
 
     let Some(mut fields) = day else {
@@ -199,10 +205,12 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
     let at = fields.time("at")?.unwrap_or_default();
     let on = on(&mut fields, nodes)?;
 
+    // "isolate" exists only in experiments, so `Order::read` would reject it.
     let is_isolation =
         fields.read("kind", "a string", |kind| Some(kind == "isolate"))? == Some(true);
     if !is_isolation {
         let order = Order::read(&mut fields)?;
+        // `run` is the ID under which a running experiment renews and ends its faults.
         if order.run.is_some() {
             return Err(fields.wrong("run", "remove it; the experiment sets it"));
         }
@@ -210,7 +218,7 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
         return Ok(vec![Planned { at, order, on }]);
     }
 
-    let On::These(cut) = &on else {
+    let On::These(isolated_nodes) = &on else {
         return Err(fields.wrong("on", "name the node to isolate"));
     };
     let lasts = fields.time("for")?.filter(|time| !time.is_zero());
@@ -224,6 +232,8 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
             effect: LinkEffect::Cut,
         },
         lasts,
+        // Link faults ignore `may_hit_last` and `seed`. The run sets its ID when it starts the
+        // fault.
         may_hit_last: false,
         seed: 0,
         run: None,
@@ -233,12 +243,12 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
     let mut planned = Vec::new();
     for number in 0..nodes.len() {
         let on = On::These(vec![number]);
-        if cut.contains(&number) {
+        if isolated_nodes.contains(&number) {
             let order = order("*");
             planned.push(Planned { at, order, on });
             continue;
         }
-        for other in cut {
+        for other in isolated_nodes {
             let order = order(&nodes[*other].name);
             let on = on.clone();
             planned.push(Planned { at, order, on });

@@ -187,13 +187,17 @@ impl Machine {
         commands
     }
 
+    /// Handles a poll after the faults have ended, and reaches a verdict once the steady state has
+    /// held for `terms.after`.
     fn after(&mut self, now: Duration, seen: &Seen) -> Vec<Command> {
-        if let Some(failed) = self.failed(now, seen, true) {
+        let is_after = true;
+        if let Some(failed) = self.failed(now, seen, is_after) {
             return failed;
         }
 
         // The steady state must hold without interruption, and only time after the faults counts.
         let Some(since) = self.well_since else {
+            // `failed` ends the experiment if the recovery takes too long.
             self.well_at = None;
             return Vec::new();
         };
@@ -205,8 +209,8 @@ impl Machine {
 
         // It proves nothing unless every fault had an effect and every expected event was seen.
         let without_effect = self.had_effect.iter().position(|had| !had);
-        let is_missing = without_effect.is_some() || !self.events_missing.is_empty();
-        if is_missing && now - over_at < self.terms.well_again_within {
+        let lacks_evidence = without_effect.is_some() || !self.events_missing.is_empty();
+        if lacks_evidence && now - over_at < self.terms.well_again_within {
             // The effects of a fault may be delayed.
             return Vec::new();
         }

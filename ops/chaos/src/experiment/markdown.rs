@@ -35,6 +35,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
         words(report.took),
         report.seed
     )?;
+    // Only a game day, which is an exercise for people, has a story.
     if !report.story.is_empty() {
         writeln!(page, "{}\n", plain(&report.story))?;
         for role in &report.roles {
@@ -47,6 +48,8 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
             plain(&report.solution)
         )?;
     }
+
+    // Markdown requires a header row, so the summary table has an empty one.
     writeln!(page, "| | |\n|---|---|")?;
     let time = |time: Option<Duration>| time.map_or("-".into(), words);
     writeln!(page, "| noticed after | {} |", time(report.noticed_after))?;

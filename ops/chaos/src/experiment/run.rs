@@ -181,7 +181,10 @@ struct Run<'e> {
 }
 
 impl<'e> Run<'e> {
+    /// Checks that every node is ready for the experiment, and takes the baseline of its events and
+    /// counters. It injects no fault.
     fn begin(experiment: &'e Experiment, by: &str) -> Result<Self, RunError> {
+        // The evaluator gets no alert rules. It only stores samples and computes queries over them.
         let mut evaluator = Evaluator::new(Vec::new(), Needs::Cluster).keep(RANGE_MAX);
         let mut histories = Vec::new();
 
@@ -194,6 +197,8 @@ impl<'e> Run<'e> {
                 let polled = place.look(None).map_err(|why| away(place, why))?;
                 evaluator.read(now, Some(&place.name), &polled.metrics);
                 let active = evaluator.value(&series("faults_active").last(), now);
+                // The evaluator also has the samples of the nodes that were checked before this
+                // one.
                 let here = active
                     .iter()
                     .filter(|(labels, _)| labels.get("instance") == Some(&place.name));
@@ -279,10 +284,11 @@ impl<'e> Run<'e> {
         self.evaluator.evaluate(now);
         self.measure(now, &mut seen);
 
-        let before = self.machine.phase;
+        // The change to `During` needs no line here, because each fault prints one when it starts.
+        let previous_phase = self.machine.phase;
         let commands = self.machine.look(at, &seen);
         self.obey(commands, now, at, tell);
-        if self.machine.phase != before {
+        if self.machine.phase != previous_phase {
             match self.machine.phase {
                 Phase::After => tell(&format!("{:>4} s  all faults are over", at.as_secs())),
                 Phase::Over => {
@@ -345,6 +351,8 @@ impl<'e> Run<'e> {
         });
     }
 
+    /// Evaluates the conditions and the effects of the faults into `seen`, and adds the measured
+    /// values to the report's statistics for the current phase.
     fn measure(&mut self, now: SystemTime, seen: &mut Seen) {
         let phase = self.machine.phase;
         for (steady, measure) in self.experiment.steady.iter().zip(&mut self.measures) {
@@ -381,6 +389,7 @@ impl<'e> Run<'e> {
                                 && *times > before.get(labels).copied().unwrap_or(0.0)
                         })
                 };
+                // A fault that has not started has no earlier counts, and no effect.
                 before.as_ref().is_some_and(had_effect)
             })
             .collect();
@@ -452,6 +461,7 @@ impl<'e> Run<'e> {
         }
     }
 
+    /// Builds the report of a run that is over.
     fn report(self) -> Report {
         let lost_now = lost(&self.evaluator, SystemTime::now());
         let Machine {
@@ -470,6 +480,7 @@ impl<'e> Run<'e> {
         let expected = self.experiment.events.iter();
         let expected = expected.map(|kind| (kind.clone(), self.events_seen.contains(kind)));
         let nodes = self.experiment.nodes.iter();
+        // An experiment that is not a game day gets an empty story, and no roles or hints.
         let day = self.experiment.day.clone().unwrap_or_default();
 
         Report {

@@ -27,6 +27,8 @@ impl FromStr for Order {
 
 impl Order {
     /// Reads and consumes the fields of an order.
+    ///
+    /// Unknown fields are left for the caller to reject, because a fault in an experiment has more.
     pub(crate) fn read(fields: &mut Fields) -> Result<Self, FieldError> {
         let kinds = KINDS.map(|(kind, _)| kind);
         let bound = format!("one of {}", kinds.join(", "));
@@ -36,6 +38,7 @@ impl Order {
         })?;
         let fault = fault(kind, fields)?;
 
+        // An instantaneous fault must not have a duration, and every other fault needs one.
         let is_instant = match &fault {
             Fault::Crash { every, .. } => every.is_none(),
             Fault::Kill => true,
@@ -60,6 +63,7 @@ impl Order {
             fault,
             lasts,
             may_hit_last: fields.is("last")?,
+            // An experiment replaces the seed 0 with one that it derives from its own.
             seed: fields.number("seed", 0, u64::MAX)?.unwrap_or(0),
             run: fields.text("run")?.map(Into::into),
         })
@@ -177,6 +181,7 @@ fn clock(fields: &mut Fields) -> Result<Fault, FieldError> {
     })
 }
 
+/// Reads a fault on the links to other members. `kind` is `cut`, `lag` or `throttle`.
 fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
     let effect = match kind {
         "cut" => LinkEffect::Cut,

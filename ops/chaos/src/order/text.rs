@@ -55,6 +55,7 @@ impl Display for Fault {
                 effect,
             } => {
                 write!(f, " member={}", quoted(member))?;
+                // `both` is the default, and the parser accepts `way` only for a cut.
                 match (effect, way) {
                     (LinkEffect::Cut, Way::Both) => Ok(()),
                     (LinkEffect::Cut, Way::In) => f.write_str(" way=in"),
