@@ -21,6 +21,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// Erases the terminal's current line.
 const ERASE_LINE: &str = "\r\x1b[K";
 
+/// Runs the cluster until the machine commands an exit. Keys, signals and the node processes all
+/// send their events to one channel.
 pub(crate) async fn run(cluster: &LocalCluster) -> Result<(), DevError> {
     let (events, mut inbox) = mpsc::channel(EVENTS_MAX);
     quit_on_signals(&events)?;
@@ -38,6 +40,8 @@ pub(crate) async fn run(cluster: &LocalCluster) -> Result<(), DevError> {
     let (mut machine, mut commands) = Machine::new(nodes, cluster.has_input);
     loop {
         let mut out = io::stdout();
+        // The prompt is erased before any output and drawn again below it, so it stays the last
+        // line.
         if has_prompt {
             write!(out, "{ERASE_LINE}")?;
         }
@@ -48,6 +52,8 @@ pub(crate) async fn run(cluster: &LocalCluster) -> Result<(), DevError> {
                     layout.prepare(node)?;
                     processes.insert(node, Process::start(cluster, &layout, node, &events)?);
                 }
+                // Indexing cannot fail: the machine names only nodes that it has started, and their
+                // entries stay after they exit.
                 Command::Kill(node) => processes[&node].signal(Signal::KILL),
                 Command::Stop(node) => processes[&node].stop(STOP_TIMEOUT),
                 Command::Input(node, line) => {
@@ -67,6 +73,7 @@ pub(crate) async fn run(cluster: &LocalCluster) -> Result<(), DevError> {
         }
 
         if has_prompt {
+            // A terminal that does not know its size may report a width of 0.
             let columns = tcgetwinsize(&out).map_or(80, |size| size.ws_col.max(20));
             write!(out, "{}", machine.prompt(columns.into()))?;
             out.flush()?;

@@ -47,6 +47,8 @@ impl Group {
 }
 
 impl Process {
+    /// Starts the program as the node with this number. Its output, readiness and exit arrive as
+    /// `events`.
     pub(crate) fn start(
         cluster: &LocalCluster,
         layout: &Layout,
@@ -59,6 +61,9 @@ impl Process {
         } else {
             Stdio::null()
         };
+        // Group 0 makes the node the leader of a new process group, whose ID is its process ID. A
+        // signal to the group also reaches its children, and the terminal's Ctrl-C does not reach
+        // it.
         let mut child = Command::new(&program[0])
             .args(&program[1..])
             .envs(layout.variables(node))
@@ -96,6 +101,7 @@ impl Process {
         let own = group.clone();
         tokio::spawn(async move {
             let status = child.wait().await;
+            // Otherwise the probe would continue, and could report the node's next run as ready.
             probe.abort();
             // A wrapper script may have left its children behind.
             own.signal(Signal::KILL);
