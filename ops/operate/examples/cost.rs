@@ -73,6 +73,7 @@ async fn compare_tells() -> Result<(), Failure> {
 
 #[tokio::main(worker_threads = 2)]
 async fn main() -> Result<(), Failure> {
+    // The sender is spawned so that it runs on a worker thread, as the actors do.
     tokio::spawn(compare_tells()).await??;
     let system = System::new("cost");
     let operate = Operate::attach(&system);
@@ -83,22 +84,25 @@ async fn main() -> Result<(), Failure> {
         .child(idle("one"));
     let tree = app.start(&system).await?;
 
+    // A reading collects all metrics of the system. This measures how long it takes, and how long
+    // it takes to format it as text.
     let mut took = Vec::new();
-    let mut written = Vec::new();
+    let mut formatting = Vec::new();
     for _ in 0..10 {
         tokio::time::sleep(APART).await;
         let reading = operate.reading().await;
         took.push(reading.took);
         let begin = Instant::now();
         let text = metrics::text(&reading);
-        written.push(begin.elapsed());
+        formatting.push(begin.elapsed());
+        // The output must stay small, and not have lines for each of the 100,000 actors.
         assert!(text.lines().count() < 1300);
     }
     took.sort();
-    written.sort();
+    formatting.sort();
     println!(
         "reading all figures: median {:?}, longest {:?}; writing them: {:?}",
-        took[5], took[9], written[5]
+        took[5], took[9], formatting[5]
     );
 
     compare_waits(&operate, &tree.supervisor("sessions")?, took[5]).await?;
@@ -113,10 +117,12 @@ async fn main() -> Result<(), Failure> {
         let begin = Instant::now();
         let before = bytes;
         while begin.elapsed() < time {
+            // An error is normally the read timeout, which lets the loop check the time.
             bytes += stream.read(&mut [0; 65536]).unwrap_or(0);
         }
         bytes - before
     };
+    // The first period takes the initial data, so that the second measures only the updates.
     let opened = read(Duration::from_secs(15));
     let cpu = processor_time();
     let idle = read(Duration::from_secs(30));
