@@ -1,11 +1,11 @@
 //! [`Observed`]: a wrapper that traces, counts and times the handlers of an actor.
 //!
 //! This is a wrapper and not a flag in the run loop, so unobserved actors pay nothing. Each span
-//! covers one handler and has no local parent, because the sender may have finished long ago or run
-//! on another node. The spans of one request are linked by its request ID and trace parent, which
-//! asks inherit and propagate. If a subscriber layer assigns span IDs, the handler's own span
-//! becomes the trace parent of its asks. Metric labels name types, never individual actors or
-//! requests, so their number is bounded.
+//! covers one handler. By default it has no local parent, because the sender may have finished long
+//! ago or run on another node. The spans of one request are linked by its request ID and trace
+//! parent, which asks inherit and propagate. If a subscriber layer assigns span IDs, the handler's
+//! own span becomes the trace parent of its asks. Metric labels name types, never individual actors
+//! or requests, so their number is bounded.
 
 use std::{any::type_name, fmt, sync::Arc};
 
@@ -105,10 +105,12 @@ impl<A: Actor> Observed<A> {
     fn span(&self, label: &'static str, cx: &Context<Self>) -> (Span, Option<Arc<MessageContext>>) {
         let path = self.path.as_deref();
         let context = cx.message();
-        let parent = context.and_then(MessageContext::trace_parent);
+        // The trace parent is the W3C `traceparent` of a distributed trace. It is unrelated to the
+        // local `parent:` of the span below.
+        let trace_parent = context.and_then(MessageContext::trace_parent);
         // Without a trace parent, the span has no kind, because a consumer or server span would
         // start a new trace.
-        let kind = parent
+        let kind = trace_parent
             .and(context)
             .and_then(|context| match context.sender() {
                 Sender::Tells => Some("consumer"),
@@ -116,6 +118,9 @@ impl<A: Actor> Observed<A> {
                 Sender::AsksFromElsewhere => Some("server"),
             });
 
+        // The context has a local span only if the system propagates spans. Otherwise `parent:` is
+        // `None`, which keeps the current span from becoming the parent. The `Empty` fields are
+        // declared here so that they can be recorded later.
         let make = || {
             tracing::info_span!(
                 target: "treewarden::handle",
@@ -127,7 +132,7 @@ impl<A: Actor> Observed<A> {
                 incarnation = cx.incarnation(),
                 request_id = Empty,
                 attempt = Empty,
-                trace_parent = parent,
+                trace_parent = trace_parent,
                 otel.kind = kind,
                 otel.status_code = Empty,
                 message = label,
@@ -138,15 +143,17 @@ impl<A: Actor> Observed<A> {
             return (make(), None);
         };
 
-        // In a trace, this span becomes the parent of the handler's own asks.
-        let (span, own) = match parent {
+        // In a trace, this span becomes the parent of the handler's own asks. A subscriber layer
+        // that assigns span IDs reports the span's `traceparent` while `make` runs, and `announced`
+        // captures it. Without such a layer, the asks keep the message's trace parent.
+        let (span, own_trace_parent) = match trace_parent {
             None => (make(), None),
             Some(_) => own_parent::announced(make),
         };
         if !span.is_disabled() {
             describe(&span, context);
         }
-        (span, own.map(|own| context.within(own)))
+        (span, own_trace_parent.map(|parent| context.within(parent)))
     }
 }
 

@@ -25,6 +25,9 @@ pub(crate) struct OwnedTask {
 
 impl OwnedTask {
     /// Spawns `work`, unless the incarnation that this thread is polling has been abandoned.
+    ///
+    /// The watchdog abandons an incarnation whose handler blocks its thread. That handler may still
+    /// run, but another run loop has its address, so the returned task is already over.
     pub(crate) fn spawn<M, F>(cell: &Arc<Cell<M>>, work: impl FnOnce(Arc<Self>) -> F) -> Arc<Self>
     where
         M: Send + 'static,
@@ -51,7 +54,7 @@ impl OwnedTask {
             work.await;
         };
 
-        // See `System::spawn_task`.
+        // Each type of task takes hundreds of functions to compile, so a debug build boxes it.
         #[cfg(debug_assertions)]
         let work = crate::plumbing::erased(work);
         let spawned = tokio::spawn(work);

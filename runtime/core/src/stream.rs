@@ -131,6 +131,8 @@ impl fmt::Debug for Attachment {
     }
 }
 
+/// Sends each item of `stream` to `to`, and then the message for its end. `message` converts an
+/// item, or `None` at the end. `attached` is the task that runs this function.
 async fn flow<M, S>(
     to: &ActorRef<M>,
     mut stream: Pin<&mut S>,
@@ -141,6 +143,8 @@ async fn flow<M, S>(
     S: Stream,
 {
     loop {
+        // A panic of the stream only ends the stream, and the actor gets the usual end message. A
+        // panic of `message` fails the actor, because there is no message to send.
         let item = poll_fn(|cx| {
             match panics::contain(|| stream.as_mut().poll_next(cx)) {
                 Ok(polled) => polled,

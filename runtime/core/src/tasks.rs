@@ -182,6 +182,10 @@ impl<A: Actor> Context<A> {
         Arc::new(tasks.enter())
     }
 
+    /// Spawns `work` as a task of this incarnation. `place` is its slot under the task limit.
+    ///
+    /// `done` receives the output or the panic of `work`. It returns the message for the actor,
+    /// `Ok(None)` if there is none, or an error that fails the actor.
     fn start<F>(
         &mut self,
         place: Arc<Entered>,
@@ -197,6 +201,8 @@ impl<A: Actor> Context<A> {
 
         // The task is part of the current request, so its asks inherit the message's context.
         let context = self.message.as_ref().map(MessageContext::inherited_context);
+        // The task can be aborted at any time. `Contained` and `Caught` then drop the user's
+        // values, and report a panic of their destructors against this actor.
         let owner = Arc::downgrade(&self.cell);
         let done = Contained::new(done, owner.clone());
         let output = Caught {
@@ -207,7 +213,8 @@ impl<A: Actor> Context<A> {
 
         OwnedTask::spawn(&self.cell, |task| async move {
             let running = running;
-            // The user's values are dropped before the task stops counting as running.
+            // Locals are dropped in reverse order, so the user's values are dropped before the task
+            // stops counting as running.
             let done = done;
             let output = output.await;
 

@@ -94,6 +94,8 @@ impl<M> std::error::Error for TellError<M> {}
 /// reservation.
 const CHUNK: usize = 64;
 
+/// Queues the messages in order and in chunks, and waits for capacity as a single tell does. Stops
+/// at the first message that is rejected.
 pub(crate) async fn tell_all<M, I>(
     cell: &Arc<Cell<M>>,
     mut messages: I,
@@ -111,9 +113,11 @@ where
             }
         }
 
-        let wanted = chunk.len();
+        let offered = chunk.len();
         cell.push_all(&mut chunk);
-        if coop::spend(wanted - chunk.len()) && coop::must_yield() {
+        // A mailbox with capacity never suspends the sender. The queued messages therefore count
+        // against the thread's cooperative budget, so that other tasks get a turn.
+        if coop::spend(offered - chunk.len()) && coop::must_yield() {
             tokio::task::yield_now().await;
         }
 
@@ -234,6 +238,8 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         Poll::Ready(Ok(()))
     }
 
+    /// Polls a tell whose message was not queued at once. The caller has taken `stage` out of
+    /// `self`, so every path that returns `Pending` must put it back.
     #[cold]
     #[inline(never)]
     fn poll_slow(
@@ -267,9 +273,10 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                     let rejected = Rejected::Closed(envelope);
                     return Poll::Ready(Err(self.cell.tell_error(rejected)));
                 }
-                // No capacity can become free before this handler ends.
-                // `waits_on` reports this wait to the deadlock detector, and returns `true` only if
-                // the detector has refused it.
+                // An actor that waits for its own mailbox would wait forever, because no capacity
+                // can become free before its handler ends. For other senders, `waits_on` reports
+                // the wait to the deadlock detector, and returns `true` only if the detector has
+                // refused it.
                 Poll::Pending if self.is_to_myself() || deadlock::waits_on(self.cell, &key) => {
                     return Poll::Ready(match self.cell.queue.cancel_wait(&key) {
                         Some(envelope) => Err(TellError::Full(envelope.message)),

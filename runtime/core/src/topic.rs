@@ -122,6 +122,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// they subscribed. The future then waits concurrently for the full subscribers whose policy is
     /// to wait. If it is dropped, those that are still full miss the message.
     pub async fn publish(&self, message: T) -> Published {
+        // The list is copied, because the loop below runs the user's `Clone` and removes
+        // subscribers, which takes this lock.
         let subscribers: Vec<_> = {
             let subscribers = self.inner.subscribers.locked();
             subscribers.all.values().cloned().collect()
@@ -137,6 +139,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
             ) {
                 (Ok(()), _) => published.delivered += 1,
                 (Err(TellError::Full(())), SlowSubscriber::Wait) => waiting.push(subscriber),
+                // A subscriber that is gone never returns. A stopped one may be started again, so
+                // it stays subscribed and only misses this message.
                 (Err(TellError::Gone(())), _)
                 | (Err(TellError::Full(())), SlowSubscriber::Unsubscribe) => {
                     self.inner.remove(&subscriber);

@@ -474,6 +474,8 @@ impl<V> Answer<V> {
                 EMPTY => {
                     let state = &self.slot().state;
                     match state.compare_exchange(EMPTY, ABANDONED, Release, Acquire) {
+                        // The replier frees an ABANDONED slot, so `self.slot` is not accessed
+                        // again.
                         Ok(_) => return,
                         Err(state) => state,
                     }
@@ -488,6 +490,7 @@ impl<V> Answer<V> {
                     }
                     state
                 }
+                // The replier still accesses the slot, and stores FILLED a few instructions later.
                 FILLING => {
                     backoff.wait();
                     self.slot().state.load(Acquire)

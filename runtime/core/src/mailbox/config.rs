@@ -193,6 +193,9 @@ impl Mailbox {
     }
 
     /// Returns the queue configuration for messages of type `M` that are wrapped in a `T`.
+    ///
+    /// `message_of` returns the message inside a `T`. Fails if the function that was given to
+    /// `fair_by` or `weigh` takes another type than `M`.
     pub(crate) fn queue_config<M: 'static, T: 'static>(
         &self,
         message_of: fn(&T) -> &M,

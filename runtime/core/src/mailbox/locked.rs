@@ -135,8 +135,11 @@ impl<T> Locked<T> {
         Ok(pushed)
     }
 
+    /// Queues the message if it fits and no sender is waiting. Otherwise applies the overflow
+    /// policy, which may displace queued messages. The caller must wake the consumer.
     fn push_if_room(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
         let message = self.weighed(value)?;
+        // `None` means that a custom policy has not been called yet. It is called at most once.
         let mut decided = match &self.policy {
             Policy::BuiltIn(overflow) => Some(overflow.decision()),
             Policy::Custom(_) => None,
@@ -162,6 +165,7 @@ impl<T> Locked<T> {
                     decided = Some(policy.on_full(&load));
                     continue;
                 }
+                // Only a custom policy starts as `None`, so the fallback is never used.
                 (decided, _) => decided.unwrap_or(OnFull::Refuse),
             };
 
@@ -183,6 +187,8 @@ impl<T> Locked<T> {
 
     /// Pushes into a shedding or fair queue, which may refuse the message or displace others.
     fn push_if_others_give_way(&self, message: Weighed<T>) -> Result<Pushed<T>, Rejected<T>> {
+        // The tag is the arrival time and criticality, or the hash of the fairness key. The key
+        // function is the user's code, so it runs before the lock is taken.
         let tag = self.tag(&message.value);
         let criticality = (self.accessors.criticality_of)(&message.value);
         let mut state = lock(&self.state);
@@ -194,8 +200,11 @@ impl<T> Locked<T> {
         // refused.
         let has_room = self.fits(&state, message.weight_bytes);
         let could_have_room = match state.queue.admission(tag, message.weight_bytes, has_room) {
+            // The discipline refuses the new message, even if there is capacity.
             Admission::Newcomer => false,
             Admission::Others { .. } if has_room => true,
+            // At most `count` messages of this total weight may be displaced. The new message must
+            // fit by count and by weight once they are gone.
             Admission::Others {
                 count,
                 weight_bytes,

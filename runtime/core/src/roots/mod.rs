@@ -179,8 +179,10 @@ impl Roots {
         in_order(numbered)
     }
 
+    /// Builds the path index of every shard. The first lookup by path calls this.
     #[cold]
     fn make_index(&self) {
+        // Concurrent lookups wait here, and then find that the first one has built the index.
         let _turn = self.indexing.locked();
         if self.is_indexed.load(Ordering::Acquire) {
             return;
@@ -188,7 +190,7 @@ impl Roots {
 
         for shard in &self.shards {
             // From now on, new roots are indexed on insertion. Existing roots are asked for their
-            // paths outside the lock.
+            // paths outside the lock, because `found_at` is foreign code.
             let living: Vec<_> = {
                 let mut table = shard.0.locked();
                 table.index = Some(Box::default());
@@ -215,6 +217,7 @@ impl Roots {
             }
         }
 
+        // This is set last, because a lookup in a partial index would miss existing roots.
         self.is_indexed.store(true, Ordering::Release);
     }
 }

@@ -76,6 +76,8 @@ impl<M: Send + 'static> Router<M> {
         self.route_blocking_ask(Some(hash_of(key)), question, timeout)
     }
 
+    /// Queues the message at a worker with capacity, or blocks at the first choice if the workers
+    /// are full. `key` is the hash of the routing key. `timeout` covers all attempts together.
     fn route_blocking_tell(
         &self,
         key: Option<u64>,
@@ -89,6 +91,8 @@ impl<M: Send + 'static> Router<M> {
         let began = Instant::now();
         loop {
             let workers = self.targets();
+            // The empty list is for unreachable targets. A local worker is never unreachable, so
+            // the list is not kept between attempts.
             let told = match queue(self, key, &workers, &mut Vec::new(), message) {
                 Tried::Queued => return Ok(()),
                 Tried::Failed(unrouted) => return Err(tell_error(unrouted)),

@@ -225,6 +225,7 @@ where
 
     // Progress is checked before each poll, so that no ask is awaited once the result is certain.
     let progress = poll_fn(|cx| {
+        // The asks share one waker, so each wake-up polls all pending asks in order.
         let mut index = 0;
         loop {
             let Gathered { answers, failures } = &mut gathered;
@@ -236,6 +237,7 @@ where
             match pending[index].1.as_mut().poll(cx) {
                 Poll::Pending => index += 1,
                 Poll::Ready(answer) => {
+                    // The next ask moves into this position, so `index` does not advance.
                     let (who, _) = pending.remove(index);
                     match answer {
                         Ok(answer) => answers.push(answer),
@@ -253,6 +255,7 @@ where
     };
     match progress {
         Progress::Enough => Ok(gathered),
+        // The loop above never completes with `Open`.
         Progress::Open | Progress::TooFew => Err(TooFew { needed, gathered }),
     }
 }

@@ -103,6 +103,9 @@ pub async fn tell<R: Routes>(
 /// Queues the message at the first selected target that has capacity. A keyed message moves to
 /// another target only if its owner has ended or is unreachable. Targets whose identity is in
 /// `unreachable` are skipped.
+///
+/// A target that turns out to be unreachable is added to `unreachable`, so that a caller that tries
+/// again does not select it. This never waits.
 pub(super) fn queue<R: Routes>(
     router: &R,
     key: Option<u64>,
@@ -112,23 +115,28 @@ pub(super) fn queue<R: Routes>(
 ) -> Tried<R::Target> {
     let balancer = router.balancer();
     let mut passed_over = Vec::new();
-    let mut full = None;
+    let mut first_full = None;
 
-    // After `CHOICES` attempts, try the remaining targets in sequence, near ones first. Running the
-    // policy gets slower with each full target.
+    // After `CHOICES` attempts, try the remaining targets in sequence, because running the policy
+    // gets slower with each full target. A router that prefers near targets scans twice: first the
+    // near ones, then the others.
     let rounds = 1 + usize::from(balancer.stays_near);
-    let mut others = 0..rounds * targets.len();
+    let mut scan_offsets = 0..rounds * targets.len();
 
     loop {
         let is_unreachable = |index: usize| {
             !unreachable.is_empty() && unreachable.contains(&targets[index].identity())
         };
+        // A keyed message always uses the policy, so that all senders select the same substitute
+        // for its owner.
         let next = if key.is_some() || passed_over.len() < CHOICES {
             balancer.choose(key, targets, |index| {
                 passed_over.contains(&index) || is_unreachable(index)
             })
         } else {
-            others.find_map(|offset| {
+            scan_offsets.find_map(|offset| {
+                // The scan starts at the policy's last choice, so that senders do not all overflow
+                // to the first target.
                 let index = (passed_over[CHOICES - 1] + offset) % targets.len();
                 let target = &targets[index];
                 let is_its_round = rounds == 1 || target.is_near() == (offset < targets.len());
@@ -148,7 +156,7 @@ pub(super) fn queue<R: Routes>(
             Ok(()) => return Tried::Queued,
             Err(Refusal::Full(unsent)) => {
                 message = unsent;
-                full = full.or(Some(index));
+                first_full = first_full.or(Some(index));
                 if key.is_some() {
                     break;
                 }
@@ -160,12 +168,14 @@ pub(super) fn queue<R: Routes>(
             }
             Err(Refusal::Final(error)) => return Tried::Failed(Unrouted::Failed(error)),
         }
+        // The scan visits each target once, so only the choices of the policy are recorded.
         if key.is_some() || passed_over.len() < CHOICES {
             passed_over.push(index);
         }
     }
 
-    match full {
+    // The caller may wait at a full target. Without one, no target can take the message.
+    match first_full {
         Some(index) => Tried::Full(index, message),
         None => Tried::Failed(Unrouted::NobodyEligible(message)),
     }

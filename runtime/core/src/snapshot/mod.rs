@@ -121,6 +121,9 @@ impl TreeSnapshot {
         self.path.rsplit('/').next().unwrap_or(&self.path)
     }
 
+    /// Writes one line for this node, followed by its descendants. `before` is the indentation,
+    /// with the vertical lines of the ancestors. `branch` connects the node to its parent, and is
+    /// empty for the top of the drawing.
     fn draw(&self, f: &mut fmt::Formatter<'_>, before: &str, branch: &str) -> fmt::Result {
         write!(
             f,

@@ -107,7 +107,8 @@ impl SystemBuilder {
 
     /// Creates the system. Nothing is spawned or installed.
     pub fn build(self) -> System {
-        // The process ID is the fallback so that processes on one host make different choices.
+        // `env::seeded` returns a reproducible number in a simulation, and `None` outside one. The
+        // process ID is the fallback so that processes on one host make different choices.
         let seed = self
             .seed
             .or_else(env::seeded)

@@ -229,11 +229,14 @@ impl System {
             .mailbox
             .queue_config(message_of, accessors(self))
             .map_err(SpawnError::WeighsOtherMessages)?;
+        // Unlike `spawn`, this passes no `command::START` (0) and no actor (`None` below). The
+        // factory creates an actor each time the owner of the handle requests a start.
         let cell = self.cell(self.next_id(), Some(spec.path), Queue::new(queue), 0);
         cell.core.set_observer(observer);
 
-        // An actor without a budget is faster in a separate run loop. A debug build does not compile
-        // that second loop.
+        // The budget is the time limit for a handler, which the watchdog enforces. An actor without
+        // a budget is faster in a separate run loop. A debug build does not compile that second
+        // loop, and uses the watched one without a watchdog entry.
         if !cfg!(debug_assertions) && spec.budget.is_none() {
             let host = host::<A, _, _>(cell.clone(), None, Factory::new(factory), Unwatched);
             self.run_at(dispatcher, &cell, host)?;
@@ -246,6 +249,8 @@ impl System {
             let watched =
                 WatchedAddress::<A, F>::new(cell.clone(), factory, entry.clone(), runtime);
             if let Some(entry) = entry {
+                // This may have to start the watchdog's thread. It comes before the task is
+                // spawned, so that a failure leaves nothing running.
                 let target = Arc::downgrade(&watched);
                 watchdog
                     .watch(entry, target)

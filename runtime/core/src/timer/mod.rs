@@ -299,7 +299,9 @@ impl<M: Send + 'static> ArmedTimer<M> {
         self.owner.upgrade()?.core.disown(key, self)
     }
 
+    /// Decides what to do with a timer that the wheel has fired.
     fn next(&self, state: &mut State<M>, cell: &Cell<M>, now: Instant) -> Next<M> {
+        // The wheel cannot hold very distant times, so it fires such a timer early.
         if now < state.due {
             return Next::WaitUntil(state.due);
         }
@@ -323,6 +325,9 @@ impl<M: Send + 'static> ArmedTimer<M> {
                 // The function is taken out so that it runs unlocked. `Self::make` puts it back.
                 (_, false) => make.take().map_or(Next::End, Next::Make),
             },
+            // Handlers do not reset the two timeouts below. Each check instead computes the real
+            // due time from `idle_since`, which is `None` while the actor is busy. A busy actor
+            // cannot have been idle for `after` any sooner than `now + after`.
             Plan::Idle { after, make } => match cell.core.idle_since() {
                 _ if state.is_queued => Next::WaitUntil(now + *after),
                 Some(since) if now >= since + *after => make.take().map_or(Next::End, Next::Make),
@@ -422,15 +427,17 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
             return;
         };
         let mut state = self.state.locked();
+        // The timer may have been cancelled after the wheel took it out.
         if !state.is_active {
             return;
         }
+        // The wheel has already removed the entry.
         state.wheel_key = None;
 
         // A timer belongs to the incarnation that set it.
         if cell.core.incarnation() != self.incarnation {
             // The binding keeps the resource until the lock is released.
-            let _belonging = self.end(&mut state);
+            let _resource = self.end(&mut state);
             return drop(state);
         }
 
@@ -449,6 +456,8 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
                 }
             }
             Next::Make(make) => {
+                // This is set before the lock is released, so it also covers the time in which the
+                // message is being created.
                 state.is_queued = true;
                 if let Some(due) = Self::again(&state, now) {
                     self.arm(&mut state, due);
@@ -457,6 +466,7 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
                 self.make(&cell, make);
             }
             Next::WaitUntil(due) => self.arm(&mut state, due.max(now + STEP)),
+            // `release` arms the timer again when its message leaves the mailbox.
             Next::WaitForRelease => {}
             Next::End => {
                 let resource = self.end(&mut state);
@@ -476,7 +486,8 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
         !self.state.locked().is_active
     }
 
-    /// The message has left the mailbox.
+    /// The message has left the mailbox. Ends a timer that does not repeat, starts the next period
+    /// for `MissedTicks::Delay`, or sends a tick that `MissedTicks::Burst` still owes.
     fn release(self: Arc<Self>) {
         let mut state = self.state.locked();
         state.is_queued = false;
@@ -485,7 +496,7 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
         }
 
         let now = Instant::now();
-        let owed = match &mut *state.plan {
+        let make = match &mut *state.plan {
             Plan::Once(_) | Plan::Receive { .. } => {
                 let resource = self.end(&mut state);
                 drop(state);
@@ -499,6 +510,7 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
                 let due = now + *period;
                 return self.arm(&mut state, due);
             }
+            // `fire` has already armed these for their next tick.
             Plan::Every { owed: 0, .. } | Plan::Idle { .. } => return,
             Plan::Every { make, owed, .. } => {
                 *owed -= 1;
@@ -509,7 +521,7 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
         // Only a burst gets here. It delivers its next missed tick at once.
         state.is_queued = true;
         drop(state);
-        if let (Some(make), Some(cell)) = (owed, self.owner.upgrade()) {
+        if let (Some(make), Some(cell)) = (make, self.owner.upgrade()) {
             self.make(&cell, make);
         }
     }

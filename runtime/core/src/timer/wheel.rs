@@ -123,9 +123,13 @@ impl Drop for Turned {
     }
 }
 
+/// Drives a wheel: fires its entries as they expire, and returns when it is empty. `insert` starts
+/// this task whenever `is_turned` is false.
 async fn turn(mut turned: Turned) {
     let mut due = Vec::new();
     while let Some(wheel) = &turned.0 {
+        // This collects all expired entries, and waits if there are none yet. `poll_expired`
+        // returns `Ready(None)` for an empty queue, which counts only if nothing is left to fire.
         let is_empty = poll_fn(|cx| {
             let mut state = wheel.state.locked();
             loop {

@@ -108,9 +108,11 @@ impl Watchdog {
         self.hung.fetch_sub(1, Ordering::Relaxed);
     }
 
+    /// Runs the watchdog's thread until no address is left to watch. `watch` then starts a new one.
     fn run(&self) {
         let mut all: Vec<Tracked> = Vec::new();
         loop {
+            // The shortest handler budget sets the pace of the checks.
             let pause = all
                 .iter()
                 .map(|tracked| tracked.entry.budget.limit / LOOKS)
@@ -118,7 +120,8 @@ impl Watchdog {
                 .unwrap_or(PAUSE_MAX)
                 .clamp(PAUSE_MIN, PAUSE_MAX);
 
-            // A simulated thread cannot wait on a condition variable.
+            // A simulated thread cannot wait on a condition variable. `all` is empty only in the
+            // first iteration, in which a new entry is already waiting.
             let is_simulated = env::is_simulated();
             if is_simulated && !all.is_empty() {
                 env::thread::sleep(pause);
@@ -131,6 +134,8 @@ impl Watchdog {
                 }
                 all.append(&mut list.new);
                 all.retain(|tracked| !tracked.entry.is_retired());
+                // The flag is cleared under the lock that `watch` holds to add an entry, so a new
+                // entry is either seen above or starts a new thread.
                 if all.is_empty() {
                     list.runs = false;
                     return;
@@ -148,7 +153,9 @@ impl Watchdog {
         }
     }
 
+    /// Checks one address, and responds if its current handler has exceeded its time budget.
     fn look(&self, tracked: &mut Tracked, now: Instant) {
+        // There is no view while no handler is running.
         let Some(view) = tracked.entry.look() else {
             tracked.seen = None;
             return;
@@ -169,6 +176,7 @@ impl Watchdog {
                 return;
             }
         };
+        // A new poll, or the end of one, shows that the handler has released its thread.
         if (seen.view.poll, seen.view.in_poll) != (view.poll, view.in_poll) {
             seen.poll_since = now;
             seen.view = view;
@@ -211,6 +219,7 @@ impl Watchdog {
                     address.wake();
                 }
                 if let Some(seen) = &mut tracked.seen {
+                    // `act` reads this, so that each check does not repeat the same report.
                     seen.told = Some((whereabouts, measure));
                 }
             }
@@ -219,6 +228,9 @@ impl Watchdog {
     }
 
     /// Responds to an overrun and returns the response, or `None` if there is nothing new to do.
+    ///
+    /// `blocks` is `true` if one poll has lasted for the whole budget. To *give up* means to leave
+    /// the handler on its blocked thread, and to serve the address from a new thread.
     fn act(
         &self,
         tracked: &Tracked,
@@ -227,18 +239,21 @@ impl Watchdog {
         blocks: bool,
         overrun: &dyn Fn(OverrunLocation, Measure) -> Overrun,
     ) -> Option<(OverrunLocation, Measure)> {
-        let told = tracked.seen.as_ref()?.told;
-        match (tracked.entry.budget.on_overrun, blocks, told) {
+        let last_report = tracked.seen.as_ref()?.told;
+        match (tracked.entry.budget.on_overrun, blocks, last_report) {
             (OnOverrun::Report, _, Some(_)) => None,
             (OnOverrun::Report, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
             (OnOverrun::Report, false, None) => {
                 Some((OverrunLocation::Awaiting, Measure::Reported))
             }
 
-            // A handler that is to be cancelled at its next await may never reach one.
+            // The cancellation is already requested, and takes effect at the next poll. If the
+            // handler blocks instead, `GiveUp` still applies in the last arm.
             (OnOverrun::Cancel, _, Some((_, Measure::Cancelled)))
             | (OnOverrun::GiveUp, false, Some((_, Measure::Cancelled))) => None,
+            // A handler that awaits can be cancelled, so `GiveUp` needs no new thread for it.
             (OnOverrun::Cancel | OnOverrun::GiveUp, false, _) => {
+                // The cancellation fails if the handler has ended since `view` was taken.
                 if !tracked.entry.cancel(view) {
                     return None;
                 }
@@ -250,7 +265,7 @@ impl Watchdog {
             (OnOverrun::Cancel, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
             // `give_up` fails at the limit of hung threads, or if no thread can be started. Each
             // check tries it again, but the failure is reported only once.
-            (OnOverrun::GiveUp, true, told) => {
+            (OnOverrun::GiveUp, true, last_report) => {
                 if self.give_up(&tracked.entry, address, view, overrun) {
                     Some((OverrunLocation::Blocking, Measure::GivenUp))
                 } else if tracked.entry.look() != Some(view) {
@@ -258,7 +273,7 @@ impl Watchdog {
                     None
                 } else {
                     let report = Some((OverrunLocation::Blocking, Measure::NotGivenUp));
-                    if told == report { None } else { report }
+                    if last_report == report { None } else { report }
                 }
             }
         }

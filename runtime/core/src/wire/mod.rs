@@ -175,10 +175,13 @@ impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
                 "a reply can only be deserialized on its way from a remote actor",
             ));
         };
+        // `source` sends the encoded reply back to the asker. Sharding intercepts it, to check the
+        // node's session before the reply leaves.
         let mut source = port.import(number);
         if let Some(interceptor) = INTERCEPTOR.load() {
             source = interceptor(source);
         }
+        // The receiver reads this through `has_reply`, to distinguish an ask from a tell.
         HAS_IMPORTED.set(true);
 
         // The reply uses the encoding of its message. The constant check keeps the compiler from

@@ -39,7 +39,8 @@ impl<T: Send + 'static> WorkQueue<T> {
         message: impl FnOnce(Work<T>) -> A::Msg + Send + 'static,
     ) {
         let worker = (cx.cell.address(), cx.incarnation());
-        // An abandoned handler must have no effect.
+        // A handler that the watchdog has abandoned must have no effect, because another run loop
+        // has taken over its address.
         if scope::is_given_up() {
             return;
         }
@@ -65,6 +66,8 @@ impl<T: Send + 'static> WorkQueue<T> {
             state.pulls.add(worker, || pull);
         }
 
+        // An item may already be queued. `give_out` takes the lock itself, and runs `message`
+        // without it.
         self.inner.give_out();
     }
 }

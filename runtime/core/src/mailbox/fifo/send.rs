@@ -91,6 +91,8 @@ impl<T> Fifo<T> {
 
     /// Pushes messages with one reservation per block. Returns how many were pushed, and the reason
     /// if some were not.
+    ///
+    /// The messages that were not pushed remain in `values`. This never joins the wait list.
     pub(in crate::mailbox) fn push_all<U: Into<T>>(
         &self,
         values: &mut VecDeque<U>,
@@ -119,6 +121,7 @@ impl<T> Fifo<T> {
             }
         }
 
+        // The reservation that cleared PARKED owes the wake-up, even if a later one was denied.
         if wakes {
             self.signal.wake();
         }
@@ -126,12 +129,15 @@ impl<T> Fifo<T> {
     }
 
     /// Joins the wait list, or queues the message if capacity has become free.
+    ///
+    /// Returns the message as the error if the queue is closed.
     pub(in crate::mailbox) fn join_wait(&self, value: T, waker: &Waker) -> Result<Joined, T> {
         let wakes = {
             let mut line = lock(&self.line);
-            // The flag is set before the capacity is read again, and the consumer publishes
-            // capacity before it reads the flag. At least one side therefore sees the other's
-            // write.
+            // WAITERS makes ordinary sends fail, and makes the consumer serve the wait list
+            // (`line`). The flag is set before the capacity is read again, and the consumer
+            // publishes capacity before it reads the flag. At least one side therefore sees the
+            // other's write. `dekker` adds a fence only for the model checker.
             self.tail.fetch_or(WAITERS, SeqCst);
             dekker();
             // A new sender must not overtake senders that are already waiting.
@@ -145,6 +151,7 @@ impl<T> Fifo<T> {
                 Err((Denied::Full, value)) => {
                     return Ok(Joined::Waiting(line.join(value, waker)));
                 }
+                // The other two results occur only with an empty list, so the flag can be cleared.
                 Err((Denied::Closed, value)) => {
                     self.tail.fetch_and(!WAITERS, SeqCst);
                     return Err(value);
@@ -231,9 +238,15 @@ impl<T> Fifo<T> {
     }
 
     /// Reserves between 1 and `wanted` slots of one block.
+    ///
+    /// The `tail` word holds the position of the next send and the flags. `published` is the number
+    /// of dequeued messages that the consumer has announced. NOBLOCK means that the queue has no
+    /// block: it is new, or the consumer has freed its memory.
     pub(super) fn reserve(&self, wanted: usize, entry: Entry) -> Result<Reserved<T>, Denied> {
-        let stops = match entry {
+        let denying_flags = match entry {
             Entry::Ordinary => CLOSED | WAITERS,
+            // WAITERS keeps new senders from overtaking those that wait. It applies neither to the
+            // wait list itself nor to a message that needs no capacity.
             Entry::FromLine | Entry::Reserved => CLOSED,
         };
         let mut fresh = None;
@@ -241,7 +254,7 @@ impl<T> Fifo<T> {
         let mut tail = self.tail.load(Acquire);
 
         let denied = loop {
-            if tail & stops != 0 {
+            if tail & denying_flags != 0 {
                 break if tail & CLOSED != 0 {
                     Denied::Closed
                 } else {
@@ -270,10 +283,11 @@ impl<T> Fifo<T> {
             }
 
             // Allocate before the swap, because all other senders wait while the block is linked.
-            let fills = first + count == SLOTS;
-            if fills && fresh.is_none() {
+            let fills_block = first + count == SLOTS;
+            if fills_block && fresh.is_none() {
                 fresh = Some(self.fresh_block());
             }
+            // The pointer is read before the swap, whose success proves that it was current.
             let block = if tail & NOBLOCK == 0 {
                 self.tail_block.load(Acquire)
             } else {
@@ -283,22 +297,24 @@ impl<T> Fifo<T> {
             // The sender that clears PARKED must wake the consumer. `Reserved::new` reads that from
             // the old tail.
             let moved = (tail & !(NOBLOCK | PARKED)) + ONE * count as u64;
-            if let Err(now) = self
+            if let Err(current) = self
                 .tail
                 .compare_exchange_weak(tail, moved, SeqCst, Acquire)
             {
-                tail = now;
+                tail = current;
                 continue;
             }
 
             // SAFETY: The swap has succeeded, so `block` is the block of the reserved position (see
             // the module documentation). It is not null, because only NOBLOCK allows that.
             let block = unsafe { NonNull::new_unchecked(block) };
+            // The consumer has no block either. The sender that cleared NOBLOCK gives it one.
             if tail & NOBLOCK != 0 {
                 self.head_block.store(block.as_ptr(), Release);
             }
             match fresh {
-                Some(fresh) if fills => self.install(block, fresh),
+                Some(fresh) if fills_block => self.install(block, fresh),
+                // An earlier attempt allocated this block and lost its swap. It becomes a spare.
                 Some(unneeded) => self.keep(unneeded),
                 None => {}
             }
