@@ -39,6 +39,7 @@ impl Arguments {
     }
 
     fn parse_one(&mut self, input: ParseStream<'_>) -> Result<()> {
+        // `crate` is a keyword, so it does not parse as an `Ident` like the other names.
         if input.peek(Token![crate]) {
             let span = input.parse::<Token![crate]>()?.span;
             let path = value(KNOWN, span, input, "a path", Path::parse_mod_style)?;

@@ -93,6 +93,7 @@ impl Input {
             }
             Err(error) => {
                 errors.add(error);
+                // The block is still emitted, so that uses of its methods cause no further errors.
                 Err(block.into_token_stream())
             }
         };
@@ -217,6 +218,7 @@ fn check_block(block: &mut ItemImpl) -> Result<Ident> {
     });
     let name = errors.keep(name);
     errors.finish()?;
+    // A missing name has already made `finish` fail, so this error only avoids an `unwrap`.
     name.ok_or_else(|| Error::new_spanned(&block.self_ty, "this type has no name"))
 }
 
@@ -263,6 +265,8 @@ fn check_names(methods: Vec<Method>, errors: &mut Errors) -> Vec<Method> {
     kept.collect()
 }
 
+/// Combines the macro's arguments with the defaults. An invalid argument is reported and then
+/// ignored, so that the code can still be generated.
 fn names(
     arguments: Arguments,
     actor: Ident,
@@ -283,6 +287,7 @@ fn names(
         client = named(None, "Client");
     }
 
+    // The enum and the client get only the generic parameters that the messages use.
     let types = methods
         .iter()
         .flat_map(|method| method.fields().map(|(_, ty)| ty).chain(method.answer()));
@@ -305,6 +310,7 @@ fn names(
         actor,
         message,
         client,
+        // By default, the enum and the client are as visible as the most visible method.
         vis: arguments.vis.unwrap_or_else(|| widest(methods)),
         error: arguments.error,
         derive: arguments.derive.map(ToTokens::into_token_stream),

@@ -6,6 +6,9 @@ use syn::{Data, DeriveInput, Error, Result, ext::IdentExt};
 
 use crate::arguments::facade;
 
+/// Generates `Display` and `FromStr` for a key, whose text is its escaped fields joined by `/`.
+/// Each field but the last also gets a `<field>_prefix` function, which returns the start of all
+/// keys with the given leading fields.
 pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
     let DeriveInput {
         ident,
@@ -14,6 +17,8 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
         data,
         ..
     } = syn::parse2(item)?;
+    // Every unsupported type yields no fields, so that one error covers them all. That includes a
+    // tuple struct, whose fields have no names.
     let (fields, types): (Vec<_>, Vec<_>) = match data {
         Data::Struct(data) if generics.params.is_empty() => data
             .fields

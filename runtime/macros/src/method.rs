@@ -172,6 +172,8 @@ pub(crate) fn read(method: &ImplItemFn, mark: &Mark, actor: &Type) -> Result<Met
     read.ok_or_else(|| Error::new_spanned(&method.sig.ident, "this method could not be read"))
 }
 
+/// Reads a method, and adds its mistakes to `errors`. Returns `None` if the reply cannot be
+/// determined. `Some` can come with errors too, so the caller must check them.
 fn read_with(
     method: &ImplItemFn,
     mark: &Mark,
@@ -199,11 +201,13 @@ fn read_with(
         }
     }
 
-    let replied = inputs.iter().find_map(|input| match input {
+    let reply_parameter = inputs.iter().find_map(|input| match input {
         Input::Reply(answer) => Some(answer.clone()),
         Input::Context | Input::Field { .. } => None,
     });
-    let (answer, fails) = match (mark, replied) {
+    // An ask either returns its reply or takes a `Reply` parameter. A method *fails* if the error
+    // that it returns ends the incarnation, instead of being sent to the caller.
+    let (answer, fails) = match (mark, reply_parameter) {
         (Mark::Ask { fails }, None) => returned_answer(signature, *fails, actor, errors)?,
         (Mark::Ask { fails: true }, Some(_)) => {
             errors.at(
@@ -212,12 +216,14 @@ fn read_with(
             );
             return None;
         }
-        (_, replied) => {
-            let fails = only_fails(&signature.output, replied.is_some(), errors);
-            (replied.map_or(Answer::None, Answer::Replied), fails)
+        // This is a tell, or an ask with a `Reply`. Its return value can only be a failure.
+        (_, reply_parameter) => {
+            let fails = only_fails(&signature.output, reply_parameter.is_some(), errors);
+            (reply_parameter.map_or(Answer::None, Answer::Replied), fails)
         }
     };
 
+    // Only these attributes also apply to the generated variant or client method.
     let copied = ["doc", "cfg", "deprecated"];
     Some(Method {
         name: signature.ident.clone(),
@@ -241,7 +247,9 @@ fn read_with(
 fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) -> Option<Input> {
     let ty = &*argument.ty;
 
-    // The actor supplies the context, so it is the only parameter that may be borrowed.
+    // The actor supplies the context, so it is the only parameter that may be borrowed. Any
+    // borrowed `Context` is therefore taken to be the actor's, but an owned one without type
+    // arguments is a user's type and becomes a field.
     if behind_reference(ty).is_some_and(|ty| names_last(ty, "Context")) {
         return Some(Input::Context);
     }
@@ -261,6 +269,7 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
     if is_ask && let Some(answer) = reply_of(ty) {
         return Some(Input::Reply(without_self(answer, actor)));
     }
+    // The name becomes a parameter of the client's method, so a pattern is not enough.
     match &*argument.pat {
         Pat::Ident(pat) if pat.by_ref.is_none() && pat.subpat.is_none() => Some(Input::Field {
             name: pat.ident.clone(),
@@ -363,6 +372,9 @@ fn reply_of(ty: &Type) -> Option<&Type> {
 }
 
 /// Determines the reply type of an ask that returns its reply.
+///
+/// `fails` is `true` for `#[ask(fails)]`, which replies with the `T` of a `Result<T, E>` and fails
+/// the actor with the `E`. Returns `None`, after an error, if there is no such `T`.
 fn returned_answer(
     signature: &Signature,
     fails: bool,
@@ -379,6 +391,7 @@ fn returned_answer(
         return Some((Answer::Returned(without_self(ty, actor)), None));
     }
 
+    // The inner `None` is an alias such as `fmt::Result`, which hides the type of the reply.
     let Some(Some(answer)) = result_of(ty) else {
         let what = "`#[ask(fails)]` answers with the `T` of a `Result<T, E>`, and an error fails the actor: return such a \
              `Result`, or write `#[ask]`";

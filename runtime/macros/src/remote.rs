@@ -73,6 +73,7 @@ impl WireType {
     }
 }
 
+/// Generates `impl RemoteMessage` from the `#[remote(..)]` attributes of a type.
 pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
     let item: DeriveInput = syn::parse2(item)?;
 
@@ -106,6 +107,7 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
             }
         });
     }
+    // These errors come first, because the name may be missing only since it failed to parse.
     errors.finish()?;
 
     // The name is not derived from the type's, because renaming a type must not split a cluster.

@@ -122,6 +122,8 @@ pub(crate) fn expand(item: TokenStream) -> TokenStream {
     quote!(#error #implementation)
 }
 
+/// Reads the `#[stored(..)]` attributes, and adds their mistakes to `errors`. The result may lack
+/// the name or the version in that case.
 fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
     let mut arguments = Arguments::default();
     for attribute in item.attrs.iter().filter(is_stored) {
@@ -142,7 +144,8 @@ fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
         }
     }
 
-    // Duplicates are also removed, so that the generated code causes no further errors.
+    // A version can have only one type, and the current version already has this one. Duplicates
+    // are also removed, so that the generated code causes no further errors.
     let mut seen: Vec<_> = arguments.version.into_iter().collect();
     arguments.from.retain(|other| {
         let is_new = !seen.contains(&other.version);
@@ -189,6 +192,8 @@ fn is_stored(attribute: &&Attribute) -> bool {
     attribute.path().is_ident("stored")
 }
 
+/// Generates `impl Stored`, which encodes the value as CBOR. `decode` accepts the current version
+/// and those in `from(..)`, which it converts with `TryFrom`.
 fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
     let krate = facade(arguments.krate.as_ref());
     let actor = quote!(#krate::persistence::actor);
@@ -198,6 +203,8 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
     let name = arguments.name.as_ref().map(LitStr::value);
     let name = name.unwrap_or_default();
     let current = arguments.version.unwrap_or(u32::MAX);
+    // The format is the name and the version that are stored with a value. For an enum, the name
+    // includes the variant, as serde names it.
     let format = match &item.data {
         Data::Enum(data) => {
             let rule = serde_name(&item.attrs, "rename_all");
@@ -219,16 +226,21 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
     let is_self = |ty: &Type| matches!(ty, Type::Path(it) if it.path.is_ident("Self") || it.path.is_ident(&item.ident));
     let converted = arguments.from.iter().filter(|other| !is_self(&other.ty));
     let converted_versions = converted.clone().map(|other| other.version);
+    // `drops` lists the stored fields that are ignored on purpose. Decoding logs a warning for any
+    // other field that the type does not have.
     let drops = &arguments.drops;
     let input = quote!(bytes, #name, &[#(#drops),*]);
+    // Fields that serde skips exist only in memory, so a decoded copy lacks their values.
     let has_skipped_fields = inner_attributes(item).into_iter().any(is_skip);
-    let others = converted.map(|OtherVersion { version, ty, .. }| {
+    let conversion_arms = converted.map(|OtherVersion { version, ty, .. }| {
         let convert = quote_spanned!(ty.span()=> <Self as ::core::convert::TryFrom<#ty>>::try_from);
         let decode = quote!(#actor::cbor::internal::decode_former::<#ty>);
         quote!(#version => #result::Ok(#convert(#decode(#input)?)?),)
     });
     let versions = arguments.from.iter().map(|other| other.version);
     let ident = &item.ident;
+    // A generic type implements the serde traits only for some of its parameters, so the
+    // implementation is limited to those.
     let mut generics = item.generics.clone();
     if !generics.params.is_empty() {
         let serde = quote!(#krate::__private::serde);
@@ -251,7 +263,7 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
             fn decode(name: &str, version: u32, bytes: &[u8]) -> #result<Self, #actor::CodecError> {
                 #actor::cbor::check_format((name, version), #name, &[#(#versions,)* #current])?;
                 match version {
-                    #(#others)*
+                    #(#conversion_arms)*
                     _ => #actor::cbor::decode_checked::<#ident #params>(#input),
                 }
             }

@@ -191,22 +191,22 @@ pub(crate) fn generics_of<'a>(
     types: impl Iterator<Item = &'a Type>,
 ) -> Generics {
     let types: TokenStream = types.map(ToTokens::to_token_stream).collect();
-    let others: Vec<_> = generics
+    let unused: Vec<_> = generics
         .params
         .iter()
         .filter(|param| !names(types.clone(), name(param)))
         .map(|param| name(param).clone())
         .collect();
     let is_out_of_scope = |tokens: TokenStream| {
-        let mut others = others.iter();
-        names(tokens.clone(), "Self") || others.any(|other| names(tokens.clone(), other))
+        let mut unused = unused.iter();
+        names(tokens.clone(), "Self") || unused.any(|other| names(tokens.clone(), other))
     };
 
     // The compiler rejects a type that has an unused parameter.
     let mut kept = generics.clone();
     kept.params = mem::take(&mut kept.params)
         .into_iter()
-        .filter(|param| !others.contains(name(param)))
+        .filter(|param| !unused.contains(name(param)))
         .collect();
 
     // Bounds cannot refer to a removed parameter, or to `Self`, which is now a different type.
@@ -223,6 +223,7 @@ pub(crate) fn generics_of<'a>(
                 retain(bounds, |bound| !is_out_of_scope(quote!(#bound)));
                 !bounds.is_empty() && !is_out_of_scope(quote!(#bounded_ty))
             }
+            // The only other kind of predicate bounds a lifetime, and an actor has no lifetimes.
             _ => false,
         });
     }

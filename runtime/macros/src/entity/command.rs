@@ -99,6 +99,7 @@ pub(super) fn take(
     let inputs: Vec<_> = inputs.collect();
 
     let signature = &method.sig;
+    // The `apply` of an event-sourced entity is never a command, even if it is `pub`.
     let is_apply = is_event_sourced && signature.ident == "apply";
     if is_apply && let Some(asyncness) = &signature.asyncness {
         errors.at(
@@ -151,7 +152,8 @@ fn reply_type(returned: &Type, entity: &Type, errors: &mut Errors) -> Type {
     owned
 }
 
-/// Returns whether the method takes `&mut self`.
+/// Reports the parts of a signature that a command cannot have. Returns whether the method takes
+/// `&mut self`.
 fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut Errors) -> bool {
     let generics = &signature.generics;
     let what = "a command has one encoding, so it cannot be generic: use concrete types, or \
@@ -169,10 +171,11 @@ fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut E
         );
     }
 
-    // The receiver's type is checked, so that `self: &mut Self` counts as `&mut self`.
+    // `take` treats a function without a receiver as a helper, so a command always has one.
     let Some(receiver) = signature.receiver() else {
         return false;
     };
+    // The receiver's type is checked, so that `self: &mut Self` counts as `&mut self`.
     let is_mutating = match bare(&receiver.ty) {
         Type::Reference(this) if names_last(&this.elem, "Self") => this.mutability.is_some(),
         _ => {
@@ -191,6 +194,8 @@ fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut E
     is_mutating
 }
 
+/// Reads the parameters after `self`, in order, and reports duplicates. The context keeps its
+/// position in the list, as a parameter without a field.
 fn parameters(
     inputs: Vec<(Options, PatType)>,
     entity: &Type,
@@ -207,7 +212,8 @@ fn parameters(
             Some(field(index, options, &input, entity, errors))
         };
 
-        // The compiler checks parameters that may belong to different configurations.
+        // The macro cannot evaluate `cfg`. A conditional parameter may be an alternative to an
+        // earlier one of the same name, so it is not checked for duplicates.
         let is_conditional = input.attrs.iter().any(|a| a.path().is_ident("cfg"));
         for other in parameters.iter().filter(|_| !is_conditional) {
             match (&other.field, &field) {
@@ -229,6 +235,8 @@ fn parameters(
     parameters
 }
 
+/// Converts a parameter to a field of the command's variant. `index` is its position after `self`,
+/// and names the field if the parameter is a pattern.
 fn field(
     index: usize,
     options: Options,
@@ -254,6 +262,7 @@ fn field(
         Some(owned) => (owned, Some(ty)),
         None => (ty, None),
     };
+    // `parameters` has already recognized a borrowed context, so this one is taken by value.
     if is_context(&owned) {
         errors.at(
             &owned,

@@ -48,10 +48,13 @@ impl Entity {
         name.unwrap_or_else(|| format_ident!("{}Client", self.ident))
     }
 
-    /// A command without arguments is a struct variant too, so that it can gain one.
+    /// Generates the enum with one variant for each command. A command without arguments is a
+    /// struct variant too, so that it can gain one.
     fn command_enum(&self) -> TokenStream {
         let krate = self.facade();
         let serde = quote!(#krate::__private::serde);
+        // The user's crate may not depend on serde, so the derives use the facade's re-export.
+        // `#[serde(crate = ..)]` takes that path as a string.
         let serde_path = serde.to_string().replace(' ', "");
         let doc = format!(" The commands of `{}`.", self.ident);
         let name = self.command_name();
@@ -96,6 +99,9 @@ impl Entity {
             .then(|| quote!(, skip_serializing_if = "::core::option::Option::is_none"))
     }
 
+    /// Generates two functions for each argument with a default, which `serde_default` names in its
+    /// attribute. `get` returns the default, and `is` checks whether a value equals it.
+    ///
     /// The functions belong to the entity, so that a default can name `Self`.
     fn defaults(&self) -> Vec<TokenStream> {
         let entity = &self.block.self_ty;
@@ -116,6 +122,7 @@ impl Entity {
                     quote!(#expression)
                 };
                 let value = local("value", ty.span());
+                // With the span of the type, a missing `PartialEq` is reported at the argument.
                 let compare = quote_spanned!(ty.span()=> *#value == <#entity>::#get());
                 Some(quote! {
                     #of_method
@@ -137,6 +144,7 @@ impl Entity {
         self.commands.iter().flat_map(of_command).collect()
     }
 
+    /// Generates `impl DurableEntity`, which dispatches each command to its method.
     fn implementation(&self) -> TokenStream {
         let krate = self.facade();
         let app = quote!(#krate::app);
@@ -161,13 +169,15 @@ impl Entity {
                 (quote!(StateStored), quote!(#entity), apply)
             }
         };
+        // An event that is the whole state can be moved into place, which avoids a clone.
         let apply_owned =
             self.arguments.event.is_none().then(
                 || quote!(fn apply_owned(&mut #this, #event: Self::Event) { *#this = #event; }),
             );
 
-        // The three references let method resolution choose the form: JSON if the state implements
-        // `Serialize`, otherwise its `Debug` text, otherwise none.
+        // The dashboard shows this text. A state-stored entity needs none, because the dashboard
+        // reads its stored state. The three references let method resolution choose the form: JSON
+        // if the state implements `Serialize`, otherwise its `Debug` text, otherwise none.
         let state_as_text = self.arguments.event.is_some().then(|| {
             quote! {
                 fn state_as_text(&#this) -> ::core::option::Option<::std::string::String> {
@@ -176,6 +186,7 @@ impl Entity {
                 }
             }
         });
+        // This yields at most one item. Without one, the trait's default `snapshots` applies.
         let snapshots = self
             .arguments
             .snapshots
@@ -249,6 +260,8 @@ impl Entity {
         }
     }
 
+    /// Generates the arm of `handle` that calls the method of `command` and records its reply. For
+    /// a `&mut self` method, the arm also persists the changed state.
     fn arm(&self, command: &Command) -> TokenStream {
         let Command {
             method, variant, ..
@@ -261,6 +274,7 @@ impl Entity {
         let arguments = command.parameters.iter().map(|parameter| {
             let cfgs = selected(&parameter.attributes, &["cfg"]);
             match &parameter.field {
+                // The context is the only parameter without a field.
                 None => quote!(#cfgs #cx),
                 Some(Field {
                     ident,
@@ -279,7 +293,10 @@ impl Entity {
         let entity = &self.block.self_ty;
         let call = quote_spanned!(at=> <#entity>::#method(#receiver #(, #arguments)*) #wait);
 
-        // The reply is checked for an error only if a rollback or a state change depends on that.
+        // The reply is checked for an error only if a rollback or a state change depends on that:
+        // `persist_changed` stores nothing for an `Err` that left the state unchanged. The macro
+        // cannot see through type aliases, so `Returned` lets the compiler decide whether the reply
+        // is a `Result`. For any other type, its `is_err` returns `false`.
         let krate = self.facade();
         let is_err = local("is_err", at);
         let (mut body, is_err) = match &command.reply {
@@ -318,6 +335,9 @@ impl Entity {
         quote!(#cfgs #name::#variant { #(#fields),* } => { #body })
     }
 
+    /// Generates the client's struct and its three `impl` blocks. They are separate items, because
+    /// `generate` puts the block's `cfg` attributes before each one.
+    ///
     /// The client has no inherent methods but the commands, so that every name is available.
     fn client(&self) -> [TokenStream; 4] {
         let krate = self.facade();
@@ -363,6 +383,8 @@ impl Entity {
         ]
     }
 
+    /// Generates the client's method for `command`, which builds the command and returns its
+    /// `Call`.
     fn client_method(&self, command: &Command) -> TokenStream {
         let krate = self.facade();
         let Command {

@@ -23,6 +23,7 @@ impl Entity {
             }
 
             for input in &mut method.sig.inputs {
+                // Only the unqualified name is rewritten. A longer path states which type is meant.
                 if let FnArg::Typed(input) = input
                     && let Type::Reference(reference) = &mut *input.ty
                     && matches!(&*reference.elem, Type::Path(ty) if ty.path.segments.len() == 1)
@@ -31,6 +32,9 @@ impl Entity {
                     && name == "Context"
                     && names_last(this, "Self")
                 {
+                    // The rewrite may remove the last use of the user's import. This item uses it
+                    // again under the same `cfg`s, so that the compiler does not report it as
+                    // unused.
                     let cfgs = [&self.block.attrs, &method.attrs, &input.attrs];
                     let cfgs = cfgs.map(|attributes| selected(attributes, &["cfg"]));
                     uses.extend(quote! {

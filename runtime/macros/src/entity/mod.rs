@@ -35,6 +35,8 @@ pub(crate) fn expand(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let mut errors = Errors::default();
     let arguments = Arguments::read(arguments, &mut errors);
     let is_event_sourced = arguments.as_ref().is_some_and(|a| a.event.is_some());
+    // This runs even if the arguments are invalid, because it also removes the `command`
+    // attributes, which the compiler would report as unknown.
     let commands = commands(&mut block, is_event_sourced, &mut errors);
     let ident = errors.keep(ident(&block, is_event_sourced));
 
@@ -57,6 +59,8 @@ pub(crate) fn expand(arguments: TokenStream, item: TokenStream) -> TokenStream {
         arguments,
         commands,
     };
+    // `qualify_contexts` changes the block, so it runs before `generate` emits it. The compiler
+    // reports errors in the order of the items, so the clearer errors of `requirements` go first.
     let imports = entity.qualify_contexts();
     let requirements = entity.requirements();
     let generated = entity.generate();

@@ -10,6 +10,7 @@ use crate::{
     remote::WireType,
 };
 
+/// Generates the client: a newtype around the actor's reference, with methods for each message.
 pub(super) fn expand(input: &Input) -> TokenStream {
     let names = &input.names;
     let Names {
@@ -26,6 +27,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         " A reference to a `{}`, with a method for each message.",
         names.actor
     );
+    // An `ActorHandle` can also refer to an actor on another node, or to a router.
     let reference = match &names.remote {
         Some(WireType { cluster, .. }) => quote!(#cluster::ActorHandle<#message>),
         None => quote!(#runtime::ActorRef<#message>),
@@ -55,6 +57,8 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         },
     );
 
+    // `Clone` and `Debug` are not derived, because a derive would require these traits of the
+    // generic parameters too.
     let clone = implement(
         quote!(::core::clone::Clone for #client #params),
         quote! {
@@ -128,6 +132,8 @@ fn remote_traits(names: &Names, wire_type: &WireType) -> TokenStream {
         quote!(#cluster::groups::GroupRouter),
     ];
 
+    // The anonymous constant lets one set of `cfg` attributes cover all implementations. They have
+    // no generics, because the messages of a remote actor cannot be generic.
     quote! {
         #(#cfgs)*
         const _: () = {
@@ -177,14 +183,18 @@ fn remote_traits(names: &Names, wire_type: &WireType) -> TokenStream {
     }
 }
 
+/// Generates the two client methods of a tell: one that waits for capacity, and a `try_` one that
+/// does not.
 fn tell(method: &Method, names: &Names) -> TokenStream {
     let Names { runtime, .. } = names;
     let Method { name, vis, .. } = method;
     let message = names.message_type();
     let arguments = arguments(method);
+    // A tell has no reply field, hence `None`.
     let made = made(method, names, None);
     let attributes = method.attributes(&["cfg", "deprecated"]);
     let doc = method.doc(&names.actor);
+    // With the span of the method's name, errors in these calls are reported at that method.
     let this = this(name.span());
     let tell = quote_spanned!(name.span()=> #this.0.tell(#made));
     let try_tell = quote_spanned!(name.span()=> #this.0.try_tell(#made));
@@ -217,6 +227,7 @@ fn tell(method: &Method, names: &Names) -> TokenStream {
     }
 }
 
+/// Generates the client method of an ask. `answer` is the type of the reply.
 fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     let Names { runtime, .. } = names;
     let Method { name, vis, .. } = method;
@@ -224,6 +235,7 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     let arguments = arguments(method);
     let attributes = method.attributes(&["cfg", "deprecated"]);
     let doc = method.doc(&names.actor);
+    // The mixed-site span keeps this name distinct from an argument that is named `reply`.
     let reply = Ident::new("reply", Span::mixed_site());
 
     // Without arguments, the reply is the variant's only field, so the variant's constructor
@@ -241,6 +253,7 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
         Some(WireType { cluster, .. }) => {
             quote!(#cluster::groups::HandleAsk<'_, #message, #answer>)
         }
+        // `Ask` has the type of the closure as a parameter, and that type cannot be named.
         None => quote! {
             #runtime::Ask<
                 '_,

@@ -19,10 +19,12 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         Some(error) => quote!(#error),
         None => quote!(#runtime::Failure),
     };
+    // The underscore avoids a warning about an unused parameter.
     let takes_context = input.methods.iter().any(Method::takes_context);
     let cx = local(if takes_context { "cx" } else { "_cx" });
     let msg = local("msg");
     let arms = input.methods.iter().map(|method| arm(method, names, &cx));
+    // A `label` hook of the user replaces the generated function.
     let label = needs_label(input).then(|| label(input));
     // With this span, unmet trait bounds are reported at the actor's name.
     let at = names.actor.span();
@@ -64,6 +66,8 @@ fn local(name: &str) -> Ident {
     Ident::new(name, Span::mixed_site())
 }
 
+/// Generates the arm of `handle` that calls `method`, and sends the reply if the method returns it.
+/// `cx` is the name of the context parameter of `handle`.
 fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let Method { name, variant, .. } = method;
     let message = &names.message;
@@ -71,14 +75,14 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let cfgs = method.attributes(&["cfg"]);
 
     // A message without arguments or a reply is a unit variant, which takes no parentheses.
-    let mut bound: Vec<_> = method.fields().map(|(name, _)| quote!(#name)).collect();
+    let mut bindings: Vec<_> = method.fields().map(|(name, _)| quote!(#name)).collect();
     if method.answer().is_some() {
-        bound.push(quote!(#reply));
+        bindings.push(quote!(#reply));
     }
-    let pattern = if bound.is_empty() {
+    let pattern = if bindings.is_empty() {
         TokenStream::new()
     } else {
-        quote!((#(#bound),*))
+        quote!((#(#bindings),*))
     };
 
     let inputs = method.inputs.iter().map(|input| match input {
@@ -99,13 +103,14 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let call = quote_spanned!(at=> Self::#name(#this #(, #inputs)*) #wait #fail);
 
     let is_alias = method.fails.as_ref().is_some_and(|fails| fails.is_alias);
-    let done = match method.answer {
+    let body = match method.answer {
         Answer::Returned(_) => quote!(#reply.send(#call)),
         // An alias hides the `Ok` type, so make the compiler check that it is `()`.
         Answer::None | Answer::Replied(_) if is_alias => quote_spanned!(at=> { let () = #call; }),
+        // A tell has no reply, and a method that takes a `Reply` sends the reply itself.
         Answer::None | Answer::Replied(_) => call,
     };
-    quote!(#cfgs #message::#variant #pattern => #done,)
+    quote!(#cfgs #message::#variant #pattern => #body,)
 }
 
 fn needs_label(input: &Input) -> bool {

@@ -17,6 +17,7 @@ use crate::{
 /// The wire name of an ask's reply. No argument can have this name.
 const REPLY: &str = "@";
 
+/// Generates `Serialize`, `Deserialize` and `RemoteMessage` for the message enum.
 pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
     let Names { message, cfgs, .. } = &input.names;
     let cluster = &wire_type.cluster;
@@ -33,6 +34,8 @@ pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
         from_wire,
     } = parts;
 
+    // The anonymous constant keeps the two enums and the import out of the user's module. The
+    // import is needed because the user's crate may not depend on serde.
     quote! {
         #(#cfgs)*
         #[allow(clippy::all, dead_code, unreachable_code, unused_variables)]
@@ -90,11 +93,14 @@ struct Parts {
 }
 
 impl Parts {
+    /// Adds the variants and the conversion arms for one message.
     fn add(&mut self, method: &Method, names: &Names) {
         let runtime = &names.runtime;
         let variant = &method.variant;
         let cfgs = method.attributes(&["cfg"]);
 
+        // A `#[tell(local)]` message has no variant on the wire, so its arguments need no serde
+        // traits and no other node can send it. An attempt to encode it fails.
         if method.is_local {
             let error = format!("`{}::{}` is marked `local`", names.actor, method.name);
             self.to_wire.extend(quote! {
