@@ -175,6 +175,11 @@ impl Breaker {
         self.force(State::Closed, now);
     }
 
+    /// Admits or rejects a call at a breaker whose `word` was not closed. A *round* is one
+    /// half-open period, in which a limited number of calls are admitted as probes.
+    ///
+    /// The time in the word is the end of the wait while the breaker is open, and the timeout of
+    /// the round while it is half-open.
     fn try_acquire_unless_closed(
         &self,
         mut word: Word,
@@ -182,6 +187,7 @@ impl Breaker {
     ) -> Result<Permit<'_>, Rejected> {
         loop {
             match word.state() {
+                // Another thread may have closed the breaker since an earlier iteration.
                 State::Closed => return Ok(self.permit(word, Role::Counted, &now)),
                 State::ForcedClosed => return Ok(self.permit(word, Role::Uncounted, &now)),
                 State::ForcedOpen => return Err(rejected(word, None)),
@@ -213,6 +219,7 @@ impl Breaker {
                 // All probe permits are taken. If their results are overdue, a new round begins.
                 State::HalfOpen => {
                     let now = now();
+                    // The probes may end at any moment, so `retry_after` is unknown.
                     if self.ms(now) < word.time_ms() {
                         return Err(rejected(word, None));
                     }
@@ -363,6 +370,8 @@ impl Breaker {
             self.word.swap(after.0, Ordering::AcqRel);
 
             round.transitions += 1;
+            // A new round after lost probes goes from half-open to half-open, which is not a change
+            // of state.
             if before.state() != after.state() {
                 round.changed_at = Some(now);
             }

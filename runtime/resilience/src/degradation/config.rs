@@ -79,17 +79,20 @@ impl DegradationConfig {
         let bounds = Bounds("degradation");
         bounds.within("number of levels", self.levels.len(), 1..=16)?;
 
-        let mut enter_below = 0.0;
-        let mut leave_below = 0.0;
+        // These are the thresholds of the previous level. `MIN_POSITIVE` excludes an `enter` of 0,
+        // and a `leave` below `enter` keeps the level from flapping.
+        let mut previous_enter = 0.0;
+        let mut previous_leave = 0.0;
         for Level { enter, leave } in &self.levels {
             bounds.within("level(enter)", *enter, f64::MIN_POSITIVE..=1000.0)?;
-            if *enter <= enter_below {
-                let bound = format!("be above {enter_below:?}, the threshold of the level below");
+            if *enter <= previous_enter {
+                let bound =
+                    format!("be above {previous_enter:?}, the threshold of the level below");
                 return Err(bounds.refuse("level(enter)", enter, bound));
             }
-            bounds.within("level(leave)", *leave, leave_below..=*enter)?;
-            enter_below = *enter;
-            leave_below = *leave;
+            bounds.within("level(leave)", *leave, previous_leave..=*enter)?;
+            previous_enter = *enter;
+            previous_leave = *leave;
         }
 
         let hour = Duration::from_secs(3600);
@@ -103,6 +106,7 @@ impl DegradationConfig {
             {
                 return Err(bounds.refuse("feature(name)", name, "be given once"));
             }
+            // A feature is disabled from the level `off_at` up. Level 0 disables nothing.
             if let Importance::NonCore { off_at } = importance {
                 let levels = 1..=self.levels.len() as u8;
                 bounds.within("feature(off_at)", *off_at, levels)?;

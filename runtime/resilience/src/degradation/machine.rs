@@ -123,7 +123,8 @@ impl Degradation {
             return Some(self.change(from, highest));
         }
 
-        // It falls by only one level at a time.
+        // It falls by only one level at a time, and not below 0. `levels` starts at level 1, so the
+        // index `below` holds the thresholds of the current level.
         let below = from.checked_sub(1)?;
         if pressure >= config.levels[usize::from(below)].leave {
             observed.low_since = None;

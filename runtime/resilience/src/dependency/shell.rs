@@ -65,16 +65,19 @@ impl Dependency {
         F: Future<Output = Result<T, E>>,
     {
         // This covers all attempts, because an earlier one may have been handled even if the last
-        // one was rejected.
+        // one was rejected. It is atomic only so that the future is `Send`.
         let maybe_handled = AtomicBool::new(false);
         let classify = &classify;
         let maybe_handled = &maybe_handled;
 
         let attempt = |_| {
+            // This only creates the future. If the breaker rejects the attempt, it is never polled.
             let call = call();
             let answer = async move {
-                // The flag stays set if this attempt is dropped.
+                // The flag is set in advance, so that it stays set if the retry policy drops this
+                // attempt at its timeout or deadline.
                 let before = maybe_handled.swap(true, Ordering::Relaxed);
+                // The timeout is inside the breaker's call, so that it counts as a failure.
                 let fault = match timeout(self.answer_time_max, call).await {
                     Ok(Ok(answer)) => return Ok(answer),
                     Ok(Err(error)) => {
@@ -88,6 +91,8 @@ impl Dependency {
                 Err(fault)
             };
 
+            // A permanent error, such as invalid input, does not show that the dependency is
+            // unhealthy, so it must not open the breaker.
             let counts_as_failure = |outcome: &Result<T, Fault<E>>| match outcome {
                 Ok(_) => false,
                 Err(fault) => fault.class() != Class::Permanent,

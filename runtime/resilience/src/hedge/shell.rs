@@ -29,6 +29,8 @@ impl Hedge {
     where
         F: Future<Output = Result<T, E>>,
     {
+        // The race decides when to start a hedge, which is a further attempt beside those that are
+        // still running. An operation that is not idempotent gets only the first attempt.
         let mut race = self.begin(idempotency, Instant::now().into_std());
         let mut running: Vec<(u32, Pin<Box<F>>)> = vec![(1, Box::pin(attempt(1)))];
 
@@ -53,6 +55,7 @@ impl Hedge {
 
             match event.await {
                 Event::HedgeDue => {
+                    // If the budget refuses the hedge, `hedge_at` is `None` from then on.
                     if let Some(number) = race.hedge(Instant::now().into_std()) {
                         running.push((number, Box::pin(attempt(number))));
                     }
@@ -63,6 +66,8 @@ impl Hedge {
                 }
                 Event::Ended(index, Err(error)) => {
                     let (number, _) = running.remove(index);
+                    // `failed` returns `true` if no other attempt is running. A hedge only covers a
+                    // slow attempt, so a failure does not start another one.
                     if race.failed(number) {
                         return Err(error);
                     }

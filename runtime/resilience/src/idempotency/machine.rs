@@ -95,8 +95,11 @@ impl<A: Clone> IdempotencyStore<A> {
                     State::Interrupted => return Begin::Interrupted,
                     State::Done(answer) => answer.clone(),
                 },
+                // No unexpired key is evicted, because a retry would then run its operation again.
                 None if memory.entries.len() >= self.0.config.keys_max => return Begin::Full,
                 None => {
+                    // The run number keeps an operation whose key was forgotten from ending a later
+                    // operation with the same key.
                     memory.runs += 1;
                     let run = memory.runs;
                     let state = State::UnderWay;

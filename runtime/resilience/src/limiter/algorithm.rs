@@ -111,7 +111,11 @@ impl Algorithm {
         }
     }
 
-    /// The limit after a window, before it is clamped.
+    /// Returns the limit after a window, before it is clamped. `lowest` is the configured minimum.
+    ///
+    /// The gradient algorithm compares the latency with a baseline, which is the latency without
+    /// queueing. To measure the baseline, it saves the limit in `baseline.limit_before` and admits
+    /// only `lowest` calls for a window.
     pub(super) fn next(
         self,
         limit: f64,
@@ -141,12 +145,11 @@ impl Algorithm {
                     return before;
                 }
 
-                // The baseline is the latency without queueing. To measure it, `measuring` saves
-                // the limit in `limit_before` and lowers it to `lowest`.
-                let due = baseline.measured_at.is_none_or(|measured_at| {
+                // The latency of the service can change, so the baseline is measured periodically.
+                let is_measurement_due = baseline.measured_at.is_none_or(|measured_at| {
                     now.saturating_duration_since(measured_at) >= baseline_every
                 });
-                if due {
+                if is_measurement_due {
                     let (limit, measuring) = measuring(limit, lowest, *baseline);
                     *baseline = measuring;
                     return limit;

@@ -193,11 +193,14 @@ impl Limiter {
         self.0.is_measuring.store(is_measuring, Ordering::Relaxed);
     }
 
+    /// Adds a finished call to the current window, and computes a new limit if that completes the
+    /// window. `overloaded` is `true` if the caller reported an overload instead of a success.
     fn learn(&self, call: &InFlight, overloaded: bool, now: Instant) {
         let config = &self.0.config;
         // The count includes this call, which releases its slot afterwards.
         let in_flight = self.in_flight();
         let latency = now.saturating_duration_since(call.began);
+        // The gradient algorithm needs no threshold, because it uses the latency itself.
         let too_slow = match config.algorithm {
             Algorithm::Aimd {
                 overloaded_after: Some(after),
@@ -222,6 +225,7 @@ impl Limiter {
         sample.overloaded += u32::from(overloaded || too_slow);
         sample.in_flight_max = sample.in_flight_max.max(in_flight);
 
+        // A window needs both its minimum duration and its minimum number of calls.
         let long_enough = now.saturating_duration_since(window_began) >= config.window;
         if !long_enough || sample.completed < config.window_calls_min {
             return;

@@ -220,6 +220,8 @@ impl Rate {
         saturating_ns(now.saturating_duration_since(epoch))
     }
 
+    /// Takes permits from the word if they are available within `wait_max`, and otherwise changes
+    /// nothing. It does not update the queue.
     fn take(&self, weight: u32, wait_max: Duration, now: Instant) -> Result<Taken, Limited> {
         let burst = self.burst;
         if weight > burst {
@@ -237,9 +239,13 @@ impl Rate {
         let mut full_at_ns = self.full_at_ns.load(Ordering::Relaxed);
         loop {
             // An idle rate saves up at most one burst, so a full time in the past counts as now.
-            let taken_ns = full_at_ns.max(now_ns).saturating_add(weight_ns);
-            let wait_ns = taken_ns.saturating_sub(now_ns).saturating_sub(burst_ns);
+            let new_full_at_ns = full_at_ns.max(now_ns).saturating_add(weight_ns);
+            // The permits are available once the new full time is at most one burst away.
+            let wait_ns = new_full_at_ns
+                .saturating_sub(now_ns)
+                .saturating_sub(burst_ns);
             if wait_ns > wait_max_ns {
+                // A retry may again wait for `wait_max`, so only the excess has to pass.
                 let retry_after = self.pace().length(wait_ns - wait_max_ns);
                 let retry_after = Duration::from_nanos(retry_after);
                 return Err(Limited::NotYet { retry_after });
@@ -248,14 +254,14 @@ impl Rate {
             // Relaxed: the word protects no other data.
             match self.full_at_ns.compare_exchange_weak(
                 full_at_ns,
-                taken_ns,
+                new_full_at_ns,
                 Ordering::Relaxed,
                 Ordering::Relaxed,
             ) {
                 Ok(_) => {
                     return Ok(Taken {
                         weight_ns,
-                        full_at_ns: taken_ns,
+                        full_at_ns: new_full_at_ns,
                         wait_ns,
                     });
                 }

@@ -145,30 +145,33 @@ impl WaitQueue {
             full_ns = turn.full_behind(before_ns);
             let due_ns = full_ns.saturating_sub(self.burst_ns);
             let is_due = due_ns <= now_ns;
-            let is_asked = turn.ticket == ticket;
+            let is_polled_turn = turn.ticket == ticket;
+            // A turn without a timer was served or reserved. It only adds to the full time.
             let Some(timer) = &mut turn.timer else {
                 continue;
             };
 
-            if is_asked && is_due {
+            if is_polled_turn && is_due {
                 // The permits count as taken no earlier than the caller's timer allowed. A late
                 // poll must not delay later turns.
                 let came_ns = timer.at_ns.min(now_ns).min(before_ns);
                 turn.apart_ns = turn.apart_ns.max(due_ns).max(came_ns);
                 std::mem::swap(&mut timer.waker, waker);
+                // This fixes the turn's time. It stays in the queue while an earlier caller is
+                // waiting, and `last_apart` makes `leave` take its slow path until then.
                 turn.timer = None;
                 self.last_apart = self.last_apart.max(Some(ticket));
                 self.settle();
                 return Progress::Served;
             }
 
-            if is_asked {
+            if is_polled_turn {
                 timer.at_ns = due_ns;
             }
 
             // No turn behind a waiter that is not due can be due. Such a caller keeps its timer,
             // which may be too late, until `early` returns it.
-            if is_asked || !is_due {
+            if is_polled_turn || !is_due {
                 break;
             }
         }

@@ -185,8 +185,10 @@ impl Operation {
             return Decision::GiveUp(GiveUp::AttemptsExhausted);
         }
 
-        let asked = retry_after.unwrap_or(Duration::ZERO);
-        let wait = asked.saturating_add(self.delays.next(random));
+        // The backoff is added to the delay that the receiver has requested, so that callers that
+        // got the same delay do not all retry at the same time.
+        let requested_wait = retry_after.unwrap_or(Duration::ZERO);
+        let wait = requested_wait.saturating_add(self.delays.next(random));
         if self.retry.wait_max.is_some_and(|wait_max| wait > wait_max) {
             return Decision::GiveUp(GiveUp::WaitTooLong);
         }

@@ -40,36 +40,40 @@ impl Retry {
     where
         F: Future<Output = Result<T, E>>,
     {
-        let mut last = None;
+        let mut last_error = None;
         loop {
+            // `next_attempt` fails after the deadline, which can pass before the first attempt or
+            // because the sleep below ended late.
             let now = Instant::now().into_std();
-            let current = match operation.next_attempt(now) {
-                Ok(current) => current,
+            let this_attempt = match operation.next_attempt(now) {
+                Ok(this_attempt) => this_attempt,
                 Err(reason) => {
                     let attempts = operation.attempts();
                     return Err(RetryError {
                         reason,
                         attempts,
-                        last,
+                        last: last_error,
                     });
                 }
             };
 
-            let failed = match timeout(current.time_left, attempt(current)).await {
+            let failed = match timeout(this_attempt.time_left, attempt(this_attempt)).await {
+                // A success needs no report: `next_attempt` has already made the budget's deposit.
                 Ok(Ok(value)) => return Ok(value),
                 Ok(Err(error)) => {
                     let failed = classify(&error);
-                    last = Some(error);
+                    last_error = Some(error);
                     failed
                 }
                 Err(_elapsed) => {
                     // The attempt was dropped midway, so its effect is unknown. An earlier error no
                     // longer describes the last attempt.
-                    last = None;
+                    last_error = None;
                     Class::MaybeHandled.into()
                 }
             };
 
+            // The random number is for the jitter of the backoff.
             match operation.fail(failed, Instant::now().into_std(), self.dice.roll()) {
                 Decision::Retry { at } => sleep_until(Instant::from_std(at)).await,
                 Decision::GiveUp(reason) => {
@@ -77,7 +81,7 @@ impl Retry {
                     return Err(RetryError {
                         reason,
                         attempts,
-                        last,
+                        last: last_error,
                     });
                 }
             }
