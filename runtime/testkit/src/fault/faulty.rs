@@ -68,6 +68,7 @@ impl<A: Actor> Actor for Faulty<A> {
             });
         };
 
+        // Each fault is recorded before it is applied, because a crash or a kill may follow.
         if let Some(time) = faults.delay {
             record(Fault::Delayed(time));
             tokio::time::sleep(time).await;
@@ -85,6 +86,7 @@ impl<A: Actor> Actor for Faulty<A> {
             self.plan.keep_lost(message);
             return Ok(());
         }
+        // Dropping the message also drops its reply, so an ask fails at once with `NoReply`.
         if faults.is_dropped {
             record(Fault::Dropped);
             return Ok(());

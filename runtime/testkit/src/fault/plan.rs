@@ -150,7 +150,7 @@ enum FaultKind<M> {
     CrashAfter(Crash),
 }
 
-/// The faults for one message. They are applied in the order of the fields.
+/// The faults for one message. `Faulty::handle` applies them, and determines their order.
 pub(super) struct MessageFaults<M> {
     pub(super) nth: u64,
     pub(super) delay: Option<Duration>,
@@ -296,6 +296,8 @@ impl<M: Send + 'static> FaultPlan<M> {
         self
     }
 
+    /// Counts a message, and returns the faults of all rules that select it. Delays add up. For
+    /// crashes, the last rule wins.
     pub(super) fn faults_for(&self, message: &M) -> MessageFaults<M> {
         let shared = &mut *self.shared.locked();
         shared.messages += 1;
@@ -310,6 +312,8 @@ impl<M: Send + 'static> FaultPlan<M> {
         };
 
         for (number, rule) in (1..).zip(&mut shared.rules) {
+            // `fits` is the rule's filter. `selects` then chooses among the matching messages, so
+            // "the second message" means the second one that matches.
             if !rule.when.fits(message) {
                 continue;
             }
@@ -324,6 +328,8 @@ impl<M: Send + 'static> FaultPlan<M> {
             match rule.kind {
                 FaultKind::Delay(time) => *faults.delay.get_or_insert_default() += time,
                 FaultKind::Jitter(time_max) => {
+                    // `selects` uses `seed`. Its complement makes the delay independent of that
+                    // choice, which would otherwise favor short delays.
                     let random = mix(!seed ^ mix(rule.fitted));
                     *faults.delay.get_or_insert_default() += time_max.mul_f64(share(random));
                 }

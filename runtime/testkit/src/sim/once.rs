@@ -69,6 +69,7 @@ pub(super) struct Limits {
     pub(super) turns: u64,
 }
 
+/// Runs `body` on a new runtime with a paused clock, in the task order that `seed` determines.
 pub(super) fn run_once<F, Fut>(seed: u64, limits: Limits, body: &F) -> Run
 where
     F: Fn(Env) -> Fut,
@@ -93,17 +94,21 @@ where
             Err(payload) => return Some(Failed::Panicked(text_of(&*payload))),
         };
 
+        // The scheduler gives one task at a time a *turn*, which is one poll. Its own task ends
+        // only at the limit of turns.
         let runner = tokio::spawn(scheduler.clone().run());
-        let body = tokio::spawn(scheduler.wrap(body));
+        let body_task = tokio::spawn(scheduler.wrap(body));
         tokio::select! {
             biased;
             // Check this first, because the body often panics when it joins the panicked task.
             text = env.panicked() => Some(Failed::TaskPanicked(text)),
-            ended = body => match ended {
+            ended = body_task => match ended {
                 Ok(()) => None,
+                // Nothing aborts this task, so its error is always a panic.
                 Err(error) => Some(Failed::Panicked(text_of(&*error.into_panic()))),
             },
             _ = runner => Some(Failed::OutOfTurns(limits.turns)),
+            // The paused clock jumps ahead when all tasks wait, so a deadlock fails at once.
             () = tokio::time::sleep(limits.time) => Some(Failed::OutOfTime(limits.time)),
         }
     });
