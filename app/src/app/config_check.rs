@@ -18,6 +18,8 @@ impl AppConfig {
     pub fn show(&self) -> Result<String, AppError> {
         self.check()?;
         Deployment::check(self)?;
+
+        // The builder only validates the log levels. It is dropped without installing a logger.
         let logs = Logs::builder(&self.name).levels(&self.settings.log);
         drop(logs.map_err(AppError::invalid)?);
 
@@ -25,8 +27,12 @@ impl AppConfig {
         let mut settings = self.settings.clone();
         settings.data_dir = Some(self.dir());
         settings.notice = Some(Time(notice(&settings)));
+
+        // Both defaults are in bytes, and the settings are in MiB and KiB.
         (settings.entity_memory_mib).get_or_insert_with(|| default_budget() >> 20);
         (settings.index_cache_kib).get_or_insert_with(|| default_index_cache() >> 10);
+
+        // The other database settings stay unset without a URL, because `check` would reject them.
         if let Some(url) = &mut settings.database_url {
             *url = without_credentials(url);
             settings.database_connections = Some(self.connections());

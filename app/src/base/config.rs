@@ -164,6 +164,7 @@ impl Default for Settings {
             index_cache_kib: None,
             format_level: formats::NEWEST,
             idempotency_retention: Duration::from_secs(24 * 3600),
+            // This value means that there is no limit, and `show` prints it as unset.
             idempotency_keys_max: isize::MAX as usize,
             backlog_max: 1_000_000,
             subscriptions_max: 100_000,
@@ -237,10 +238,11 @@ impl AppConfig {
             .collect();
         let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
 
-        // Ignoring such a variable could start the app without its data or its backups.
-        for selector in Settings::variable_names() {
-            let wrong = format!("{PREFIX}_{selector}");
-            let right = format!("{PREFIX}__{selector}");
+        // A variable with one underscore after the prefix is probably a mistyped setting. Ignoring
+        // it could start the app without its data or its backups.
+        for setting in Settings::variable_names() {
+            let wrong = format!("{PREFIX}_{setting}");
+            let right = format!("{PREFIX}__{setting}");
             if value_of(&wrong).is_some() && value_of(&right).is_none() {
                 return Err(AppError::Invalid(format!(
                     "{wrong} is not a setting; write {right}, with two underscores"
@@ -599,11 +601,15 @@ impl AppConfig {
     }
 
     /// Returns the first problem of the settings that select the cluster and the storage.
+    ///
+    /// "Replica" has two meanings here. `is_replica` is about the identical processes that the
+    /// setting `cluster` selects. The setting `replicas` counts the copies of a volume, and only a
+    /// cluster with a node configuration and without a database has volumes.
     fn deployment_problem(&self) -> Option<&'static str> {
         let settings = &self.settings;
-        let is_cluster = settings.node_file.is_some();
+        let has_node_config = settings.node_file.is_some();
         #[cfg(feature = "cluster")]
-        let is_cluster = is_cluster || self.node.is_some();
+        let has_node_config = has_node_config || self.node.is_some();
         let has_database = settings.database_url.is_some();
         let configures_replica = settings.cluster_listen.is_some()
             || settings.cluster_advertise.is_some()
@@ -617,7 +623,9 @@ impl AppConfig {
             _ if self.is_replica() && !has_database => {
                 "cluster is set, but database_url is not; replicas need both"
             }
-            _ if configures_replica && (is_cluster || !self.is_replica()) => {
+
+            // A node configuration replaces the address and the secrets that these settings select.
+            _ if configures_replica && (has_node_config || !self.is_replica()) => {
                 "cluster_listen, cluster_advertise or cluster_secrets is set; they need cluster = \
                  \"postgres\", and no node_file"
             }
@@ -631,14 +639,16 @@ impl AppConfig {
             _ if !(1..=1000).contains(&self.connections()) => {
                 "database_connections must be from 1 to 1000"
             }
-            _ if settings.volumes.is_some() && (has_database || !is_cluster) => {
+            _ if settings.volumes.is_some() && (has_database || !has_node_config) => {
                 "volumes needs node_file, and has no effect with database_url; remove it"
             }
             _ if matches!(settings.volumes, Some(0 | 257..)) => "volumes must be from 1 to 256",
             Some(_) if self.is_replica() => {
                 "replicas counts the copies of a volume; remove it, and start any number of processes"
             }
-            Some(_) if !is_cluster => "replicas is set, but node_file is not; a cluster needs both",
+            Some(_) if !has_node_config => {
+                "replicas is set, but node_file is not; a cluster needs both"
+            }
             Some(_) if has_database => "replicas has no effect with database_url; remove one",
             Some(0) => "replicas is 0; it must be at least 1",
             _ if settings.database_schema.is_some() && !has_database => {

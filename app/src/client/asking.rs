@@ -73,7 +73,13 @@ fn find<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a EntityType, Cal
     })
 }
 
-/// Makes a call. The future is boxed, so that the generic caller does not compile it again.
+/// Sends a command to an entity, and returns its encoded reply.
+///
+/// A call with an idempotency key can be repeated until its deadline. A call without one is
+/// repeated only in a deployment in which the caller can outlive the entity's owner, and then as
+/// far as `options.repeatable` allows.
+///
+/// The future is boxed, so that the generic caller does not compile it again.
 pub(crate) fn call<'a>(
     shared: &'a Shared,
     entity_type: &'a str,
@@ -82,6 +88,7 @@ pub(crate) fn call<'a>(
     options: CallOptions,
 ) -> BoxFuture<'a, Result<Bytes, CallError>> {
     Box::pin(async move {
+        // If the caller is an activity, this wait does not count toward its heartbeat timeout.
         let _waiting = Heartbeat::waiting_in_task();
         let to = find(shared, entity_type)?;
         let supervision = shared.get::<Supervision>();
@@ -97,7 +104,7 @@ pub(crate) fn call<'a>(
             return Err(error);
         }
 
-        // A handler's call finishes work that was already admitted.
+        // A handler's call finishes work that was already admitted, so it needs no permit.
         let admitted = if is_in_handler() {
             Ok(None)
         } else {
@@ -141,6 +148,9 @@ pub(crate) fn call<'a>(
                 } else {
                     key_window(&idempotency_key, shared.idempotency_retention, now_ms())
                 };
+
+                // The key makes every attempt safe, so it does not matter whether an earlier one is
+                // in doubt.
                 let attempt = |_| {
                     send(Some(Origin::Call {
                         key: idempotency_key.clone(),
@@ -161,12 +171,16 @@ pub(crate) fn call<'a>(
                 )
                 .await
             }
+
+            // The caller cannot outlive the owner, so this is a single attempt without an origin.
             (Ok(_), None) => match send(None).await {
                 Ok(response) => response.map_err(CallError::from),
                 Err(error) => Err(error.into()),
             },
         };
 
+        // If a handler has made this call and the stop of this node may have caused the error, the
+        // handler counts as interrupted.
         if let Err(CallError::Ask(error)) = result {
             supervision.stopping.note_error(error);
         }
@@ -231,7 +245,7 @@ async fn call_with_id<F: Future<Output = Result<Response, AskError>>>(
     with_retries(retries, Safeguard::None, |_| send(None)).await
 }
 
-/// Makes one attempt.
+/// Makes one attempt. The `Response` is the entity's reply or its refusal.
 async fn ask(
     shared: &Shared,
     to: &EntityType,
@@ -240,6 +254,8 @@ async fn ask(
     headers: Bytes,
     context: &MessageContext,
 ) -> Result<Response, AskError> {
+    // A node that is draining its commands sends requests only while handlers still run, because
+    // those may be waiting for them.
     if !shared.get::<Supervision>().admits_request() {
         return Err(AskError::Dead);
     }

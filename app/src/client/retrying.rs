@@ -27,8 +27,12 @@ pub(super) struct Retries<'a> {
     pub(super) is_stopping: &'a (dyn Fn() -> bool + Sync),
 }
 
-/// Makes attempts until one has a response. Each must end by the deadline, and is told whether an
-/// earlier one may take effect.
+/// Makes attempts until one has a reply, the entity refuses the call, or no further attempt may
+/// start.
+///
+/// Each attempt must end by the deadline. The argument of `attempt` is whether the call is *in
+/// doubt*, which means that an earlier attempt has failed or was dropped, but may still take
+/// effect.
 pub(super) async fn with_retries<F>(
     retries: &Retries<'_>,
     safeguard: Safeguard,
@@ -42,34 +46,41 @@ where
         retries.calls.earn_retry(now);
         RetryState::new(safeguard, now, retries.deadline)
     };
+
+    // This is created before the attempt, so that it covers a failover during the attempt.
     let mut failover = (retries.failover)();
 
     // Nearly all calls end here, without the allocations and extra polls of a set of attempts.
+    // `first_outcome` is `None` if a further attempt is due while the first one still waits.
     let mut first = pin!(Some(attempt(false)));
-    let ended = tokio::select! {
+    let has_pending = true;
+    let first_outcome = tokio::select! {
         biased;
         ended = first.as_mut().as_pin_mut().expect("it was just set") => Some(ended),
+        // Only a call with an idempotency key can have a second attempt beside a silent one.
         () = sleep_until(state.next_at()), if state.keeps_attempts() => None,
-        () = &mut failover, if state.repeats_on_failover(true) => {
+        () = &mut failover, if state.repeats_on_failover(has_pending) => {
             // The loop below handles this failover, and must not poll a completed future.
             failover = Box::pin(ready(()));
             None
         }
     };
-    if let Some(Ok(Ok(reply))) = ended {
+    if let Some(Ok(Ok(reply))) = first_outcome {
         return Ok(reply);
     }
 
     // The first attempt joins the set, so that the loop handles all outcomes in one place.
+    // `left_future` and `right_future` only give the three kinds of futures one type.
     let mut pending = FuturesUnordered::new();
-    match ended {
+    match first_outcome {
         Some(ended) => pending.push(ready(ended).left_future().left_future()),
         None if state.keeps_attempts() => pending.extend(
             first
                 .as_pin_mut()
                 .map(|attempt| attempt.right_future().left_future()),
         ),
-        // An attempt that is no longer polled could keep the route of its range locked.
+        // An attempt that is no longer polled could keep the route of its range locked. The error
+        // that replaces it puts the call in doubt.
         None => {
             first.set(None);
             pending.push(
@@ -93,6 +104,8 @@ where
             () = &mut failover, if may_repeat => {
                 failover = (retries.failover)();
                 state.on_failover(!pending.is_empty());
+
+                // Without an idempotency key, only the response to the latest attempt counts.
                 if !state.keeps_attempts() {
                     pending.clear();
                 }

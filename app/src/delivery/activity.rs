@@ -1,4 +1,8 @@
 //! One attempt of an activity, from the wait for a slot to the report of its outcome.
+//!
+//! An activity has a record in the queue of its function, and a timer of its entity. The timer
+//! holds the progress and the command for the outcome, and is due at the total timeout. A *report*
+//! asks the entity to change that timer, for example to store the outcome in it.
 
 use std::future::pending;
 use std::panic::AssertUnwindSafe;
@@ -119,8 +123,8 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         }
     };
 
-    // The total timeout must not end an activity that waits for another release. It starts again
-    // once the function has run.
+    // The total timeout must not end an activity that waits for another release, so `None` suspends
+    // it. After a failure of the function itself, a suspended timeout starts again.
     let timeout = match (&attempted, function) {
         (Attempted::Failed(Cause::Unsupported, ..), _) => None,
         (
@@ -129,6 +133,8 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         ) => Some(function.options.total_timeout),
         _ => return attempted,
     };
+
+    // If the range is gone or leaving, an attempt on its next owner adjusts the timeout.
     let Some(timers) = link
         .timers
         .upgrade()
@@ -139,7 +145,8 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
     let Started { entity, timer, .. } = &started;
     let setting = set_timeout(&attempt.shared, &timers, entity, timer, timeout);
     match Box::pin(setting).await {
-        // The next attempt of an unsupported activity would be too late to repeat this.
+        // An unsupported activity is retried only after an hour, which could be too late to suspend
+        // the timeout. `Waiting` is retried within seconds.
         Err(error) if timeout.is_none() => {
             let error =
                 format!("this program cannot run it, and failed to suspend its timeout: {error}");
@@ -149,6 +156,8 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
     }
 }
 
+/// Makes an attempt with a function that this release has. It stops early if the activity ends in
+/// another way, or if its range has moved and the new owner no longer waits for this attempt.
 async fn run_function(
     attempt: &Attempt,
     link: &Link,
@@ -187,6 +196,8 @@ async fn run_function(
 
     let attempted = tokio::select! {
         biased;
+        // The record has left its queue, for example after a cancellation. This branch comes first,
+        // so that the function is not polled again.
         () = run.ended.notified() => Attempted::Delivered,
         attempted = activity.follow_move() => attempted,
         attempted = activity.run() => attempted.err().unwrap_or(Attempted::Delivered),
@@ -281,7 +292,8 @@ impl Activity<'_> {
         timed_out(error)
     }
 
-    /// Has the entity handle a result at once. Returns `None` if the result must be reported instead.
+    /// Has the entity handle a result at once, by firing the activity's timer early with the result
+    /// in its command. Returns `None` if the result must be reported instead.
     async fn hand_in(&self, outcome: &[u8]) -> Option<()> {
         let attempt = self.attempt;
         let Started {
@@ -291,7 +303,10 @@ impl Activity<'_> {
         } = &self.reporter.started;
 
         let drain = &attempt.shared.get::<Messaging>().drain;
-        // A handler that kills the process must not count against the function.
+
+        // A suspect attempt may have killed an earlier process, and another crash would count
+        // against the function even if the handler caused it. A cleanup belongs to a deleted
+        // entity, so no handler takes its result.
         if attempt.suspicion != Suspicion::None
             || attempt.departure.has_started()
             || drain.has_started()
@@ -303,6 +318,8 @@ impl Activity<'_> {
         let timers = self.link.timers.upgrade()?;
         let id = timers.with(|queue, _| queue.timers().timer(entity, name))?;
         let timer = stored_timer(&timers, entity, name).await.ok()??;
+
+        // The request below can outlast the range, and must not keep its timers in memory.
         drop(timers);
         let origin = Origin::Timer {
             name: name.clone(),
@@ -334,10 +351,14 @@ impl Activity<'_> {
             .then_some(())
     }
 
-    /// Reports an outcome. If that fails for `limit`, it is set aside for the next attempt.
+    /// Reports an outcome until the entity has stored it. If that fails for `limit`, the report is
+    /// set aside in memory, and the next attempt sends it instead of calling the function again.
     async fn finish(&self, report: Report, limit: Duration) -> Result<(), Attempted> {
         let drain = &self.attempt.shared.get::<Messaging>().drain;
-        let started = Instant::now();
+        let begun = Instant::now();
+
+        // This returns `None` to keep retrying, or else the cause of the attempt's failure and the
+        // memory that is reserved for the report.
         let set_aside = |error: &Failure| {
             let reserve = || {
                 let memory = self.function.unreported.clone();
@@ -345,12 +366,17 @@ impl Activity<'_> {
                     .try_acquire_many_owned(report.encode().len() as u32)
                     .ok()
             };
+
+            // Only another release can decode the report, so the attempt ends even if there is no
+            // memory to keep it.
             if error.downcast_ref::<UndecodableReport>().is_some() {
                 return Some((Cause::Unsupported, reserve()));
             }
 
-            let has_next = !drain.has_started() && !self.attempt.departure.has_started();
-            let memory = (has_next && started.elapsed() >= limit).then(reserve)??;
+            // The result would be lost without a next attempt on this node, or without memory for
+            // it. The retries continue in both cases.
+            let has_next_attempt = !drain.has_started() && !self.attempt.departure.has_started();
+            let memory = (has_next_attempt && begun.elapsed() >= limit).then(reserve)??;
             Some((Cause::Waiting, Some(memory)))
         };
 
@@ -402,7 +428,7 @@ impl Activity<'_> {
     }
 
     /// Waits for the slots and calls the function. If that ends the activity, it returns the report
-    /// and the duration of the call.
+    /// and the duration of the call. Otherwise the error is the outcome of this attempt.
     async fn call_supervised(&self) -> Result<(Report, Duration), Attempted> {
         let attempt = self.attempt;
         let function = self.function;
@@ -422,11 +448,18 @@ impl Activity<'_> {
             }
 
             let slot = self.cluster_slot().await?;
+
+            // An attempt does not keep a large input in memory while it waits for its slots. The
+            // timer is read again, because the activity may have ended or saved progress during the
+            // wait.
             let input = self.input().await?;
             let (mut left, saved) = self.stored().await?;
             let mut turn = None;
             if let Some(rate) = &function.options.rate_limit {
                 let begun = Instant::now();
+
+                // Only the holder of the turn waits for a permit. The attempt number 1 bypasses the
+                // separate limit on retries.
                 turn = Some(function.rate_turn.take(attempt.share(), 1).await);
                 self.permit(rate).await?;
                 // The wait counts toward the total timeout, but a pause of the function does not.
@@ -447,6 +480,8 @@ impl Activity<'_> {
             })
         };
 
+        // `call_outside` returns only an `Attempted`, so the call passes its report and its start
+        // time out through these variables.
         let mut report = None;
         let mut called_at = Instant::now();
         let reported = &mut report;
@@ -465,6 +500,9 @@ impl Activity<'_> {
             called_at = Instant::now();
             async move {
                 let _local = local;
+
+                // The total timeout has passed during the admission, so the function must not
+                // start.
                 if left.is_zero() {
                     *reported = Some(self.timed_out());
                     return Attempted::NotStarted;
@@ -513,7 +551,8 @@ impl Activity<'_> {
         }
     }
 
-    /// Calls the function for as long as its slot of the cluster is valid.
+    /// Calls the function for as long as its slot of the cluster is valid. `slot` is `None` if the
+    /// function needs none. Sets `report` if no attempt follows.
     async fn call_in(
         &self,
         mut slot: Option<Slot>,
@@ -546,6 +585,7 @@ impl Activity<'_> {
         let lost = async {
             match &mut slot {
                 Some(slot) if slot.is_valid() => slot.lost().await,
+                // The lease has ended between the admission and this call.
                 Some(_) => {}
                 None => pending().await,
             }
@@ -583,8 +623,12 @@ impl Activity<'_> {
         let breaker = options.breaker.as_deref();
         let limit = options.attempt_timeout;
 
+        // A call through a breaker that is not closed is a probe of the called service.
         let is_probe =
             breaker.is_some_and(|breaker| matches!(breaker.state(), State::Open | State::HalfOpen));
+
+        // The admission has checked the breaker, but has kept no permit. The breaker may have
+        // opened since, or other attempts may have taken its probes.
         let Ok(permit) = breaker
             .map(|breaker| breaker.try_acquire(now()))
             .transpose()
@@ -592,6 +636,8 @@ impl Activity<'_> {
             return Attempted::NotStarted;
         };
 
+        // These scopes let the function's calls to entities check that the activity is still
+        // pending, and stop the heartbeat's clock while they wait.
         let caller = Caller {
             entity: self.reporter.started.entity.clone(),
             queue: self.attempt.queue.clone(),
@@ -599,17 +645,20 @@ impl Activity<'_> {
         };
         let calling = CALLING_ACTIVITY.scope(caller, AssertUnwindSafe(calling).catch_unwind());
         let calling = HEARTBEAT.scope(self.reporter.heartbeat.clone(), calling);
+
+        // The wait for the slots must not count as silence.
         self.reporter.heartbeat.beat();
         let mut broken_step = self.reporter.broken_step.subscribe();
         let ended = tokio::select! {
             biased;
             ended = calling => Ok(ended),
+            // A step that cannot be stored or read never returns, and needs a corrected release.
             _ = broken_step.changed() => return failure(Cause::Unsupported, &*broken_step.borrow()),
             () = sleep(limit) => Err(("attempt_timeout", limit)),
             limit = self.silent() => Err(("heartbeat_timeout", limit)),
         };
 
-        let is_late = ended.is_err();
+        let has_timed_out = ended.is_err();
         let has_panicked = matches!(ended, Ok(Err(_)));
         let result = match ended {
             Ok(Ok(result)) => result,
@@ -632,6 +681,8 @@ impl Activity<'_> {
             );
         }
 
+        // A permanent error is about this activity, so it does not count against the called
+        // service.
         if let Some(permit) = permit {
             permit.finish(result.as_ref().is_err_and(|error| !error.is_permanent), now);
         }
@@ -662,7 +713,7 @@ impl Activity<'_> {
                 activity = self.function.name(), entity = self.reporter.started.entity,
                 attempts, error = text, "an activity has failed, and is not retried"
             );
-            *report = Some(if is_late {
+            *report = Some(if has_timed_out {
                 timed_out(None)
             } else {
                 Report::Outcome(
@@ -674,7 +725,7 @@ impl Activity<'_> {
 
         let cause = if is_probe {
             Cause::Probe
-        } else if is_late {
+        } else if has_timed_out {
             Cause::Interrupted
         } else {
             Cause::Transient

@@ -153,6 +153,10 @@ impl Attempt {
 
     /// Makes an outside call once it has its `slot`, subject to handovers, quarantine, pauses and
     /// the drain. `run` is the state of an activity, whose handover is renewed.
+    ///
+    /// A *handover* records a call that an earlier owner of the range has started. A *suspect* is
+    /// work that may have killed a process, and its *trial* is a run that is recorded in advance.
+    /// The *drain* lets running calls finish before the app stops.
     pub(super) async fn call_outside<'a, S>(
         &self,
         run: Option<&Run>,
@@ -169,10 +173,15 @@ impl Attempt {
         let admission = async {
             let suspicion =
                 match handover::outcome(&self.shared, holds, name, self.begin.id, run).await {
+                    // The earlier owner has finished the call, so its outcome replaces this
+                    // attempt.
                     Some(outcome @ (Attempted::Delivered | Attempted::Failed(..))) => {
                         return Err(outcome);
                     }
-                    // The earlier owner has outlived its call. That must not excuse a later crash too.
+
+                    // The earlier owner has outlived its call, so the call is not suspect. The
+                    // removal of its handover must be durable first, or the handover would excuse a
+                    // later crash too.
                     Some(_) if holds.save().await.is_ok() => Suspicion::None,
                     _ => self.suspicion,
                 };
@@ -212,8 +221,13 @@ impl Attempt {
         if attempted != Attempted::Delivered {
             span.record("otel.status_code", "ERROR");
         }
+
+        // Only a call that has run to its end shows that it does not kill the process.
         match attempted {
             Attempted::Delivered | Attempted::Failed(..) => trial.survived(),
+            // The record makes a next owner that is already running wait, because a rolling restart
+            // may stop it next. If the range is leaving, its handover reports the cancellation
+            // instead.
             Attempted::Cancelled
                 if self.shared.profile.records_cancelled_calls && !self.departure.has_started() =>
             {

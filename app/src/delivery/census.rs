@@ -27,12 +27,15 @@ use crate::tables::{Holds, Queue, RangeState, payload};
 
 const EXAMPLE_BYTES_MAX: usize = 512;
 
-/// Takes a census, with this pause for each record, and updates what the range reports as unsupported.
+/// Takes a census, and updates what the range reports as unsupported. It sleeps for `pause` for
+/// each record, so that a census in the background causes little load.
 pub(crate) async fn take(
     shared: &Shared,
     state: &RangeState,
     pause: Duration,
 ) -> Result<Census, Failure> {
+    // The holds name the work that may have killed a process, which must not be decoded. Until they
+    // are loaded, `unsupported` checks nothing.
     state.holds.load().await?;
     let mut counter = Counter {
         shared,
@@ -44,7 +47,8 @@ pub(crate) async fn take(
         visit_pending(queue, pause, &mut add).await?;
     }
 
-    // The disk comes last, so a timer that moves there in the meantime is not missed.
+    // The disk comes last, so a timer that moves there in the meantime is not missed. `in_memory`
+    // keeps such a timer from being counted twice.
     let mut in_memory = BTreeSet::new();
     let mut add = |id, record: &Envelope<'_>| {
         in_memory.insert(id);
@@ -77,9 +81,9 @@ pub(super) async fn visit_pending(
     visit: &mut (dyn FnMut(u64, &Envelope<'_>) -> Visited + Send),
 ) -> Result<(), Failure> {
     queue.catch_up().await?;
-    let (mut unread, events) = queue.with(|queue, read| {
+    let (mut unread, events) = queue.with(|queue, last_read| {
         let ids: BTreeSet<u64> = queue.records.ids().collect();
-        (ids, queue.records.first_needed(read)..=read)
+        (ids, queue.records.first_needed(last_read)..=last_read)
     });
 
     // One replay needs far fewer reads than one for each record.
@@ -88,6 +92,8 @@ pub(super) async fn visit_pending(
         && let Ok(Some(events)) = replay.next().await
     {
         for event in events.iter() {
+            // Only these events hold a record. A compaction can have written a record twice, so
+            // `unread` also limits it to one visit.
             if [QUEUED, RETURNED].contains(&event.name) {
                 let unreadable = |cause| queue.unreadable(event.sequence, &cause);
                 let record = envelope(event.payload).map_err(unreadable)?;
@@ -100,7 +106,8 @@ pub(super) async fn visit_pending(
         sleep(pause * events.iter().count() as u32).await;
     }
 
-    // A compaction has overtaken the replay, or these reads repeat its error.
+    // Records are left if the replay has failed. Either a compaction has moved them, and `payload`
+    // finds their new place, or these reads return the error that the replay has ignored.
     for id in unread {
         if let Some(queued) = payload(queue, id).await? {
             let visited = envelope(&queued).and_then(|record| visit(id, &record));

@@ -36,6 +36,9 @@ pub(super) struct Compactor<'a> {
 
 impl Compactor<'_> {
     /// Copies the records that keep old events alive, and deletes the events that are not needed.
+    ///
+    /// Only the start of a journal can be deleted, so one old pending record retains all later
+    /// events until it is copied to the end.
     pub(super) async fn compact(&mut self) -> Result<(), Failure> {
         let journal = &self.queue.journal;
         let copies = self.copies().await?;
@@ -65,7 +68,7 @@ impl Compactor<'_> {
 
         // A stale copy was written after its record had ended. It needs its own `done` event before
         // the deletion below, or the next owner would take it for a pending record.
-        let (stale, needless) = self.queue.with(|queue, read| {
+        let (stale, last_needless) = self.queue.with(|queue, read| {
             let stale = queue.stale_copies.iter().map(|&id| numbers(&[id]));
             let stale: Vec<_> = stale.collect();
             (stale, queue.first_needed(read) - 1)
@@ -77,8 +80,10 @@ impl Compactor<'_> {
                 .with(|queue, _| drop(queue.stale_copies.drain(written)));
         }
 
-        // Deletions are batched unless they are urgent.
-        let count = (needless + 1).saturating_sub(self.first);
+        // Deletions are batched unless they are urgent. They are urgent if a new owner would have
+        // to read many finished events, or if the journal still has events up to `purge_to`, which
+        // must be deleted without delay.
+        let count = (last_needless + 1).saturating_sub(self.first);
         let now = Instant::now();
         let is_urgent = self.queue.with(|queue, _| {
             std::mem::take(&mut queue.is_compaction_urgent) || self.first <= queue.purge_to
@@ -89,7 +94,7 @@ impl Compactor<'_> {
             || count >= DELETE_AFTER_EVENTS
             || self.delete_at.is_some_and(|at| at <= now)
         {
-            delete_to(journal, needless).await?;
+            delete_to(journal, last_needless).await?;
             self.first = journal.first_sequence();
             self.delete_at = None;
         } else {
@@ -108,9 +113,13 @@ impl Compactor<'_> {
         })
     }
 
-    /// Returns the `queued` payloads that move old records to the end of the journal.
+    /// Returns the `queued` payloads that move old records to the end of the journal. The list is
+    /// empty if no record needs to move, and may cover only the first of those that do.
     async fn copies(&mut self) -> Result<Vec<Vec<u8>>, Failure> {
         let old: Vec<OldRecord> = self.queue.with(|queue, read| {
+            // Records move if the journal is long compared to their number, or else if they are in
+            // the way of a purge. Both lists are in the order of the journal, which the search
+            // below needs.
             let mut old = queue.records.to_carry(read);
             if old.is_empty() {
                 old = queue.records.to_carry_past(queue.purge_to);
@@ -142,6 +151,8 @@ impl Compactor<'_> {
             let mut copy = Vec::new();
             match payload.and_then(|payload| envelope(payload).map_err(Failure::boxed)) {
                 Ok(mut record) => {
+                    // The ID of a record is the sequence number of its first event, so a copy must
+                    // store it. The events that have counted its attempts will be deleted too.
                     record.id = id;
                     record.attempts = attempts;
                     record.put(&mut copy);
@@ -163,10 +174,12 @@ impl Compactor<'_> {
                 Err((sequence, error)) => {
                     // A damaged event can still be copied if its payload is in memory.
                     let record = old.iter().find(|old| old.sequence == sequence);
-                    let kept = record
+                    let in_memory = record
                         .and_then(|old| queue.with(|pending, _| pending.records.find(old.id))?.1);
-                    let kept = kept.as_deref().ok_or_else(|| read_failure(journal, error));
-                    copy(sequence, kept)
+                    let payload = in_memory
+                        .as_deref()
+                        .ok_or_else(|| read_failure(journal, error));
+                    copy(sequence, payload)
                 }
             })
             .await?;

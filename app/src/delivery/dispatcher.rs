@@ -1,4 +1,8 @@
 //! [`Dispatcher`]: the driver of a scheduler. It makes the attempts and stores their outcomes.
+//!
+//! A queue is *external* if its attempts call an outside system, as those of outboxes and
+//! activities do. It is also *long* if they can run for hours, as those of activities can. A
+//! *round* is an attempt of a receiver's oldest message, with later ones that are sent ahead.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -97,6 +101,8 @@ pub(super) async fn run(
     queue: &Arc<Queue>,
     departure: &Departure,
 ) -> Result<(), Failure> {
+    // The scheduler outlives its dispatchers. `restart` makes the records ready again whose
+    // attempts were dropped with the previous one.
     let (kind, name, terms) = queue.with(|queue, _| {
         queue.restart(Instant::now().into_std());
         (queue.kind, queue.name.clone(), queue.terms)
@@ -134,10 +140,16 @@ impl Drop for Dispatcher<'_> {
 }
 
 impl Dispatcher<'_> {
+    /// Starts the attempts that are due and stores their outcomes, until an error or the handover
+    /// of an external queue. Only the queue of timers has a `mover`, which moves timers to and from
+    /// disk.
     async fn serve(&mut self, mut mover: Option<Mover<'_>>) -> Result<(), Failure> {
         let queue = self.queue;
         let holds = &self.state.holds;
         let is_external = self.terms.is_external;
+
+        // No attempt may start before the pauses and handovers are known, and before the writes of
+        // an earlier dispatcher have been applied.
         holds.load().await?;
         queue.settle().await?;
 
@@ -162,6 +174,8 @@ impl Dispatcher<'_> {
         let mut timer = Box::pin(sleep_until(Instant::now()));
         let mut upgraded = Box::pin(self.shared.formats.upgraded());
         loop {
+            // This precedes the handover, so that the next owner gets the latest retries. The
+            // worker drops the dispatcher of any other queue when the range leaves.
             if is_external {
                 self.apply_changes();
             }
@@ -169,6 +183,8 @@ impl Dispatcher<'_> {
                 return Box::pin(self.hand_over()).await;
             }
 
+            // Messages and timers continue during a drain. Their pauses apply to entities, and
+            // `begin` checks those for each record.
             let is_draining = is_external && drain.has_started();
             let is_paused =
                 is_external && holds.read(|holds| holds.stored.paused.contains(&*self.name));
@@ -194,6 +210,7 @@ impl Dispatcher<'_> {
                 compacted => compacted?,
             }
 
+            // A drain waits for `busy`, so it is held until the outcomes of all calls are durable.
             if self.attempts.is_empty() && !self.unwritten.is_writing() {
                 self.busy = None;
             }
@@ -227,13 +244,20 @@ impl Dispatcher<'_> {
                 },
                 () = queue.woken() => {
                     queue.settle().await?;
+
+                    // An activity ends with an event of its entity, and not with a write of this
+                    // dispatcher.
                     if self.terms.is_long {
                         self.forget_handovers().await;
                     }
                 }
+
+                // The remaining branches only repeat the loop. The mover needs the upgraded format
+                // before it can move timers to disk.
                 () = &mut upgraded, if awaits_upgrade => {}
                 () = &mut timer, if wake_at.is_some() => {}
                 () = self.departure.started(), if is_external => {}
+                // The drain returns to this phase if its child is restarted.
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
         }
@@ -351,6 +375,7 @@ impl Dispatcher<'_> {
         }
     }
 
+    /// Reads the payload of a selected record and spawns its attempt, or the attempts of its round.
     async fn start(&mut self, selected: Selected) -> Result<(), Failure> {
         let id = selected.begin.id;
         let queued = match payload_ahead(self.queue, id).await {
@@ -388,8 +413,11 @@ impl Dispatcher<'_> {
         };
 
         match selected.round {
-            Some((round, first, ahead)) => self.start_round(attempt, round, first, ahead).await?,
+            Some((round, progress, ahead)) => {
+                self.start_round(attempt, round, progress, ahead).await?
+            }
             // An operator can interrupt an outside call, for which `apply_changes` uses `aborts`.
+            // `NotStarted` makes its record ready again without counting a failure.
             None if self.terms.is_external => {
                 let (attempt, abort) = abortable(self.work.attempt(attempt, self.state));
                 self.aborts.insert(id, abort);
@@ -407,6 +435,10 @@ impl Dispatcher<'_> {
     }
 
     /// Sends the first message of a round, and as many of the others as fit.
+    ///
+    /// Each message tells its receiver which messages to record as finished, so that it recognizes
+    /// repeats. That is `progress` for the first message, and `ahead` has it for each ID in
+    /// `round.ahead`.
     async fn start_round(
         &mut self,
         first: Attempt,
@@ -438,6 +470,8 @@ impl Dispatcher<'_> {
             if bytes >= ROUND_BYTES {
                 break;
             }
+
+            // A message that has ended cannot be a predecessor, so the round stops before it.
             let Some(queued) = payload_ahead(self.queue, id).await? else {
                 break;
             };
@@ -484,6 +518,7 @@ impl Dispatcher<'_> {
     /// Gives the scheduler the outcome of an attempt, and carries out its decision.
     async fn finish(&mut self, id: u64, attempted: Attempted) -> Result<(), Failure> {
         // The backlog counts a blocked message against its sender, which only the payload names.
+        // The scheduler ignores `sender` after any other outcome.
         let mut sender = 0;
         if let Attempted::Failed(Cause::Blocked(_), ..) = attempted
             && let Some(queued) = payload_ahead(self.queue, id).await?
@@ -492,7 +527,7 @@ impl Dispatcher<'_> {
             sender = sender_id(&message.map_err(Failure::boxed)?.from);
         }
 
-        let next = match attempted {
+        let consequence = match attempted {
             Attempted::Failed(Cause::Unsupported, ..) => "waits for a release that can run it",
             Attempted::Failed(Cause::Quarantined, ..) => "waits until an operator releases it",
             _ if self.terms.is_external => "is retried within the limits of its options",
@@ -509,11 +544,14 @@ impl Dispatcher<'_> {
             tracing::warn!(
                 target: "treewarden::app",
                 id = format_args!("{}:{id}", self.state.range), what, error, trace_id,
-                "a delivery keeps failing; it {next}"
+                "a delivery keeps failing; it {consequence}"
             );
         }
         match decision.store {
             None => {}
+            // A receiver recognizes a repeated message, so its `done` event only saves an attempt
+            // after a restart, and can wait for a larger write. The event of an outside call cannot
+            // wait, because the next call in order starts only once it is durable.
             Some(ToStore::Done { may_wait: true }) if self.shared.profile.defers_done => {
                 self.delivered.ids.push(id)
             }

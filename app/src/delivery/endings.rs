@@ -69,6 +69,8 @@ pub(super) async fn set_timeout(
     timeout: Option<Duration>,
 ) -> Result<(), Failure> {
     timers.catch_up().await?;
+
+    // An activity without a timer has ended.
     let Some(timer) = stored_timer(timers, entity, name).await? else {
         return Ok(());
     };
@@ -76,10 +78,13 @@ pub(super) async fn set_timeout(
         .activity
         .as_ref()
         .is_some_and(|awaited| awaited.is_suspended);
+
+    // The timer is already in the requested state. A running timeout must not start again.
     if is_suspended == timeout.is_none() {
         return Ok(());
     }
 
+    // The entity makes the change, so that it is ordered with its other changes of this timer.
     if has_type_of(shared, entity) {
         let report = timeout.map_or(Report::Suspend, Report::Extend);
         let origin = Origin::Report { timer: name.into() };
@@ -88,13 +93,20 @@ pub(super) async fn set_timeout(
 
     // This owner cannot run the entity, so no command races with this write.
     let timer = timer.with_timeout(timeout);
-    let queued = timer.queued(entity.into(), name.into(), true, now_ms(), false);
+    let replaces = true;
+    let is_compact = false;
+    let queued = timer.queued(entity.into(), name.into(), replaces, now_ms(), is_compact);
     append(&timers.journal, QUEUED, &[queued]).await?;
     timers.wake();
     Ok(())
 }
 
-/// Prepares the `attempt` of an activity's timer. Returns `false` if the timer was replaced instead.
+/// Prepares the `attempt` of an activity's timer. Returns `false` if the timer was replaced
+/// instead.
+///
+/// In the stage `Running`, the timer is the total timeout. In any other stage, it delivers a stored
+/// outcome. `queue` is that of the activity's function. A *cleanup* is an activity that was started
+/// by the command that deleted its entity, so no handler takes its outcome.
 pub(super) async fn may_fire(
     attempt: &Attempt,
     queue: &Queue,
@@ -103,6 +115,9 @@ pub(super) async fn may_fire(
     timer: ActivityTimer<'_>,
 ) -> Result<bool, Failure> {
     let function = attempt.shared.get::<Functions>().named(&timer.queue());
+
+    // The entity may handle a cancellation only after the function has stopped, also on an evicted
+    // owner of the range.
     if timer.stage == ActivityStage::Cancelled {
         attempt
             .shared
@@ -114,7 +129,8 @@ pub(super) async fn may_fire(
         let _ = timeout(MOVED_LEASE, stopped(&attempt.holds, queue, function, timer)).await;
     }
 
-    // An unreadable queue is reported, and must not keep its activities from timing out.
+    // An unreadable queue is reported, and must not keep its activities from timing out. The timer
+    // of a cleanup must not fire even then, because its entity has been deleted.
     if timer.stage != ActivityStage::Running
         || (queue.catch_up().await.is_err() && !timer.is_cleanup())
     {
@@ -127,6 +143,9 @@ pub(super) async fn may_fire(
         Some(id) => (queue.records.queued_ms(id), queue.returned_error(id)),
         None => (None, None),
     });
+
+    // An activity that waits for another release must not time out, so its timeout is suspended.
+    // `started_ms` is `None` if the queue does not have its record.
     let is_supported = function.is_some() && has_type_of(&attempt.shared, entity);
     if started_ms.is_some() && !is_supported {
         set_timeout(&attempt.shared, timers, entity, &timer.to_string(), None).await?;
@@ -137,12 +156,15 @@ pub(super) async fn may_fire(
         .zip(started_ms)
         .map(|(function, at)| extension(&attempt.holds, function, at));
     let left = left.filter(|left| !left.is_zero());
+
+    // Retries of this timer do not log the timeout again.
     if left.is_none() && attempt.begin.attempt == 1 {
         log_timeout(timer.function, entity, error.as_deref());
     }
     let report = match left {
         Some(left) => Report::Extend(left),
         None if error.is_some() || timer.is_cleanup() => timed_out(error),
+        // The timer's command already has the outcome `TimedOut`.
         None => return forget_suspect(&attempt.holds, timer).await.map(|()| true),
     };
 
@@ -191,7 +213,8 @@ async fn stopped(
         handovers.map(|handover| handover.id).collect::<Vec<_>>()
     });
 
-    // The ID of a record that has ended is unknown, so this waits for all such records.
+    // The ID of a record that has ended is unknown, so this waits for all such records. If the
+    // queue is unreadable, it waits for all of its handovers.
     if !moved.is_empty() && queue.catch_up().await.is_ok() {
         queue.with(|pending, _| {
             moved.retain(|&id| {

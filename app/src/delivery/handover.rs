@@ -22,7 +22,11 @@ use crate::node::Shared;
 use crate::protocol::{Attempted, REPORT, RangeErrorKind};
 use crate::tables::{Busy, Holds, Messaging, serve_range};
 
-/// Waits for the call that an earlier owner has started. Returns its outcome, if that is known.
+/// Waits for the call that an earlier owner has started, and returns its outcome. Returns `None` if
+/// the record has no handover, or if the wait has ended without a report.
+///
+/// `activity` is the state of an activity, with the time of its last renewal. It is `None` for the
+/// call of an outbox.
 pub(super) async fn outcome(
     shared: &Shared,
     holds: &Holds,
@@ -34,7 +38,8 @@ pub(super) async fn outcome(
         let known = holds.read(|state| state.handover(outbox, id).cloned())?;
         let wait = known.remaining(now_ms(), shared.get::<Messaging>().started.elapsed());
 
-        // The lease of an activity does not depend on the wall clock.
+        // This returns what is left of an activity's lease, which does not depend on the wall
+        // clock. Until the first renewal, the lease counts from when this owner opened the range.
         let lease = || {
             let run = activity.filter(|_| known.outcome.is_none());
             let since = run.map(|run| run.renewed.locked().unwrap_or(holds.opened));
@@ -70,6 +75,9 @@ pub(super) async fn outcome(
 type Report = (String, Vec<(u64, Attempted)>);
 
 /// Lets the attempts of a range that has left finish, and reports those with the IDs `own`.
+///
+/// The other attempts only wait for a call on a still earlier owner. A return drops `attempts`,
+/// which cancels them all. `_busy` makes a stopping node wait for this function.
 pub(super) async fn finish(
     shared: Arc<Shared>,
     range: Range,
@@ -127,6 +135,8 @@ pub(super) fn serve(wiring: &mut Wiring) {
                 return Ok(());
             }
 
+            // A call that a stop has cancelled counts as interrupted. A report can be repeated, so
+            // it counts only while the handover has no outcome yet.
             let queue = state.added_queue(shared.get(), &outbox.as_str().into());
             for (id, _) in ended
                 .iter()
@@ -139,6 +149,8 @@ pub(super) fn serve(wiring: &mut Wiring) {
 
             state.holds.change(|holds| {
                 for (id, outcome) in ended {
+                    // Without a handover, this owner no longer waits for the call, and may have
+                    // repeated it.
                     if holds.handover(&outbox, id).is_some() {
                         holds.leave_outcome(&outbox, id, outcome);
                     }

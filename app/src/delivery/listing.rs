@@ -53,7 +53,8 @@ fn describe(
     Ok(listed)
 }
 
-/// Completes a listing with what depends on this release. `entity` is the owner of its timers.
+/// Completes a listing with what depends on this release: the pauses of aliases, the attempts that
+/// are left, and whether it can run each delivery. `entity` is the owner of its timers.
 pub(crate) fn complete_listing(
     shared: &Shared,
     holds: &Holds,
@@ -72,16 +73,20 @@ pub(crate) fn complete_listing(
             if !matches!(listed.stage, Stage::Running | Stage::Dead) {
                 listed.stage = Stage::Paused;
             }
+
+            // No attempt starts during a pause, and the total timeout is put off.
             listed.next_at = None;
             listed.timeout_at = None;
             listed.pause = Some(pause.to_string());
         }
 
-        // An activity gets a last attempt even if a release has lowered the limit.
+        // An activity gets a last attempt even if a release has lowered the limit. `u32::MAX` means
+        // that there is no limit.
         let limit = function.map(|function| function.options.attempts_max);
         let limit = limit.filter(|limit| *limit < u32::MAX);
         listed.attempts_left = limit.map(|limit| limit.saturating_sub(listed.failures).max(1));
 
+        // A failing delivery already has the error of a real attempt, which must not be replaced.
         let entity = listed.to.as_deref().unwrap_or(entity);
         if listed.stage != Stage::Failing
             && let Some(payload) = listed.payload.take()
@@ -95,15 +100,19 @@ pub(crate) fn complete_listing(
 
 /// In these functions, `entity` is `type/key`.
 impl RangeState {
+    /// Lists the timers of an entity, in memory and on disk. `has_content` adds their commands.
     pub(crate) async fn timers_of(
         &self,
         entity: &str,
         has_content: bool,
     ) -> Result<Listing, Failure> {
         self.timers.catch_up().await?;
+
+        // This guard keeps timers from moving between memory and disk during the listing.
         let steady = self.disk_timers.steady().await?;
         let mut rows = self.disk_timers.rows_of(&steady, entity).await?;
         let ids = self.timers.with(|queue, _| {
+            // The row of a cancelled or replaced timer stays on disk until it is swept.
             rows.retain(|row| row.is_live(queue));
 
             // An activity's own row shows its timeout, unless that timer is itself the problem.
@@ -126,6 +135,7 @@ impl RangeState {
         for row in rows.iter().take(LISTED_MAX) {
             if let Some(record) = self.disk_timers.record(row).await? {
                 let described = envelope(&record).and_then(|envelope| {
+                    // There is one queue of timers, which needs no name, and a timer has no sender.
                     describe(kind, &kind.queue(""), &envelope, None, has_content)
                 });
                 listed.push(Listed {
@@ -155,8 +165,9 @@ impl RangeState {
         self.list(&self.messages, ids, has_content).await
     }
 
-    /// Adds messages, outbox calls and dead letters to `listing`. It reads all messages and dead
-    /// letters of the range, so the caller sets a timeout. The quick parts come first.
+    /// Adds the messages, outbox calls, activities and dead letters of `entity` to `listing`. It
+    /// reads all messages and dead letters of the range, so the caller sets a timeout. The quick
+    /// parts come first.
     pub(crate) async fn sent_by(
         &self,
         entity: &str,
@@ -209,6 +220,8 @@ impl RangeState {
             Ok(())
         };
         visit_pending(&self.messages, Duration::ZERO, &mut select).await?;
+
+        // A message can end during the scan, and a compaction can have changed the order.
         self.messages
             .with(|queue, _| ids.retain(|&id| queue.records.contains(id)));
         ids.sort_unstable();
@@ -223,6 +236,8 @@ impl RangeState {
         Ok(())
     }
 
+    /// Lists the dead letters of one sender in a queue. `name` is the sender's address, as
+    /// `name_of` abbreviates it.
     async fn dead_letters_of(
         &self,
         kind: QueueKind,
@@ -230,12 +245,14 @@ impl RangeState {
         name: &str,
         has_content: bool,
     ) -> Result<Listing, Failure> {
+        // The reason of a dead letter holds its sender as well as its error.
         let is_wanted = |reason: &str, record: &Envelope<'_>| {
             sender_name(Sender::of_reason(reason).0.as_ref(), record.order).as_deref() == Some(name)
         };
         let mut found = self.find_dead(queue, &is_wanted).await?;
         found.retain(|_, is_wanted| *is_wanted);
 
+        // The search has kept no payloads, so the few letters that are shown are read again.
         let journal = self.dead_journal(queue);
         let total = found.len();
         let mut listed = Vec::new();
@@ -327,7 +344,7 @@ impl RangeState {
         Ok(())
     }
 
-    /// Returns `None` if the record has ended.
+    /// Describes a pending record with its state in the scheduler. Returns `None` if it has ended.
     pub(crate) async fn describe(
         &self,
         queue: &Queue,
@@ -361,6 +378,7 @@ impl RangeState {
             .read(|holds| holds.stored.paused.contains(&*name));
         Ok(queue.with(|queue, _| {
             let stage = match queue.stage(id) {
+                // The pause of a queue lets a running attempt finish.
                 stage if is_paused && stage != Stage::Running => Stage::Paused,
                 stage => stage,
             };
@@ -370,6 +388,8 @@ impl RangeState {
             let suspect = || Subject::delivery(&name, record.key).id(self.range);
             queue.records.contains(id).then(|| Listed {
                 is_quarantined,
+                // The suspect of a message or a timer is recorded in its receiver's range, as a
+                // command. This ID selects only that of an outside call.
                 suspect: (is_quarantined && queue.terms.is_external).then(suspect),
                 id: format!("{}:{id}", self.range),
                 stage,

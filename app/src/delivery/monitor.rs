@@ -81,11 +81,14 @@ fn timers_on_disk(messaging: &Messaging) -> usize {
         .sum()
 }
 
+/// Returns the sums of each queue over the ranges of this node, by the name of the queue.
 fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
     let mut queues = BTreeMap::<String, Totals>::new();
     for queue in messaging.served().flat_map(|state| state.queues()) {
         queue.with(|queue, _| {
             let name = &*queue.name;
+
+            // Unlike `entry`, this allocates the name only for the first range that has the queue.
             if !queues.contains_key(name) {
                 queues.insert(name.into(), Totals::default());
             }
@@ -108,6 +111,8 @@ fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
         for state in messaging.served() {
             let unreadable = state.disk_timers.unreadable();
             timers.pending += state.disk_timers.count();
+
+            // A timer that cannot be read cannot fire, so it counts as stuck.
             timers.stuck += unreadable.len();
             let oldest = [timers.oldest_ms, state.disk_timers.oldest_ms()];
             timers.oldest_ms = oldest.into_iter().flatten().min();
@@ -118,6 +123,7 @@ fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
     queues
 }
 
+/// Returns the metrics of each queue, of activities and schedules, and of the whole app.
 fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<MetricFamily> {
     let mut families = vec![
         MetricFamily::gauge(
@@ -140,7 +146,7 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
 
     let of_activities = functions.metrics(app);
     let of_schedules = messaging.declared.schedules.metrics(app);
-    let app = (keys::app_queue::APP, app.to_owned().into());
+    let app_label = (keys::app_queue::APP, app.to_owned().into());
     let now_ms = now_ms();
 
     // The values are in the order of `families`.
@@ -153,7 +159,7 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
         for (family, value) in families.iter_mut().zip(values) {
             family.push(
                 [
-                    Clone::clone(&app),
+                    Clone::clone(&app_label),
                     (keys::app_queue::QUEUE, queue.clone().into()),
                 ],
                 value,
@@ -198,15 +204,15 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
             backlog.runaways().len(),
         ),
     ];
-    families.extend(gauges.map(|(family, count)| family.sample([app.clone()], count as f64)));
+    families.extend(gauges.map(|(family, count)| family.sample([app_label.clone()], count as f64)));
 
     let refused = MetricFamily::counter(
         "app_backlog_refusals_total",
         "Commands that were refused because they send to a full backlog.",
     );
-    families.push(refused.sample([app.clone()], backlog.refusals() as f64));
+    families.push(refused.sample([app_label.clone()], backlog.refusals() as f64));
     let keys = MetricFamily::gauge("app_idempotency_keys", "Idempotency keys that are kept.");
-    families.push(keys.sample([app], messaging.keys.load(Ordering::Relaxed) as f64));
+    families.push(keys.sample([app_label], messaging.keys.load(Ordering::Relaxed) as f64));
     families
 }
 

@@ -91,6 +91,8 @@ impl Holder {
         turn: OwnedMutexGuard<()>,
         grant: oneshot::Sender<Result<Slot, Failure>>,
     ) {
+        // Each request waits at the owner for up to `WAIT`, so this loop needs no pause. `None`
+        // means that no slot became free, so there is nothing to release if the caller has left.
         let taken = loop {
             match self.ask(SlotOperation::Take(limit)).await.transpose() {
                 Some(taken) => break taken,
@@ -101,10 +103,14 @@ impl Holder {
         // A node requests one slot of a function at a time, and the next request can start now.
         drop(turn);
 
+        // A stopping node waits for the release below. Otherwise the slot would stay taken until
+        // its lease expires.
         let _busy = self.shared.get::<Messaging>().drain.calling();
         match taken {
             Ok(until) => {
                 let lease = watch::Sender::new(until);
+
+                // If the caller has left, the `Slot` is dropped here, which closes `lease` at once.
                 drop(grant.send(Ok(Slot(lease.subscribe()))));
                 tokio::select! {
                     () = lease.closed() => {}
@@ -150,13 +156,16 @@ impl State {
     }
 }
 
-/// Returns whether `token` has a slot afterwards.
+/// Applies a holder's operation at the range that keeps the slots of `queue`. `token` identifies
+/// the holder. Returns whether it has a slot afterwards.
 async fn operate(
     holds: Arc<Holds>,
     queue: String,
     token: u64,
     operation: SlotOperation,
 ) -> Result<bool, Failure> {
+    // The result of the wait is ignored, because the count is checked again under the lock. An
+    // expiry does not end the wait: leases expire only below, when a holder requests a slot.
     if let SlotOperation::Take(limit) = operation {
         let _ = timeout(WAIT, holds.until(|holds| holds.slots_of(&queue) < limit)).await;
     }
@@ -170,6 +179,8 @@ async fn operate(
                     state.stored.slots.insert(token, queue);
                 }
             }
+
+            // Every operation that leaves the slot held renews it below.
             SlotOperation::Renew => {}
             SlotOperation::Release => drop(state.stored.slots.remove(&token)),
         }

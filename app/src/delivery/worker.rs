@@ -62,6 +62,8 @@ async fn supervise<'a, T: Table>(
         let Err(error) = ended else {
             return Ok(());
         };
+
+        // A restart cannot help with a failed store, and a leaving range needs none.
         if state.store.has_failed() || departure.has_started() {
             return Err(error);
         }
@@ -70,6 +72,9 @@ async fn supervise<'a, T: Table>(
         failures += 1;
         let pause = grown(RESTART_PAUSE_MIN, RESTART_PAUSE_MAX, 2.0, failures);
         let _ = Box::pin(timeout(pause, departure.started())).await;
+
+        // `until_used` waits for a notification if the journal is empty, and the failed work may
+        // have consumed the last one.
         followed.wake();
     }
 }
@@ -90,8 +95,9 @@ impl Worker {
         let shared = &shared;
         let departure = &departure;
 
-        // This stores what an aborting node has reported. A dispatcher retries and reports an
-        // error.
+        // The load adds the suspects that an aborting node has reported, and the save stores them.
+        // After a failed load, the dispatcher of messages is woken, because it repeats the load and
+        // reports the error.
         match state.holds.load().await {
             Ok(()) => drop(Box::pin(state.holds.save()).await),
             Err(_) => state.messages.wake(),
@@ -103,6 +109,9 @@ impl Worker {
                 dispatcher::run(shared, state, queue, departure).boxed()
             })
         };
+
+        // These three maintain the journals of idempotency keys, message receipts and call IDs. The
+        // first two return only after an error.
         let expire = || {
             maintenance::expire(state, shared.get::<Messaging>())
                 .map(Err)
@@ -170,6 +179,8 @@ pub(super) async fn serve(
 
     let worker = |range| {
         let state = messaging.range(range, &store);
+
+        // `Worker::run` starts dispatchers only for the queues that exist by then.
         for name in &outboxes {
             let outbox = state.added_queue(messaging, name);
             // The dispatcher counts the dead letters, also if no message is pending.
@@ -193,12 +204,15 @@ pub(super) async fn serve(
         if let Ranges::One(range) = ranges {
             return worker(range).await;
         }
+
+        // The first worker that ends stops all others, because dropping the set aborts them.
         let mut workers: JoinSet<_> = ranges.iter().map(worker).map(task::erased).collect();
         workers.join_next().await.expect("there are ranges")?
     };
     tokio::select! {
         biased;
         ended = work => ended,
+        // This repairs damaged journals in the background, and never returns.
         () = damage::watch(&shared, &store) => Ok(()),
     }
 }

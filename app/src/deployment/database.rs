@@ -120,6 +120,9 @@ impl Database {
         }
 
         let names = self.store_names().await?;
+
+        // A single process writes the record after it has opened its store. A node of a cluster
+        // writes it before any range has a store, so there an empty schema proves nothing.
         if mode == Mode::Postgres && names.is_empty() && fs::exists(&dir.record_file()) {
             return Err(AppError::OtherData(format!(
                 "the PostgreSQL schema {} has no store, but this app has had one; correct \

@@ -141,11 +141,14 @@ impl DatabaseMonitor {
         findings.error = error;
     }
 
+    /// Returns at most one problem with the access to the database, and one for a recent rollback.
     fn problems(&self) -> Vec<HealthProblem> {
         let status = self.service.status();
         let findings = self.findings.locked();
         let component = &*format!("app/{}/database", self.app);
-        // Neither an existing connection nor a new one works.
+
+        // Neither an existing connection nor a new one works, so this is reported without waiting
+        // for `OUTAGE_AFTER`.
         let is_shut_out = findings.error.is_some() && status.connect_error.is_some();
 
         let mut problems = Vec::new();

@@ -64,20 +64,25 @@ struct SingleStore {
 }
 
 impl Single {
+    /// Checks the data directory and the database, and adds the health checks. The store itself is
+    /// opened later, by the child that runs `SingleStore::run`.
     pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
         let mode = match config.settings.database_url {
             Some(_) => Mode::Postgres,
             None => Mode::Directory,
         };
+
+        // A single process has neither a node name nor a cluster name.
         let dir = DataDir::check(config.dir(), &config.name, mode, None)?;
         let database = Database::of(config, None)?;
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
         }
 
+        let is_cluster = false;
         let database_monitor = database
             .as_ref()
-            .map(|database| DatabaseMonitor::register(system, &config.name, database, false));
+            .map(|database| DatabaseMonitor::register(system, &config.name, database, is_cluster));
         let store = Arc::new(SingleStore {
             dir,
             database,
@@ -227,6 +232,8 @@ impl SingleStore {
         }
     }
 
+    /// Opens the store in the directory or in PostgreSQL, and then records the deployment in the
+    /// data directory, so that a later start with other settings is refused.
     async fn open_or_create(&self) -> Result<Store, Failure> {
         let options = StoreOptions::new().index_cache(self.index_cache.clone());
         let Some(database) = &self.database else {
@@ -239,7 +246,9 @@ impl SingleStore {
         };
 
         let opened = match options.clone().open(database.single()).await {
-            // An opening fails if the previous process switches the store to rows at that moment.
+            // An opening fails if the previous process migrates the store to the row format at that
+            // moment. `Fenced` is not retried, because that would take the store from a process
+            // that has opened it since.
             Err(OpenError::Storage(error)) if error.kind != StorageErrorKind::Fenced => {
                 options.open(database.single()).await
             }
@@ -299,7 +308,10 @@ impl SingleStore {
         Ok(())
     }
 
+    /// Opens and, if requested, restores the store, and publishes it in `open`. Opens it again
+    /// after each failure, until the child is stopped or another process takes the store over.
     async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
+        // A restart of this child must not take the store back from the other process.
         if self.is_taken_over.load(Ordering::Relaxed) {
             return Err(self.taken_over());
         }
@@ -312,6 +324,7 @@ impl SingleStore {
             () = cx.cancelled() => return Ok(store.close().await?),
             restored = self.restore(&store, &cx) => match restored {
                 Ok(()) => {}
+                // Only an outage is temporary, so a restart cannot help with any other error.
                 Err(error @ ServiceBackupError::Unavailable(_)) => return Err(error.into()),
                 Err(error) => return Err(Failure::permanent(error)),
             },
@@ -358,6 +371,8 @@ impl SingleStore {
                 () = cx.cancelled() => return Ok(()),
                 store = self.reopen() => store?,
             };
+
+            // This tells the remaining users of the failed store to move to the new one.
             std::mem::replace(&mut store, reopened).supersede();
         }
     }
@@ -399,6 +414,8 @@ impl SingleStore {
         }
     }
 
+    /// Runs background work on the current store. The work starts again on each newly opened store,
+    /// and after a pause if it fails or panics. `what` names it in the log.
     async fn keep_working(self: Arc<Self>, what: String, work: Arc<Work>) {
         let mut failures = 0;
         loop {

@@ -75,6 +75,8 @@ impl Outboxes {
         outboxes.map(|(name, outbox)| (name.clone(), rules_for_a_range(&outbox.options)))
     }
 
+    /// Registers an outbox. Stored records find it by its name, and handlers by the type `T` of its
+    /// messages, so both must be unique.
     pub(crate) fn add<T: Stored + Send + 'static>(
         &mut self,
         name: &str,
@@ -96,11 +98,11 @@ impl Outboxes {
                 type_name::<T>()
             )));
         }
-        let shared = Arc::new((options.clone(), handler));
+        let captured = Arc::new((options.clone(), handler));
         let attempt: Call = Box::new(move |queued, number| {
-            let shared = shared.clone();
+            let captured = captured.clone();
             Box::pin(async move {
-                let (options, handler) = &*shared;
+                let (options, handler) = &*captured;
 
                 // `check` makes an undecodable message a transient failure, because its range may
                 // have moved to a node that has not been upgraded yet.

@@ -164,6 +164,8 @@ pub(crate) fn serve(wiring: &mut Wiring) {
         wiring,
         IS_PENDING,
         |shared, state, (name, tag): (String, u64)| async move {
+            // `added_queue` would create a queue for any name. `tag` is the lower half of the
+            // activity's key.
             if !QueueKind::Activity.has(&name) {
                 return Ok(false);
             }
@@ -187,7 +189,11 @@ pub(crate) fn serve(wiring: &mut Wiring) {
                 return Ok(Renewal::Ended);
             };
 
+            // This extends the lease for which the attempt on this owner waits.
             *run.renewed.locked() = Some(tokio::time::Instant::now());
+
+            // The earlier owner must stop if an operator has interrupted its attempt, or if this
+            // owner has stopped waiting for it.
             let is_recalled = queue.with(|queue, _| queue.recalled.remove(&id));
             let may_continue =
                 !is_recalled && state.holds.read(|holds| holds.awaits_call(&name, id));

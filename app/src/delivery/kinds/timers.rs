@@ -28,7 +28,9 @@ impl Work for TimerWork {
     }
 
     fn attempt(&self, attempt: Attempt, state: &RangeState) -> Attempting {
-        // The future cannot borrow `state`, so the activity's queue is looked up first.
+        // The future cannot borrow `state`, so the activity's queue is looked up first. The timer
+        // of `Context::request` is named like that of an activity, with the function `REQUEST`, but
+        // has no queue.
         let request = request(&attempt);
         let activity = request
             .as_ref()
@@ -96,11 +98,14 @@ fn activity_of(request: &EntityRequest) -> Option<ActivityTimer<'_>> {
     }
 }
 
+/// Decodes the record of a timer into the request that fires it.
 fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
     let record = envelope(&attempt.queued)?;
     let id = attempt.begin.id;
     let timeline = attempt.timeline;
     let timer = TimerSet::of_envelope(&record)?;
+
+    // The record of a timer has its due time in this field.
     let due_ms = record.queued_ms;
     let command = timer.command();
     let name = timer.name;
@@ -127,6 +132,7 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
             id,
             due_ms,
             period_ms: timer.period_ms,
+            // Only an activity that fires its timer early, with its result, sets this.
             is_result: false,
             timeline,
             trace,

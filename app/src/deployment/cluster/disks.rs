@@ -20,31 +20,35 @@ const POLL: Duration = Duration::from_millis(250);
 pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -> Infallible {
     let mut probation = Probation::default();
     let mut triage = Triage::default();
-    let mut has_failed = false;
+    let mut has_publishing_failed = false;
 
     loop {
         let now = env::now();
-        let found = disk.fault(now).map(|fault| match fault {
+        let current_fault = disk.fault(now).map(|fault| match fault {
             Fault::Full => DiskFault::Full,
             Fault::Hanging => DiskFault::Hanging,
             Fault::Failing => DiskFault::Failing,
         });
-        let is_recovering = probation.update(now, found.is_some());
-        let fault = found.or(is_recovering.then_some(DiskFault::Recovering));
+
+        // A disk stays on probation for a while after its fault, so that a disk that keeps failing
+        // does not get its work back each time.
+        let is_recovering = probation.update(now, current_fault.is_some());
+        let fault = current_fault.or(is_recovering.then_some(DiskFault::Recovering));
 
         // Only the first of consecutive failures is logged, because every poll retries.
         let published = disks::publish(&peers.node, fault).await;
         if let Err(error) = &published
-            && !has_failed
+            && !has_publishing_failed
         {
             tracing::warn!(
                 target: "treewarden::app",
                 %error, "failed to tell other nodes about the disk; retrying"
             );
         }
-        has_failed = published.is_err();
+        has_publishing_failed = published.is_err();
 
-        // A range can also depend on the disks of other nodes, which hold its replicas.
+        // A range can also depend on the disks of other nodes, which hold its replicas. A cluster
+        // on PostgreSQL has no volumes.
         if let Some(volumes) = &peers.volumes {
             let disks = disks::published(&peers.node);
             let is_any_full = disks.values().any(|fault| *fault == Some(DiskFault::Full));

@@ -87,14 +87,19 @@ impl Peers {
         }
     }
 
-    /// Proposes the level of a new cluster, or waits a moment for its members.
+    /// Proposes the level of a new cluster, or waits a moment for its members. Only the first
+    /// proposal of any node counts, so the caller reads the level again after `Ok`. `started` is
+    /// the time of the first call.
+    ///
+    /// Level 1 is `OLDEST`, which release 0.1.2 reads, and level 2 is `UPGRADED`.
     async fn propose(&self, started: Instant) -> Result<(), Failure> {
         // A service whose database has stores is not new, even if its Raft store is.
         if self.has_data || !self.formats.starts_upgraded() {
             return self.sharding.propose_formats(OLDEST).await;
         }
 
-        // Release 0.1.4 announces level 2.
+        // The level is the highest one that the settings allow and that all announcing members
+        // read. Release 0.1.4 announces level 2. A member that announces none is an obstacle below.
         let members = self.node.members();
         let alive = members.iter().filter(|member| member.state == State::Alive);
         let announced = alive.filter_map(|member| announced_level(&member.record.metadata));
@@ -107,7 +112,8 @@ impl Peers {
             return self.sharding.propose_formats(level).await;
         }
 
-        // A Raft store is bootstrapped only when all of these are running.
+        // A Raft store is bootstrapped only when all of its voters are running, so each of them can
+        // be expected to announce its level.
         let voters = self
             .node
             .consensus_settings()

@@ -115,6 +115,9 @@ fn voter_count(node: &NodeConfig) -> Result<usize, AppError> {
 }
 
 impl Foundation {
+    /// Starts a node whose authority, which grants the leases of ranges, is a Raft store. The
+    /// stores of the ranges are in PostgreSQL if the settings name a database, and otherwise on
+    /// volumes.
     async fn with_voters(
         system: &System,
         config: &mut AppConfig,
@@ -136,11 +139,15 @@ impl Foundation {
             has_data = !database.store_names().await?.is_empty();
 
             // A cluster on a copy of this database can have the same names, secrets and addresses.
-            // The boots that are registered in the database keep the two clusters apart.
+            // Each start of a node has a unique ID, its boot. The boots that are registered in the
+            // database keep the two clusters apart.
             let admission = Boots::read(&*database.service).await?;
             node = node.admission(admission.clone());
             boots = Some((admission, database.service.clone()));
         }
+
+        // The node must outlive the app's children, so the app ends it with `retire`. The directory
+        // is recorded only after the start, so that wrong settings leave no record behind.
         let node = Arc::new(Node::start(system, node.stopped_by_owner()).await?);
         dir.record().await?;
 
@@ -151,9 +158,10 @@ impl Foundation {
             children.push(boots.child(name, node.clone(), schema, config.formats.clone()));
         }
         children.push(consensus.child());
+        let is_cluster = true;
         let monitor = database
             .as_ref()
-            .map(|database| DatabaseMonitor::register(system, name, database, true));
+            .map(|database| DatabaseMonitor::register(system, name, database, is_cluster));
         if let Some(monitor) = &monitor {
             let monitor = monitor.clone();
             children.push(monitor.node_child(membership, consensus.clone(), node.clone()));
@@ -201,6 +209,9 @@ impl Cluster {
         }
 
         let restore = restore_source(config)?;
+
+        // The node's partition policy needs the sharding, which needs a running node. `attach`
+        // therefore completes the policy below.
         let gossip = gossip::Gossip::default();
         let Foundation {
             node,
@@ -215,6 +226,8 @@ impl Cluster {
             Some(node) if !config.is_replica() => {
                 Foundation::with_voters(system, config, gossip.configure(node)).await?
             }
+
+            // An identical replica has its database as its authority, and its own partition policy.
             node => replicas::start(system, config, node).await?,
         };
 

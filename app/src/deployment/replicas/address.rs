@@ -37,11 +37,14 @@ pub(super) async fn node_config(
 ) -> Result<NodeConfig, AppError> {
     let host = host_name();
     let configured_listen = settings.cluster_listen.map(|address| address.0);
+
+    // Port 0 selects a free port in `listen`, and stands for the listening port in `advertise`.
     let (listen, advertise) = match (configured_listen, advertised(settings)?) {
         (Some(listen), Some(advertise)) => (listen, advertise),
         (Some(listen), None) if !listen.ip().is_unspecified() => (listen, listen),
         (None, Some(advertise)) => {
-            // Behind NAT, the machine does not have the advertised address.
+            // Behind NAT, the machine does not have the advertised address, so it listens on all
+            // interfaces. A loopback address is always local.
             let ip = match advertise.ip() {
                 ip if ip.is_loopback() => ip,
                 IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
@@ -49,9 +52,13 @@ pub(super) async fn node_config(
             };
             (SocketAddr::new(ip, advertise.port()), advertise)
         }
+
+        // `listen` is missing or a wildcard, so it names no address that others can reach.
         (listen, None) => {
             let ip = own_ip(route, settings.listen.ip(), host.as_deref()).await;
             let own = SocketAddr::new(ip, listen.map_or(0, |address| address.port()));
+
+            // A wildcard of the other IP version might not accept connections to `own`.
             let same_family = listen.filter(|address| address.is_ipv4() == ip.is_ipv4());
             (same_family.unwrap_or(own), own)
         }

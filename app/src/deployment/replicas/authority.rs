@@ -151,6 +151,8 @@ struct Leases {
 }
 
 impl Lease for Leases {
+    /// Acquires or renews a lease. A renewal passes the revision of the lease's row, which is also
+    /// its fencing token.
     fn acquire<'l>(
         &'l self,
         name: &'l str,
@@ -172,7 +174,9 @@ impl Lease for Leases {
                 .filter(|holder| holder.0 == owner)
                 .map(|holder| holder.1);
 
-            // The requests for the coordinator's lease can share the statements of the session.
+            // The requests for the coordinator's lease can wait for the next renewal of the
+            // session, and share its statement. A refused candidate only polls, so it can wait
+            // longer than a coordinator that renews. All other requests are sent at once.
             let is_candidacy = self.purpose == Purpose::Candidacy;
             let delay = if is_candidacy && self.was_refused.load(Relaxed) {
                 POLL_DELAY.min(ttl / 4)

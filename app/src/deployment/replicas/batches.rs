@@ -91,6 +91,7 @@ async fn run(
     // has lost the newest rows.
     let mut highest = 0;
     while let Some(first) = queue.recv().await {
+        // The batch collects requests until the earliest of them is due.
         let mut due = first.due;
         let mut batch = vec![first];
         while batch.len() < REQUESTS_MAX
@@ -99,6 +100,9 @@ async fn run(
             due = due.min(next.due);
             batch.push(next);
         }
+
+        // The request of a caller that has given up, for example during an outage, must not take
+        // effect later.
         batch.retain(|call| !call.reply.is_closed());
         if batch.is_empty() {
             continue;

@@ -137,13 +137,17 @@ impl Evictor {
         matches!(connected, Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
     }
 
+    /// Asks the database to end the row and the leases of a peer, for up to `REQUEST_FOR`.
     async fn ask_to_evict(&self, peer: &NodeId) {
+        // The name selects the peer's row. The value is the prefix of the values of the leases that
+        // this boot of the peer holds.
         let evict = Request {
             value: format!("{peer}/").into(),
             ..request(Verb::Evict, &format!("{PREFIX}{}", peer.name), None)
         };
 
-        // The registry reports the errors of the table.
+        // The database refuses with `None` until the peer has missed its renewals for long enough.
+        // Errors are retried silently, because the registry reports the errors of the table.
         let batches = &self.replica.authority.batches;
         let asking = async {
             while !matches!(batches.send(evict.clone()).await, Ok(Some(_))) {
@@ -159,6 +163,8 @@ impl Evictor {
                 "evicted a replica that this one cannot connect to, and whose renewals have stopped"
             );
             self.replica.evictions.fetch_add(1, Relaxed);
+
+            // This makes the registry read the rows at once.
             self.replica.policy.trust.news.notify_one();
         } else {
             tracing::info!(

@@ -80,6 +80,9 @@ pub(super) async fn start(
     given.as_ref().map(check_node).transpose()?;
     let name = &*config.name;
     let mode = Mode::ClusterOnPostgres;
+
+    // A replica has a new name at each start, so the directory is checked without a node name. It
+    // is never recorded, because a replica writes nothing to its disk.
     let dir = DataDir::check(config.dir(), name, mode, None)?;
     let database = Database::of(config, Some(ON_POSTGRES))?.expect("the settings were checked");
     database.check(mode, &dir).await?;
@@ -90,10 +93,14 @@ pub(super) async fn start(
 
     let batches = Batches::start(schema.clone());
     let authority = DatabaseAuthority::new(batches.clone(), config.settings.fast_failover);
-    let monitor = DatabaseMonitor::register(system, name, &database, true);
+    let is_cluster = true;
+    let monitor = DatabaseMonitor::register(system, name, &database, is_cluster);
     #[cfg_attr(not(feature = "replicas"), allow(unused_mut))]
     let mut children = vec![monitor.clone().child(CHECK_EVERY)];
     let policy = registry::ByDatabase::default();
+
+    // With either configuration, the rows in the database decide which peers the node admits and
+    // which it declares down. The app ends the node after its own children have stopped.
     let start = async |node: NodeConfig| {
         let node = node.relay_links().admission(policy.trust.clone());
         let node = node.policy(policy.clone()).stopped_by_owner();
@@ -118,6 +125,8 @@ pub(super) async fn start(
                     .credentials(credentials.clone()),
             )
             .await?;
+
+            // This child renews the certificate, so the audit is told that no operator has to.
             children.push(secrets.child(node.clone(), credentials, batches));
             treewarden_operate::internal::declare_self_renewal(system);
             node

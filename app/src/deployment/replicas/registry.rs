@@ -87,6 +87,8 @@ pub(in crate::deployment) struct Replica {
 }
 
 impl Replica {
+    /// Creates the replica, and adds its health check and its metric to the node's system.
+    /// `session` is the setting of that name, if it is set.
     pub(super) fn new(
         app: &str,
         node: Arc<Node>,
@@ -110,8 +112,8 @@ impl Replica {
             cut_off: Mutex::default(),
             error: Mutex::default(),
         });
-        add_check(replica.node.system(), &replica, |registry| {
-            registry.problem().into_iter().collect::<Vec<_>>()
+        add_check(replica.node.system(), &replica, |replica| {
+            replica.problem().into_iter().collect::<Vec<_>>()
         });
 
         let app = app.to_owned();
@@ -152,6 +154,11 @@ impl Replica {
         format!("{PREFIX}{}", self.node.id().name)
     }
 
+    /// Keeps renewing this replica's row and reading the rows of the others, and acts on them.
+    ///
+    /// A row has the address of a replica, the peers that it does not reach, and its *group*. A
+    /// replica has a group while it *takes part*, which means that it may hold leases. After a
+    /// partition between replicas, only one side keeps its group.
     async fn run(self: &Arc<Self>, sharding: &Sharding) -> Infallible {
         let name = self.node.id().name.to_string();
         let started = Instant::now();
@@ -161,6 +168,7 @@ impl Replica {
         let mut was_searching = false;
         let mut listed_at = None;
         let mut timeline = None;
+        // From this time on, every running replica has had the time to write its row.
         let mut complete_at = started;
         let mut is_urgent = true;
         let mut watchers = Watchers::new(self.clone(), sharding.clone());
@@ -177,9 +185,12 @@ impl Replica {
 
             is_urgent = false;
             if let Ok(listed) = listed {
+                // A new timeline shows that the database has failed over or was restored.
                 let current = self.schema.status().timeline;
                 let is_replaced = std::mem::replace(&mut timeline, current) != current;
-                // After an outage, the other replicas need time to write their rows again.
+
+                // After an outage or a failover, the other replicas need time to write their rows
+                // again. The first listing is exempt, because it always finds a new timeline.
                 if listed_at.replace(now).is_some() && (is_late || is_replaced) {
                     complete_at = now + self.ttl;
                 }
@@ -205,6 +216,8 @@ impl Replica {
                     was_searching = !addresses.is_empty();
                     self.node.agent().contact(addresses).await;
                 }
+
+                // The listed row of this replica is older than its contact with the listed peers.
                 rows.insert(name.clone(), own);
 
                 // Before `complete_at`, a missing row does not prove that its replica is gone.
@@ -217,15 +230,20 @@ impl Replica {
                     self.report(&rows, partition.confirmed(now));
                     self.note_gone(&rows);
                 }
+
+                // Replicas that miss each other show a partition, which may affect further links.
                 if is_split(&rows) {
                     self.links.probe_all();
                 }
 
                 // The other replicas decide by this row, so a change must not wait.
                 is_urgent = announced != self.own_row(&rows, partition.group(), sharding);
+
+                // After a lost contact, the rows are read often until the others have reported it.
                 is_urgent |= has_lost_links && partition.expects_reports(now);
             }
 
+            // A starting replica serves nothing until it has joined, so it polls quickly at first.
             is_urgent |= partition.group().is_none() && started.elapsed() < self.ttl;
             sleep(JOIN_INTERVAL).await;
         }
@@ -345,6 +363,8 @@ impl Replica {
         }
     }
 
+    /// Returns the first problem of this replica, with causes before their effects. A replica that
+    /// does not take part can hold no leases, so it is not ready. Any other one is only degraded.
     fn problem(&self) -> Option<HealthProblem> {
         let takes_part = self.authority.takes_part.load(Relaxed);
         let problem = |reason: &str| {

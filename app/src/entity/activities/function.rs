@@ -359,6 +359,8 @@ impl Functions {
         self.insert(name, Some(signature), options, call)
     }
 
+    /// Registers a function or, without a `signature`, a bulk operation. Fails if its options are
+    /// invalid, or if its name, its type or one of its aliases is already taken.
     pub(crate) fn insert(
         &mut self,
         name: &str,

@@ -186,6 +186,7 @@ impl ActivityOptions {
         limits.min().unwrap_or(CONCURRENCY)
     }
 
+    /// Returns the first invalid option. The error continues a sentence about the activity.
     pub(crate) fn check(&self) -> Result<(), String> {
         let must_be_positive = [
             ("attempts_max", self.attempts_max == 0),

@@ -124,6 +124,8 @@ struct Request {
 }
 
 impl Request {
+    /// Adds the messages of the request to the effects of the current command, with the timer that
+    /// awaits their replies. The error is the reason to reject that command.
     fn add_to(self, draft: &mut Draft) -> Result<(), String> {
         let count = self.calls.len();
         let key = self.key;
@@ -141,6 +143,8 @@ impl Request {
             .collect::<Result<_, _>>()?;
 
         // One timer awaits all replies, so the shortest timeout applies to the whole request.
+        // Without a timeout, the timer is never due. The first call gives the request the name by
+        // which it can be cancelled.
         let name = calls
             .first()
             .map_or("", |(_, command)| command_name(command));
@@ -175,12 +179,14 @@ impl Request {
         for (index, (receiver, command)) in calls.into_iter().enumerate() {
             let address = ReturnAddress {
                 entity: self.entity.clone(),
+                // The address stores the name without its padding.
                 timer: text_of(&timer_name).unwrap_or_default().into(),
                 part: if self.gathers {
                     Part::Item { index, count }
                 } else {
                     Part::Whole
                 },
+                // Only a bulk operation requires its receivers to be within a range of an index.
                 within: None,
                 then: then.clone(),
             };

@@ -192,23 +192,25 @@ impl Start {
 
         // The timer holds the command that receives the outcome, and enforces the total timeout.
         let timer = awaiting(name, key, function.options.total_timeout, self.command)?;
-        let name = ActivityTimer {
+        let activity_timer = ActivityTimer {
             stage: ActivityStage::Running,
             function: function.name(),
             key,
             name,
         };
-        let timer_name = name.to_string();
+        let timer_name = activity_timer.to_string();
 
         // Earlier releases cannot read the compact record, so the format level decides.
         let queued = if shared.formats.is_compact() {
-            Started::compact(&self.entity, name, &input, now_ms())
+            Started::compact(&self.entity, activity_timer, &input, now_ms())
         } else {
             let started = Started {
                 entity: self.entity,
                 timer: timer_name.clone(),
                 input,
             };
+
+            // Activities are not ordered among each other, so the ordering key is empty.
             started.queued_with(key, "", now_ms())
         };
 

@@ -87,12 +87,17 @@ impl ActivityContext {
                         Err(error) if error.is_permanent => {
                             Err(abbreviated(&error.cause, ERROR_BYTES_MAX))
                         }
+
+                        // A transient error is not stored, so the step runs again in the next
+                        // attempt.
                         Err(error) => return Ok(Err(error)),
                     };
                     self.store_step(name, &result).await?;
                     result
                 }
             };
+
+            // A new result is decoded too, so that this attempt sees the same value as later ones.
             match result {
                 Ok(value) => cbor::decode(&value).map(Ok),
                 Err(error) => Ok(Err(ActivityError::permanent(error))),

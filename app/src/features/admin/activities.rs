@@ -33,7 +33,10 @@ pub(super) fn serve(wiring: &mut Wiring) {
     );
 }
 
+/// Lists up to `LINES_MAX` activities of one queue, and counts all of them.
 async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure> {
+    // The other half of the caller's timeout is left for the response, so that a slow store still
+    // yields the IDs.
     let deadline = Instant::now() + TIMEOUT / 2;
     queue.catch_up().await?;
 
@@ -47,14 +50,16 @@ async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure>
         (queue.records.len(), ids.take(LINES_MAX).collect::<Vec<_>>())
     });
 
+    let has_content = true;
     let mut listed = Vec::new();
     for id in ids {
-        let described = timeout_at(deadline, state.describe(queue, id, true)).await;
+        let described = timeout_at(deadline, state.describe(queue, id, has_content)).await;
         match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
             Ok(Some(activity)) => listed.push(activity),
             // The activity has finished since its ID was collected.
             Ok(None) => total -= 1,
-            // The operator needs its ID to discard it.
+            // An unreadable activity is listed with what is in memory, because the operator needs
+            // its ID to discard it.
             Err(error) => listed.push(queue.with(|queue, _| Listed {
                 id: format!("{}:{id}", state.range),
                 stage: queue.stage(id),
@@ -101,12 +106,16 @@ pub(super) async fn list(
     ))
 }
 
+/// Formats an activity as one line of the list.
 fn line(activity: &Listed) -> String {
     let ago = |at: u64| format!("{} s ago", now_ms().saturating_sub(at) / 1000);
+
+    // The stage is shown by its serialized name, as in the report on an entity.
     let stage = serde_json::json!(activity.stage);
     let stage = stage.as_str().unwrap_or_default();
     let mut facts = vec![
         format!("{} {:?} {stage}", activity.id, activity.name),
+        // `attempts` counts the earlier attempts, and the line shows the current or next one.
         format!("attempt {}", activity.attempts + 1),
         format!("started {}", ago(activity.at)),
     ];

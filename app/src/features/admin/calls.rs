@@ -107,6 +107,8 @@ pub(super) fn first_word(input: &str) -> (String, &str) {
     (word.into(), rest.trim_start())
 }
 
+/// Runs the command that an operator has entered as `KEY COMMAND JSON`, and returns its reply.
+///
 /// Invalid input is a permanent failure, for which `treewarden call` has its own exit code.
 async fn run(
     shared: Arc<Shared>,
@@ -138,20 +140,26 @@ async fn run(
         ))
     };
 
+    // The arguments are inserted into a larger JSON text below, so they must be exactly one value.
     serde_json::from_str::<IgnoredAny>(arguments)
         .map_err(|error| invalid(&format!("the arguments are not JSON: {error}")))?;
-    // A release may reorder the arguments of a command.
+
+    // An array would assign the arguments by position, and a release may reorder them.
     if !exposed.arguments.is_empty() && !arguments.starts_with('{') {
         return Err(invalid(&"the arguments must be an object with their names"));
     }
+
+    // This is how serde represents the command's variant: `{"name": arguments}`.
     let json = format!("{{{}: {arguments}}}", json!(name));
     let command = convert_entered(&json, exposed.convert).map_err(|error| invalid(&error))?;
     let key = requests_of(&shared, entity_type)
         .and_then(|requests| requests.parse_key(&key))
+        // The address `type/key` has one more byte, for the slash.
         .filter(|key| entity_type.len() + key.len() < ADDRESS_BYTES_MAX)
         .ok_or_else(|| invalid(&format!("{key:?} is not a valid key of {entity_type}")))?;
 
-    // With an idempotency key, the call takes effect once although a failover repeats it.
+    // With an idempotency key, the call takes effect once although a failover repeats it. It is
+    // critical, because an operator must get through to an overloaded entity.
     let options = CallOptions {
         criticality: Some(Criticality::Critical),
         idempotency_key: Some(format!("operator-{:032x}", CauseId::random().key())),

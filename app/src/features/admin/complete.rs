@@ -51,6 +51,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(wiring, COMPLETE, complete);
 }
 
+/// Reports the operator's result as the outcome of a pending activity, on the owner of its range.
 /// Returns the activity's entity.
 async fn complete(
     shared: Arc<Shared>,

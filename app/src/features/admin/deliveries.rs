@@ -253,6 +253,8 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
     Ok(lines.join("\n"))
 }
 
+/// Registers the services of a range that list its pauses, and that start or end one. The second
+/// returns whether it has changed anything.
 pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(wiring, PAUSED, |_, state, (): ()| async move {
         Ok(state.holds.read(|holds| holds.stored.paused.clone()))
@@ -265,6 +267,9 @@ pub(super) fn serve(wiring: &mut Wiring) {
             let is_entity = Deliveries(name.clone()).entity().is_some();
             let has_changed = state.holds.change(|holds| {
                 let paused = &holds.stored.paused;
+
+                // The limit applies only to entities, so that a full range can still pause their
+                // type.
                 let adds_entity = is_paused && is_entity && !paused.contains(&name);
                 if adds_entity && paused.len() >= PAUSED_MAX {
                     return Err(Failure::msg(format!(
@@ -275,7 +280,9 @@ pub(super) fn serve(wiring: &mut Wiring) {
             })?;
 
             let saved = state.holds.save().await;
-            // Otherwise the change would be listed, and then end with the next restart.
+
+            // A change that is not durable is undone. Otherwise it would be listed, and then end
+            // with the next restart.
             if saved.is_err() && has_changed {
                 state
                     .holds

@@ -74,6 +74,8 @@ impl Reporter {
         Action::new(format!("entities/{entity_type}"), verb, effect, report).input("its key", "")
     }
 
+    /// Returns the report on the entity whose key an operator has entered, as JSON. It combines
+    /// what the entity's owner knows with the messages that all ranges have for it.
     async fn report(self: Arc<Self>, entity_type: &str, input: String) -> Result<String, Failure> {
         let admin = self
             .admin
@@ -91,7 +93,7 @@ impl Reporter {
         };
         let range = Range::of(&query.key);
         let owner = admin.shared.agreement.owner(range);
-        let (owned, (incoming, gaps)) = tokio::join!(
+        let (owned, (incoming, incoming_gaps)) = tokio::join!(
             admin
                 .shared
                 .call_range_within(range, OWNED, &query, TIMEOUT),
@@ -107,6 +109,9 @@ impl Reporter {
             ..Owned::default()
         });
 
+        // An event-sourced entity stores no current state, so it is computed from its events. That
+        // runs the program's code, and is skipped for an entity that is unreadable or may have
+        // killed a process.
         let mut current = None;
         if let Some(states) = self.types[entity_type]
             && self.has_content
@@ -119,7 +124,14 @@ impl Reporter {
             }
         }
 
-        let mut report = report::of(&admin.shared.name, &query, &owner, &owned, &incoming, gaps);
+        let mut report = report::of(
+            &admin.shared.name,
+            &query,
+            &owner,
+            &owned,
+            &incoming,
+            incoming_gaps,
+        );
         report["current"] = serde_json::json!(current);
         report["commands"] = admin.shared.get::<OperatorCommands>().describe(entity_type);
         Ok(format!("{report:#}"))

@@ -58,6 +58,8 @@ fn or_gap<T>(part: Result<T, Failure>, name: &str, gaps: &mut Vec<String>) -> Op
         .ok()
 }
 
+/// Reads what the owner of an entity's range knows about it. A part that fails or times out is
+/// `None`, and is described in `gaps`.
 async fn read(
     shared: Arc<Shared>,
     range: Range,
@@ -70,6 +72,7 @@ async fn read(
     let has_content = query.has_content;
     let entity_type = shared.get::<Supervision>().types.get(&*query.entity_type);
 
+    // This is whether the entity is in memory. It is unrelated to the activities that it starts.
     let activity = async {
         let entity_type =
             entity_type.ok_or_else(|| Failure::msg("its owner does not have this type"))?;
@@ -102,6 +105,8 @@ async fn read(
     let history = or_gap(history, "its history", &mut gaps);
     let timers = or_gap(timers, "its timers", &mut gaps);
     let is_scan_complete = or_gap(scanned, "all deliveries from it", &mut gaps).is_some();
+
+    // An empty result of an incomplete scan must not suggest that the entity has no deliveries.
     let outgoing = (is_scan_complete || !outgoing.listed.is_empty()).then_some(outgoing);
 
     Ok(Owned {
@@ -171,6 +176,7 @@ async fn history(store: &Store, query: &Query) -> Result<Vec<HistoryEntry>, Fail
     }
 }
 
+/// Returns the entity's latest events, and its stored state or newest snapshot.
 async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
     let record = |sequence, name: &str, version, payload: &[u8], bytes_max| StoredRecord {
         sequence,

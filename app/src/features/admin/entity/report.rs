@@ -17,6 +17,8 @@ fn action(path: &str, verb: &str, value: &str) -> Value {
     json!({ "path": path, "verb": verb, "value": value })
 }
 
+/// Returns the report on an entity as JSON. `owned` is what its owner knows, and `incoming` has the
+/// pending messages to it. `gaps` describes the ranges that have failed to list those messages.
 pub(super) fn of(
     app: &str,
     query: &Query,
@@ -25,6 +27,7 @@ pub(super) fn of(
     incoming: &Listing,
     gaps: Vec<String>,
 ) -> Value {
+    // `path` has the actions of the entity's type, and `scope` is the name of this entity's pause.
     let path = format!("{ENTITIES}{}", query.entity_type);
     let scope = format!("{ENTITIES}{}", query.entity());
 
@@ -33,6 +36,7 @@ pub(super) fn of(
         running["actions"] = json!([action(&path, "cancel", &query.key)]);
     }
 
+    // A pause is offered only if the entity is known not to have one. `problems` offers the resume.
     let mut actions = vec![action(&path, "delete", &query.key)];
     if let Some(held) = &owned.held
         && !held.pauses.contains(&scope)
@@ -94,6 +98,7 @@ fn failed_activity(entries: &[HistoryEntry]) -> Option<String> {
     None
 }
 
+/// Returns a listing as JSON, with the actions that an operator can take on each delivery.
 fn listing(app: &str, listing: &Listing) -> Value {
     let mut json = json!(listing);
     for (index, listed) in listing.listed.iter().enumerate() {
@@ -134,6 +139,8 @@ fn listing(app: &str, listing: &Listing) -> Value {
     json
 }
 
+/// Returns the entity's problems, each with a text and at most one action. The actions for a
+/// running command and for single deliveries are in their own parts of the report.
 fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
     let mut problems = Vec::new();
     let mut add = |text: String, action: Option<Value>| {
@@ -219,6 +226,8 @@ fn delivery_problems(subject: &str, listing: &Listing) -> Vec<String> {
         problems.push(format!("{subject} cannot run in this release."));
     }
 
+    // Only an activity can be running and have an error. Any other delivery has one only while it
+    // is failing.
     let mut running = listed.iter().filter(|entry| entry.stage == Stage::Running);
     if let Some((name, error)) =
         running.find_map(|entry| Some((&entry.name, entry.error.as_ref()?)))
@@ -228,7 +237,8 @@ fn delivery_problems(subject: &str, listing: &Listing) -> Vec<String> {
         ));
     }
 
-    // An activity may run for a long time, so it is late only while it waits.
+    // An activity may run for a long time, so it is late only while it waits. `at` is the due time
+    // of a timer, so a future timer has a delay of zero.
     let pending = listed.iter().filter(|entry| {
         entry.stage == Stage::Waiting
             || (entry.stage == Stage::Running && !QueueKind::Activity.has(&entry.queue))
