@@ -102,12 +102,15 @@ impl Pending {
         }
     }
 
-    /// Removes a record, if it is still there.
+    /// Removes a record, if it is still there, and its share of all counters. `policy` has the
+    /// state that is specific to this kind of queue.
     pub(crate) fn end(&mut self, policy: &mut dyn Policy, id: u64, now: Instant) {
         if !self.records.contains(id) {
             return;
         }
 
+        // A compaction can have copied the record after its end. When the first read of the journal
+        // reaches such a copy, this set shows that the copy is stale.
         if let Some(ended) = &mut self.ended {
             ended.insert(id);
         }
@@ -123,6 +126,9 @@ impl Pending {
                 self.backlog.unblock(blocked);
             }
         }
+
+        // Only calls to outside systems have these entries. Senders are stored by the tag of a
+        // record, which is derived from its key, instead of its ID.
         if self.terms.is_external {
             self.senders.remove(self.records.tag(id));
             self.shares.remove(id);
@@ -133,6 +139,7 @@ impl Pending {
         // The record is removed last, because the steps above read its tag and its receiver.
         let receiver = self.receiver(id).cloned();
         self.records.done(id);
+        // The state of a pipeline is kept only while its receiver has pending records.
         if let Some(receiver) = receiver.filter(|receiver| !self.records.has_order(receiver)) {
             self.pipelines.forget(&receiver);
         }

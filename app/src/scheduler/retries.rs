@@ -62,7 +62,11 @@ impl Pending {
         self.retries.entry(id).or_default()
     }
 
-    /// Counts a failed outside call, and schedules the next one.
+    /// Counts a failed outside call, and schedules the next one or gives up.
+    ///
+    /// `requested` is the delay that the receiver has asked for, and `random` determines the
+    /// jitter. An attempt is *excused*, and does not count toward `attempts_max`, if it ends with
+    /// such a request or if an operator has started it ahead of its time (an *extra* attempt).
     pub(super) fn call_failed(
         &mut self,
         id: u64,
@@ -72,23 +76,29 @@ impl Pending {
         random: u64,
     ) -> AfterFailure {
         let attempts = self.records.attempts(id).saturating_add(1);
-        let before = self.failures(id);
+        let earlier_failures = self.failures(id);
         let is_extra = self.has_extra_attempt(id);
 
-        // `attempts - before` counts the attempts that were not failures. An outbox has no total
-        // timeout, so its requested delays count as failures beyond a limit.
-        let may_request_delay = self.terms.is_long || attempts - before <= OUTBOX_DELAYS_MAX;
+        // The difference counts the excused attempts and this one. An activity (`is_long`) has a
+        // total timeout. An outbox has none, so its requested delays count as failures beyond a
+        // limit.
+        let may_request_delay =
+            self.terms.is_long || attempts - earlier_failures <= OUTBOX_DELAYS_MAX;
         let is_excused = is_extra || (requested.is_some() && may_request_delay);
-        let failures = before.saturating_add(u32::from(!is_excused));
+        let failures = earlier_failures.saturating_add(u32::from(!is_excused));
         if cause == Cause::Permanent || failures >= self.rules.attempts_max {
+            // The queue does not know which attempts are excused, so this function applies the
+            // limit. A permanent failure makes the queue give up, whatever its own count is.
             return self
                 .records
                 .failed(id, Cause::Permanent.failed(None), now, random);
         }
 
-        // An extra attempt leaves the schedule as it was, unless the receiver requests a delay.
+        // The backoff grows with the failures that count. Without any, the first delay applies.
         let mut delays = self.rules.backoff.delays();
         let backoff = (0..failures.max(1)).fold(Duration::ZERO, |_, _| delays.next(random));
+
+        // An extra attempt leaves the schedule as it was, unless the receiver requests a delay.
         let due = match self.retry_due(id, now) {
             Some(planned) if is_extra && requested.is_none() => planned,
             _ => now + requested.unwrap_or_default().min(REQUESTED_MAX) + backoff,
@@ -99,6 +109,7 @@ impl Pending {
         let retry = self.change_retry(id);
         retry.due = Some(due);
         retry.stored.excused = attempts - failures;
+        // This attempt has run to its end, which breaks a series of interruptions by stops.
         retry.stored.interruptions = 0;
         retry.stored.has_extra_attempt = false;
         AfterFailure::Retry { attempts }

@@ -92,7 +92,11 @@ impl Admission {
         self.is_limited.load(Ordering::Relaxed)
     }
 
-    /// Waits until a request may be sent. A delivery has no criticality.
+    /// Waits until a request to the entity `key` may be sent. Returns a permit to hold during the
+    /// request, or `None` if the node has no limit.
+    ///
+    /// Only a call has a `criticality`, and a delivery passes `None`. The result is `Shed` if the
+    /// queue refuses the request, or if the deadline passes first.
     pub(crate) async fn enter(
         &self,
         key: &str,
@@ -153,9 +157,13 @@ impl Admission {
         }
     }
 
-    /// Adjusts the limit, and returns whether the next epoch needs to be measured.
+    /// Creates, adjusts or removes the limit, and returns whether the next epoch needs to be
+    /// measured.
     fn end_epoch(&self, is_saturated: bool) -> bool {
         let arrivals = self.arrivals.swap(0, Ordering::Relaxed);
+
+        // No limit is below `LIMIT_MIN`, so none would hold back fewer arrivals than that. Without
+        // a limiter no peak was measured, so the arrivals stand in for it, and are halved below.
         if is_saturated && arrivals > LIMIT_MIN && !self.is_limited() {
             self.set(Some(Limiter {
                 limit: arrivals,
@@ -170,7 +178,7 @@ impl Admission {
 
         // The peak is halved instead of the limit, which may be far above the load. The limit grows
         // only while requests reach it.
-        let mut is_over = false;
+        let mut is_overload_over = false;
         self.update(|limiter, _| {
             if is_saturated {
                 limiter.limit = LIMIT_MIN.max(limiter.peak / 2);
@@ -183,14 +191,16 @@ impl Admission {
             }
 
             limiter.epoch += 1;
+            // Requests that are still running no longer count. Their permits have the old epoch,
+            // and free nothing.
             limiter.in_progress = 0;
             limiter.peak = 0;
             limiter.recent.0.iter_mut().for_each(|count| *count /= 2);
             limiter.recent.1 /= 2;
-            is_over = limiter.calm_epochs >= CALM_EPOCHS;
+            is_overload_over = limiter.calm_epochs >= CALM_EPOCHS;
         });
 
-        if is_over {
+        if is_overload_over {
             self.set(None);
         }
         arrivals > 0 || self.is_limited()

@@ -182,7 +182,10 @@ pub(crate) struct Running<'a> {
 }
 
 impl<'a> Running<'a> {
-    /// Lists a handler, unless the app no longer starts any.
+    /// Lists a handler as running, so that it can be reported and cancelled. The handler first runs
+    /// when the result is polled.
+    ///
+    /// It fails if the app is stopping and no longer starts handlers.
     pub(crate) fn start(
         shared: &'a Shared,
         command: Command,
@@ -209,6 +212,7 @@ impl<'a> Running<'a> {
             waker: None,
         };
         handlers.running.insert(id, entry);
+        // The periodic check for hung handlers sleeps while the node is idle.
         supervision.note_activity();
 
         // A timeout too long to represent means no deadline.
@@ -270,7 +274,10 @@ impl<'a> Running<'a> {
         Some(self.entity_type.handlers.running.remove(&id)?.1)
     }
 
-    /// Counts and logs a command that has failed or was cancelled.
+    /// Counts and logs a command that has failed or was cancelled, and returns its refusal.
+    ///
+    /// `ended` is `Ok` with the error of a handler that has failed or panicked, and `Err` with the
+    /// reason of a cancellation.
     #[cold]
     fn refuse(&self, entry: &Entry, ended: Result<String, Cancellation>) -> Refusal {
         let EntityType { name, handlers, .. } = self.entity_type;
@@ -304,6 +311,8 @@ impl<'a> Running<'a> {
         let by = match reason {
             Cancellation::Operator => "an operator",
             Cancellation::Timeout => "handler_timeout",
+            // The sender treats this refusal like the loss of the node, so the next owner can
+            // handle the command.
             Cancellation::Stop => return Refusal::interrupted(),
         };
         Refusal::cancelled(format!(

@@ -95,7 +95,9 @@ fn divide_memory(shared: &Shared) {
     }
 }
 
+/// Returns the metrics of the calls and handlers of each entity type, and of the node's limits.
 fn metrics(shared: &Shared) -> Vec<MetricFamily> {
+    // The state exists only once the app has become a child of a supervisor.
     let Some(supervision) = shared.try_get::<Supervision>() else {
         return Vec::new();
     };
@@ -174,8 +176,11 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
     ]
 }
 
+/// Returns the health problems of each entity type.
+///
 /// None of the problems makes the node unready, because other nodes would have them too.
 fn problems(shared: &Shared) -> Vec<HealthProblem> {
+    // The state exists only once the app has become a child of a supervisor.
     let Some(supervision) = shared.try_get::<Supervision>() else {
         return Vec::new();
     };
@@ -204,6 +209,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
 
         let mut add = |reason: String, detail: String| problems.push(problem(reason, detail));
         let unreadable = entity_type.unreadable.locked();
+        // The error of the first entity serves as an example for all.
         if let Some((_, (_, error))) = unreadable.first_key_value() {
             add(
                 format!("unreadable entities: {}", unreadable.len()),

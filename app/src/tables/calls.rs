@@ -134,13 +134,19 @@ fn undecidable() -> Refusal {
 }
 
 impl Followed<RecentCalls> {
-    /// Returns the reply of an earlier attempt that has written. `is_loaded` belongs to `writer`.
+    /// Returns the reply of an earlier attempt that has written, or `None` if the call may run.
+    ///
+    /// `writer` identifies the incarnation of the entity. Its *marks* are its writes that the table
+    /// has not read yet. `is_loaded` is its flag for whether the table has the writes of earlier
+    /// incarnations, which this function sets.
     pub(crate) async fn reply_of(
         &self,
         id: CallId,
         writer: u32,
         is_loaded: &mut bool,
     ) -> Result<Option<Bytes>, Refusal> {
+        // After an outage of the storage, another attempt can succeed. A damaged record stays
+        // unreadable.
         let refusal = |error| {
             if is_outage(&error) {
                 Refusal::interrupted()
@@ -149,17 +155,21 @@ impl Followed<RecentCalls> {
             }
         };
 
-        // A call moves from its mark to the header, and from there to the journal.
+        // A call moves from its mark to the header, and from there to the journal. The lookup has
+        // the same order, so that it cannot miss a call that moves.
         let marked = self.view(writer, |_, marks| {
             let marked = marks.filter(|mark| mark.0 == id).last();
             marked.map(|mark| mark.1.clone())
         });
         let gathered = self.journal.gathered(|calls| find_gathered(calls, id));
+        // `gathered` is `None` if the store gathers nothing, and `Some(None)` if its header lacks
+        // this call.
         let may_have_moved = gathered.is_some();
         if let Some(reply) = marked.or(gathered.flatten()) {
             return Ok(Some(reply));
         }
 
+        // A call that has just left the header may have no mark, and not be in the table yet.
         let is_behind = || self.journal.last_sequence() > self.with(|_, read| read);
         if !*is_loaded || (may_have_moved && is_behind()) {
             Box::pin(self.catch_up()).await.map_err(refusal)?;
@@ -195,13 +205,19 @@ impl Followed<RecentCalls> {
         Ok(())
     }
 
-    /// Deletes the records as they expire.
+    /// Deletes the records as they expire. It returns only after an error.
+    ///
+    /// Each round notes the last record, waits for the retention, and expires all records up to
+    /// that one. It also moves the gathered calls to the journal, so that the next round expires
+    /// them.
     pub(crate) async fn maintain(&self, call_timeout: Duration) -> Result<Infallible, Failure> {
         let retention = call_timeout.clamp(RETENTION_MIN, RETENTION_MAX);
         loop {
             // `settle` waits for abandoned writes, and then reads the new events into the table.
             match self.settle().await {
-                // No call is repeated until the damaged records have expired.
+                // The store works, so a record is damaged. `reply_of` cannot decide on any
+                // repetition until the table has passed that record, which is safe to skip after
+                // the retention.
                 Err(error) if !is_outage(&error) && !self.journal.store().has_failed() => {
                     tracing::warn!(target: "treewarden::app", %error, "calls to a range are not repeated for {retention:?}");
                     sleep(retention).await;
@@ -222,6 +238,8 @@ impl Followed<RecentCalls> {
             let due = Instant::now() + retention;
             let mut left = FOLLOWERS_MAX;
             while Instant::now() < due && left > 0 {
+                // One event can hold many gathered calls, so this is the earliest event at which
+                // the limit can be reached.
                 let full_at = self.journal.last_sequence() + left.div_ceil(PER_EVENT_MAX);
                 let _ = timeout_at(due, self.woken_at(full_at)).await;
                 self.settle().await?;

@@ -80,14 +80,20 @@ async fn unreadable(journal: &Journal) -> Result<Vec<u64>, ReadError> {
     Ok(found)
 }
 
-/// Removes the unreadable records of a journal, and returns their number. Unless `may_lose` is set,
-/// their content must be derived or in memory.
+/// Removes the unreadable records of the journal `name` of a range, and returns their number.
+///
+/// The automatic repair does not set `may_lose`. It removes only records whose content is derived
+/// or in memory, and returns 0 for a journal that never has such records. An operator's request to
+/// discard the damage sets `may_lose`.
 pub(crate) async fn repair(
     state: &RangeState,
     name: &str,
     may_lose: bool,
 ) -> Result<usize, Failure> {
     let journal = state.store.journal(state.range.journal(name));
+
+    // `outbox` is `Some` if the journal has the dead letters of that outbox. `queue` is the queue
+    // that the journal belongs to, with either its pending records or its dead letters.
     let outbox = outbox_of_dead_letters(name);
     let queue_name = outbox.as_deref().unwrap_or(name);
     let mut queues = state.queues().into_iter();
@@ -129,14 +135,15 @@ pub(crate) async fn repair(
         (RECEIPTS, _) => {
             state
                 .receipts
+                // With 0, no damaged event is skipped, so the table must already have them.
                 .catch_up_past(if may_lose { last } else { 0 })
                 .await?;
             maintenance::merge(&state.receipts).await?;
         }
-        // Only its name matters.
+        // This journal marks the format level of the range by its name. Its events are empty.
         (LEVEL_3, _) => maintenance::delete_to(&journal, last).await?,
         ("key-digests", _) => state.key_index.rewrite().await?,
-        // The keys are then kept for longer.
+        // The ages of the idempotency keys start again, so the keys are kept for longer.
         (KeyAges::NAME, _) => drop(put(KeyAges::NAME, &KeyAges::default().encode()).await?),
         ("holds", _) => state.holds.rewrite(may_lose).await?,
         ("read-model-reset", _) => drop(put(name, &[]).await?),
@@ -158,16 +165,23 @@ pub(crate) async fn repair(
 }
 
 /// Ends the records that cannot be read, and lets the dispatcher move the others past the damage.
+///
+/// The dispatcher is the task that delivers the records of the queue, and the only one that
+/// compacts its journal. `damaged` has the sequence numbers of the unreadable events. It is sorted
+/// and not empty.
 async fn compact(queue: &Queue, damaged: &[u64], may_lose: bool) -> Result<(), Failure> {
     let journal = &queue.journal;
     let last = damaged[damaged.len() - 1];
+
+    // With 0, no damaged event is skipped, so this fails unless the queue has read them before they
+    // were damaged.
     queue.catch_up_past(if may_lose { last } else { 0 }).await?;
 
     // A pending record is lost only if its event is damaged and it has no copy in memory.
     let lost = queue.with(|scheduler, _| {
         let records = &scheduler.records;
         let is_lost = |id: &u64| match records.find(*id) {
-            Some((at, None)) => damaged.binary_search(&at).is_ok(),
+            Some((sequence, None)) => damaged.binary_search(&sequence).is_ok(),
             _ => false,
         };
         records
@@ -189,7 +203,8 @@ async fn compact(queue: &Queue, damaged: &[u64], may_lose: bool) -> Result<(), F
         queue.catch_up().await?;
     }
 
-    // The lost records have ended, so the dispatcher does not try to copy them.
+    // `purge_to` makes the dispatcher copy the pending records to the end, and delete the events up
+    // to `last`. The lost records have ended, so it does not try to copy them.
     queue.with(|queue, _| queue.purge_to = queue.purge_to.max(last));
     queue.wake();
     let compacted = async {

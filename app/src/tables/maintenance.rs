@@ -26,6 +26,10 @@ pub(crate) async fn expire(state: &RangeState, messaging: &Messaging) -> Failure
     error
 }
 
+/// Runs the loop of [`expire`], one step of time in each round.
+///
+/// [`KeyAges`] has the ages of the keys by their sequence numbers, and is stored so that the next
+/// owner continues with them. During a step, full blocks of new keys move from memory to the index.
 async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infallible, Failure> {
     let retention = messaging.retention.min(DELAY_MAX);
     let now = || messaging.key_clock();
@@ -33,6 +37,7 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
     let started = Instant::now();
 
     let journal = state.store.journal(state.range.journal(KeyAges::NAME));
+    // `u64::MAX` selects the newest state.
     let mut ages = match journal.snapshot(u64::MAX).await {
         Ok(Some(saved)) => {
             KeyAges::decode(&saved.name, saved.version, &saved.payload).map_err(Failure::boxed)?
@@ -45,6 +50,7 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
     state.key_index.start().await?;
     loop {
         keys.settle().await?;
+        // A range without keys has nothing to age, so it neither runs a timer nor writes.
         let Some(newest) = keys.with(|keys, read| (!keys.is_empty()).then_some(read)) else {
             keys.woken().await;
             continue;
@@ -71,7 +77,7 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         let record = ages.encode();
         let event = NewEvent::new(KeyAges::NAME, 1, &record);
         match journal.put(Expected::Any, event).await {
-            // The next step saves this one too.
+            // The ages stay in memory, so after a full disk the next step saves them.
             Ok(_) | Err(AppendError::Full(_)) => {}
             Err(error) => return Err(error.into()),
         }

@@ -16,6 +16,10 @@ const CHECK_EVERY: Duration = Duration::from_millis(20);
 
 impl Messaging {
     /// Deletes all records of a store's ranges that are finished now.
+    ///
+    /// Each queue is compacted by its dispatcher, the task that delivers its records. This function
+    /// fails if the workers of `ranges` have not started, or have not finished that, within
+    /// `limit`.
     pub(crate) async fn purge(
         &self,
         store: &Store,
@@ -26,6 +30,7 @@ impl Messaging {
 
         // The workers of a store start one after another, a moment after it was opened.
         let states = loop {
+            // A range can still have the workers of an earlier opening of the same store.
             let is_own = |state: &Arc<RangeState>| is_same_opening(&state.store, store);
             let states: Vec<_> = self.served().filter(is_own).collect();
             if states.len() == ranges.iter().count() {
@@ -38,6 +43,8 @@ impl Messaging {
         for state in states {
             // Idempotency keys stay until they expire. This deletes what an interrupted expiry left.
             state.key_index.purge().await?;
+            // The records of recent calls contain replies. An early expiry can make a repeated call
+            // fail, but never take effect twice.
             state.calls.expire_all().await?;
             // Old receipts name their receivers. The merge keeps only the names that are needed.
             let receipts = &state.receipts;

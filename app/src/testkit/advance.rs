@@ -70,6 +70,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// ```
     #[doc(alias = "time_skipping")]
     pub async fn advance(&self, duration: Duration) {
+        // This panics outside a simulation.
         World::expect();
         Simulation::note(format_args!("advancing by {duration:?}"));
         let Pace { margin, skips } = if self.is_cluster() { CLUSTER } else { SINGLE };
@@ -89,6 +90,8 @@ impl<T: Send + 'static> TestCluster<T> {
             if calling_since.is_some_and(|since| since.elapsed() < CALLS_MAX) {
                 continue;
             }
+
+            // If the ranges do not come to rest in time, the skip takes place anyway.
             if self.is_cluster() {
                 let _ = timeout_at(end.min(Instant::now() + MOVES_MAX), self.ranges_rest()).await;
             }
@@ -97,6 +100,7 @@ impl<T: Send + 'static> TestCluster<T> {
             let running = self.nodes.iter().flat_map(|slot| &slot.running);
             let timers = running.clone().filter_map(|running| running.next_timer());
             let idle = timers.fold(end - Instant::now(), Duration::min);
+            // A short wait is simulated in full, because a skip would save little.
             if idle <= 4 * margin {
                 continue;
             }

@@ -490,6 +490,8 @@ impl<T: Send + 'static> TestCluster<T> {
         }
     }
 
+    /// Returns the reasons why the cluster is not [ready](Self::ready). It checks only the
+    /// connected nodes: those that run, and that neither a partition nor a fault disables.
     fn problems(&self) -> Vec<String> {
         let connected = self.connected();
         let mut problems = Vec::new();
@@ -502,6 +504,7 @@ impl<T: Send + 'static> TestCluster<T> {
 
             // Each node must see that exactly the connected nodes own ranges, and that none moves.
             let report = running.inspect(|parts| Some(parts.sharding.as_ref()?.report()));
+            // A single process has no sharding.
             let Some(report) = report else {
                 continue;
             };
@@ -614,6 +617,8 @@ impl<T: Send + 'static> TestCluster<T> {
         self.nodes[node].name.as_deref() == Some(owner)
     }
 
+    /// Returns the configuration for the next start of a node. The test's `configure` is applied
+    /// last, so that it can override every setting.
     fn config(&self, node: usize) -> Result<AppConfig, Failure> {
         let dir = self.data_dir(node);
         let mut config = AppConfig::new("test").data_dir(&dir);
@@ -622,12 +627,14 @@ impl<T: Send + 'static> TestCluster<T> {
         }
 
         let slot = &self.nodes[node];
-        // No other program can take the address of a simulated node that is down.
+        // A real node is a seed only while it runs, because another program can take its address.
+        // That cannot happen in a simulation, where all other nodes are seeds.
         let is_seed = |other: &&Slot<T>| {
             other.running.is_some() || other.machine.is_some() && other.address != slot.address
         };
         let others = self.nodes.iter().filter(is_seed);
         let settings = if let Some(url) = &self.replicas_url {
+            // Replicas find each other through the database, so they need no seeds.
             config = config.database_url(url).cluster_on_postgres();
             // A replica never repeats a name, so each start gets a new one.
             NodeConfig::new("test", format!("{}-{}", name(node), slot.starts))
@@ -640,6 +647,8 @@ impl<T: Send + 'static> TestCluster<T> {
             .key(Key::from_bytes(self.key))
             .plaintext_links_on_loopback();
 
+        // The simulated network applies partitions itself, and virtual time does not depend on the
+        // load. A simulated node thus needs neither a gate nor a longer session.
         if let Some(machine) = &slot.machine {
             let settings = settings.listen(SocketAddr::new(machine.ip, SIMULATED_PORT));
             return Ok((self.configure)(config.node(settings)));
@@ -658,10 +667,13 @@ impl<T: Send + 'static> TestCluster<T> {
         Ok((self.configure)(config))
     }
 
+    /// Sets each direction of each link according to the partition and the faults of both nodes. It
+    /// also heals the links that are no longer affected.
     pub(super) fn apply_partition(&self) {
         for (node, slot) in self.nodes.iter().enumerate() {
             for (other, peer) in self.nodes.iter().enumerate() {
                 let is_cut = self.isolated.contains(&node) != self.isolated.contains(&other);
+                // Only simulated nodes have machines and faults. A node always reaches itself.
                 if let Some(from) = &slot.machine
                     && let Some(to) = &peer.machine
                 {
@@ -681,6 +693,9 @@ impl<T: Send + 'static> TestCluster<T> {
                     network.set_rejected(from.ip, to.ip, is_rejected && node != other);
                     continue;
                 }
+
+                // Outside a simulation, a node's gate blocks the addresses of its peers. A peer
+                // that has not started yet has no address, and its start calls this function again.
                 match peer.address {
                     Some(address) if is_cut => slot.gate.cut(address),
                     Some(address) => slot.gate.heal(address),

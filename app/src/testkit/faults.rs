@@ -163,6 +163,8 @@ impl<T: Send + 'static> TestCluster<T> {
         match fault {
             NodeFault::Kill => self.set_running(node, None),
             NodeFault::PowerLoss => {
+                // The kill closes the connections. The power is cut afterwards, which discards
+                // those packets, so the peers receive nothing.
                 self.set_running(node, None);
                 network.set_powered(machine.ip, false);
                 disk.lose_power();
@@ -195,6 +197,7 @@ impl<T: Send + 'static> TestCluster<T> {
             NodeFault::ClockJump(seconds) => _ = machine.clock_offset.fetch_add(seconds, Relaxed),
         }
 
+        // The links and the route to the database are computed from all faults in this list.
         self.nodes[node].faults.push(fault);
         self.apply_partition();
         self.apply_database_faults(node);
@@ -277,6 +280,8 @@ impl<T: Send + 'static> TestCluster<T> {
         self.ready().await;
     }
 
+    /// Runs one randomly chosen fault or operation, and ends every fault that it has injected. A
+    /// draw that does not apply to this cluster falls through to a fault of one node.
     async fn random_episode(&mut self) -> Result<(), Failure> {
         let nodes = self.running();
         let is_cluster = nodes.len() >= VOTERS;
@@ -290,12 +295,15 @@ impl<T: Send + 'static> TestCluster<T> {
                 return self.rolling_restart().await;
             }
             1 if is_cluster && nodes.len() < NODES_MAX => return self.add().await.map(drop),
+            // The first `VOTERS` nodes are the Raft voters, and are never removed.
             2 | 3 if is_cluster && last >= VOTERS && nodes.len() > VOTERS => {
                 self.ready().await;
                 return self.remove(last).await;
             }
             4 if is_cluster => {
-                // A node checks its files when it starts, so no damage is left for a later episode.
+                // The cluster must be ready first, so that the other replicas are intact. A node
+                // checks its files when it starts, so the restart leaves no damage for a later
+                // episode.
                 self.ready().await;
                 let node = pick(&nodes);
                 self.inject(node, NodeFault::DiskCorrupt);

@@ -72,6 +72,8 @@ impl<T: Send + 'static> TestCluster<T> {
         self.ready().await;
     }
 
+    /// Repairs one fault or starts another one. `nodes` are those that ran at the start of the
+    /// test's faults, including those that are down by now.
     async fn harsh_step(&mut self, nodes: &[usize]) {
         // Liveness is only checked with a majority, so repairs are more likely without one.
         let repairs_in_four = match self.majority(nodes) {
@@ -90,6 +92,7 @@ impl<T: Send + 'static> TestCluster<T> {
 
         // A draw that does not apply to this cluster falls through to an ordinary fault.
         match below(15) {
+            // A graceful stop could wait forever on a node that is paused or has another fault.
             0 if self.nodes[node].faults.is_empty() => self.stop(node).await,
             1 if !peers.is_empty() => {
                 let peer = pick(&peers);
@@ -100,6 +103,7 @@ impl<T: Send + 'static> TestCluster<T> {
                 peers.retain(|_| below(2) == 0);
                 self.partition(&peers);
             }
+            // All nodes that do not vote fail at once.
             3 if nodes.len() > VOTERS => {
                 let fault = pick(&[NodeFault::Kill, NodeFault::PowerLoss]);
                 for node in self.running().into_iter().filter(|&node| node >= VOTERS) {
@@ -191,7 +195,10 @@ impl<T: Send + 'static> TestCluster<T> {
         })
     }
 
-    /// Returns the majority if it serves. `before` is the one that served before the latest step.
+    /// Waits until each node of the connected majority serves, and panics if that takes too long.
+    ///
+    /// Returns that majority, or an empty list if there is none or if a replica outside it serves
+    /// instead. `before` is the majority that served before the latest step.
     async fn check_liveness(
         &self,
         nodes: &[usize],
@@ -202,7 +209,9 @@ impl<T: Send + 'static> TestCluster<T> {
             return Vec::new();
         };
 
-        // Newcomers never displace the replicas that serve.
+        // A newcomer is a replica of the majority that did not serve before. Newcomers never
+        // displace the replicas that serve, so the running replicas outside the majority (its
+        // rivals) may serve instead.
         let has_newcomers =
             self.replicas_url.is_some() && majority.iter().any(|node| !before.contains(node));
         let mut rivals = self.running();

@@ -109,6 +109,8 @@ impl OwnRuntime {
 }
 
 impl<T: Send + 'static> Running<T> {
+    /// Starts the app on a new runtime, which is simulated if `machine` is given. It does not wait
+    /// until the node is ready.
     pub(super) async fn start(
         name: &str,
         machine: Option<&Arc<Machine>>,
@@ -124,6 +126,7 @@ impl<T: Send + 'static> Running<T> {
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
 
+            // These handles are taken first, because `child` consumes the app.
             let node = app.node().cloned();
             let sharding = app.sharding().cloned();
             let cluster = app.wiring.deployment.cluster();
@@ -143,6 +146,7 @@ impl<T: Send + 'static> Running<T> {
             })
         }));
 
+        // The outer error is a panic of the task, and the inner one a failed start.
         let parts = Some(starting.await??);
         Ok(Self { runtime, parts })
     }

@@ -1,4 +1,7 @@
 //! The side of an entity that waits for answers: its requests and its bulk operations.
+//!
+//! Like an activity, each of them is an internal timer. The timer stores the progress, and the
+//! command that receives the outcome.
 
 use bytes::Bytes;
 use treewarden_persistence::actor::cbor;
@@ -52,6 +55,10 @@ enum Taken {
 }
 
 /// Applies one answer to the timer that awaits it, and returns the new progress or the outcome.
+///
+/// `part` is the place of the answer: the only one of a request (`Whole`), one of a request to many
+/// entities (`Item`), or one of a bulk operation (`Bulk`). The last kind is only counted, and never
+/// produces an outcome.
 fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
     let failed = |error| {
         (
@@ -94,6 +101,8 @@ fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
         (_, Answered::TooLarge(limit)) => failed(format!(
             "the command has taken effect, but its reply exceeds {limit} bytes"
         )),
+        // The command was declined, skipped or discarded, so its reply will never come. One such
+        // item cancels the whole request.
         _ => (
             ActivityStage::Cancelled,
             Outcome::Cancelled.encoded().into(),
@@ -116,6 +125,9 @@ impl Recorder {
     /// Returns the command to run in place of an answer, if that answer ends a request.
     ///
     /// As a timer, the command could be overtaken by the messages that follow the answer.
+    ///
+    /// It changes nothing. After `None`, the caller passes the answer to `take_answer`, which
+    /// stores it as progress, or ignores it if the request has already ended.
     pub(crate) async fn conclude_request(
         &mut self,
         answer: Answer,
@@ -129,7 +141,9 @@ impl Recorder {
             return Ok(None);
         };
 
-        // Like a single reply, each of many waits for a release that can decode it.
+        // A reply that this release cannot decode is refused, so its message waits for a release
+        // that can. A single reply is decoded with its command, but an item would first be stored,
+        // so it is checked here. `then` is the awaiting command, which earlier releases omit.
         let is_checked_item = matches!(to.part, Part::Item { .. }) && to.then.is_some();
         if is_checked_item {
             answer.check(decoders)?;
@@ -177,7 +191,11 @@ impl Recorder {
         Ok(())
     }
 
-    /// Commits the next messages of a bulk operation together with its cursor.
+    /// Commits the next messages of a bulk operation together with its cursor, which is the number
+    /// of commands that it has sent.
+    ///
+    /// If the batch is empty or out of date, or if the entity or the operation is paused, it writes
+    /// nothing and replies with the current progress.
     pub(super) async fn admit_batch(
         &mut self,
         messaging: &Messaging,
@@ -229,6 +247,7 @@ impl Recorder {
             // The operation sends at most one command to each entity, in whichever batch.
             causes: Causes::new(Some(CauseId::of_key(activity.key))),
         };
+        // There is no origin to record, because the cursor already prevents a repetition.
         let writes = self
             .record(messaging, entity, None, handled, effects)
             .await?;

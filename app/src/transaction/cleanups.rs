@@ -12,6 +12,8 @@ use crate::tables::{Messaging, payload};
 
 /// Turns the activities of a command into [cleanups](ActivityTimer::is_cleanup) if it deletes its
 /// entity, except for those that it cancels.
+///
+/// A cleanup keeps running after the deletion, and no handler receives its outcome.
 pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
     let deletes_entity = effects
         .iter()
@@ -84,6 +86,8 @@ impl Recorder {
         let Some(activity) = ActivityTimer::parse(&name).filter(|timer| !timer.is_cleanup()) else {
             return Ok(());
         };
+
+        // An operation that this command cancels, or that has already ended, is not continued.
         let is_cancelled = effects.iter().any(
             |effect| matches!(effect, Effect::CancelActivities(name) if name == activity.name),
         );
@@ -94,6 +98,7 @@ impl Recorder {
         // The timer has the cursor, but only the queued record has the operation's input.
         let queue = self.state.added_queue(messaging, &activity.queue());
         queue.catch_up().await.map_err(unavailable)?;
+        // Without that record, the operation has ended.
         let Some(id) = queue.with(|queue, _| queue.id_of_key(activity.key)) else {
             return Ok(());
         };

@@ -98,6 +98,10 @@ impl Writing for Arc<AtomicU64> {
 
 /// Checks that the backlog has capacity for what a command sends, and returns the lineage of its
 /// messages.
+///
+/// The backlog counts the pending messages and outside calls of this node. A lineage travels with a
+/// chain of messages, and lists the last flows in that chain whose handlers have sent several
+/// messages. A flow that does so a second time is a loop that multiplies.
 pub(super) fn admit_effects(
     messaging: &Messaging,
     entity: &str,
@@ -108,6 +112,7 @@ pub(super) fn admit_effects(
     // `relays` is the flow (entity type and command) of the message that is being handled. A
     // command with any other origin starts a new lineage.
     let (mut lineage, relays) = match origin {
+        // Nothing is sent, so nothing needs capacity or a lineage.
         _ if effects.is_empty() => return Ok(Lineage::default()),
         Some(Origin::Message(sent) | Origin::Pipelined(sent, _)) => {
             (sent.lineage, Some(flow(entity, command)))

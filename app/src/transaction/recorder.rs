@@ -1,5 +1,8 @@
 //! [`Recorder`]: an entity's side of messaging. It recognizes repeated requests, and turns a
 //! command's effects into records that commit with its events.
+//!
+//! A *table* is the state in memory that follows one journal of a range, and has only durable
+//! writes. A *mark* stands for a write of this entity that its table has not read yet.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -80,7 +83,12 @@ impl Recorder {
         }
     }
 
-    /// Decides whether the handler runs. `entity` is `type/key`.
+    /// Decides whether the handler runs. `entity` is `type/key`, and `recode` decodes a command and
+    /// returns this release's encoding of it.
+    ///
+    /// A call that has already taken effect gets its stored reply. A repeated message, or a timer
+    /// that is no longer pending, is only acknowledged. Reports and declarations of schedules never
+    /// run a handler.
     pub(crate) async fn admit(
         &mut self,
         messaging: &Messaging,
@@ -112,6 +120,7 @@ impl Recorder {
                     .await;
             }
             Origin::Message(sent) => self.is_new(messaging, entity, sent, None).await?,
+            // This message may run only after the one with the ID `after`.
             Origin::Pipelined(sent, after) => {
                 self.is_new(messaging, entity, sent, Some(*after)).await?
             }
@@ -185,6 +194,10 @@ impl Recorder {
         })
     }
 
+    /// Decides whether the handler of a call with an idempotency key runs.
+    ///
+    /// A known key returns the reply of its first use, or is refused if the command differs. Only a
+    /// new key counts against the limit, so repetitions still succeed when it is reached.
     async fn admit_call(
         &mut self,
         messaging: &Messaging,
@@ -193,6 +206,8 @@ impl Recorder {
         command: &[u8],
         recode: Recode,
     ) -> Result<Admission, Refusal> {
+        // The index must be open before the table reads anything, because it sets where the table
+        // starts.
         self.state.key_index.open().await.map_err(unavailable)?;
         let keys = &self.state.keys;
         load(keys, &mut self.has_keys).await?;
@@ -238,7 +253,10 @@ impl Recorder {
         is_compact
     }
 
-    /// Returns the record of a call's ID and reply.
+    /// Returns the record of a call's ID and reply, by which a repeated attempt is recognized.
+    ///
+    /// At format level 3, a store with rows *gathers* small records in its header, which saves a
+    /// row for each call.
     pub(crate) fn record_attempt(
         &self,
         messaging: &Messaging,
@@ -253,6 +271,7 @@ impl Recorder {
             &**reply
         };
 
+        // The ID has 16 bytes, and the rest is for the length of the reply.
         let mut record = Vec::with_capacity(20 + stored.len());
         record.extend(id.to_bytes());
         let name = if self.state.store.has_rows() && self.use_level_3(messaging, &mut writes) {
@@ -274,7 +293,10 @@ impl Recorder {
         writes
     }
 
-    /// Returns the records of a command that has been handled.
+    /// Returns the records of a command that has been handled: those of its origin, and those of
+    /// its effects. The caller commits them with the events.
+    ///
+    /// It fails if the effects exceed a limit, such as the backlog or the number of timers.
     pub(crate) async fn record(
         &mut self,
         messaging: &Messaging,
@@ -305,8 +327,10 @@ impl Recorder {
             trace, mut causes, ..
         } = handled;
         let mut cancels_all = false;
-        let mut tags = BTreeMap::<_, Vec<u64>>::new();
+        // The tags of the records that need a note with their sender, by outbox.
+        let mut tags_to_note = BTreeMap::<_, Vec<u64>>::new();
         let mut tenant = None;
+        // The tenant applies to all deliveries of the command, wherever its effect is in the list.
         let has_tenant = effects
             .iter()
             .any(|effect| matches!(effect, Effect::Tenant(_)));
@@ -321,25 +345,28 @@ impl Recorder {
                         cause: causes.next(&flow.to_be_bytes(), &receiver),
                     }
                     .queued_with(lineage.key(flow), &receiver, now_ms);
+                    // Only the marks of timers have content, so this one is `None`.
                     writes.add(&state.messages, writer, None, QUEUED, queued);
                 }
                 Effect::Deliver(outbox, mut queued) => {
                     let record = Envelope::take(&queued);
                     let tag = record.map(|record| record.key as u64);
-                    // The compact record of an activity has its entity and its trace.
+                    // The compact record of an activity has its entity and its trace. It needs a
+                    // note only for a tenant.
                     let is_compact = record.is_some_and(|record| record.version == COMPACT)
                         && QueueKind::Activity.has(&outbox);
                     if let Some(trace) = trace.filter(|_| is_compact) {
                         trace.put(&mut queued);
                     }
                     if !is_compact || has_tenant {
-                        tags.entry(outbox.clone()).or_default().extend(tag);
+                        tags_to_note.entry(outbox.clone()).or_default().extend(tag);
                     }
                     let outbox = state.added_queue(messaging, &outbox);
                     writes.add(&outbox, writer, None, QUEUED, queued);
                 }
                 Effect::Tenant(hash) => tenant = Some(hash),
                 Effect::Timer(name, mut timer) => {
+                    // Setting a schedule again must not skip a run that is already due.
                     if let Some(schedule) = timer.as_mut().filter(|timer| timer.cron.is_some()) {
                         Box::pin(self.keep_due_run(entity, &name, schedule, &timers)).await?;
                     } else if let Some(timer) = timer.as_mut().filter(|set| set.activity.is_none())
@@ -360,7 +387,7 @@ impl Recorder {
 
         // A queued record has no field for its sender, so a note follows the records of each
         // outbox. The note is a `TRIED` event for an unused ID, which earlier releases ignore.
-        for (outbox, tags) in tags {
+        for (outbox, tags) in tags_to_note {
             let from = name_of(entity);
             // The marks of the records cover their note.
             let journal = state.added_queue(messaging, &outbox).journal.clone();
@@ -416,6 +443,7 @@ impl Recorder {
         let mut timers = BTreeMap::new();
 
         match origin {
+            // No handler runs for a report or a declaration, and `admit` returns their records.
             None | Some(Origin::Report { .. } | Origin::Declared { .. }) => {}
             Some(Origin::Tick(tick)) => {
                 let next = tick.finish(messaging, command, now_ms, &mut writes)?;
@@ -424,6 +452,8 @@ impl Recorder {
             Some(Origin::Attempt(CallAttempt { id, .. })) => {
                 writes = self.record_attempt(messaging, id, reply);
             }
+            // A repetition must get the same reply, so it has to be stored. The refusal keeps the
+            // command from taking effect.
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
                 return Err(Refusal::rejected(format!(
                     "the reply has {} bytes; with an idempotency key, the limit is \
@@ -449,6 +479,8 @@ impl Recorder {
                 let progress = message.progress;
                 let is_sent =
                     |effect: &&Effect| matches!(effect, Effect::Send { .. } | Effect::Deliver(..));
+                // The backlog counts only durable records. `is_new` uses this number to account for
+                // the others when it admits a pipelined message.
                 let sent = effects.iter().filter(is_sent).count();
                 let mark = Receiving { from, id, sent };
                 let record = Received { from, progress }.encode();
@@ -461,12 +493,14 @@ impl Recorder {
                 is_result,
                 ..
             }) => {
+                // A periodic timer is replaced by its next tick. For any other, `None` ends it.
                 let next = period_ms.map(|period_ms| Timer {
                     delay: Duration::from_millis(until_next_tick(due_ms, period_ms, now_ms)),
                     period: Some(Duration::from_millis(period_ms)),
                     command: command.clone(),
                     ..Timer::default()
                 });
+                // If the timer delivers the outcome of an activity, this is the metric for it.
                 if let Some(count) = messaging.outcome_count(&name, is_result) {
                     writes.count(count);
                 }

@@ -42,7 +42,10 @@ impl Recorder {
         let timer = &*tick.name;
         let now_ms = now_ms();
         let mut writes = Writes::default();
-        let of_app = declared_name(timer);
+
+        // A schedule is set by a handler, or declared by the app. `app_schedule` is its name if
+        // some release has declared it, and `declared` is its definition if this release does.
+        let app_schedule = declared_name(timer);
         let declared = messaging.declared.schedules.declared(entity, timer);
 
         // The timer may have been set by a release that declared the schedule differently.
@@ -51,8 +54,8 @@ impl Recorder {
         if is_outdated {
             return self.admit_declared(messaging, entity, timer).await;
         }
-        if of_app.is_some() && declared.is_none() {
-            tracing::warn!(target: "treewarden::app", schedule = of_app, entity, "removing a schedule that this release does not declare");
+        if app_schedule.is_some() && declared.is_none() {
+            tracing::warn!(target: "treewarden::app", schedule = app_schedule, entity, "removing a schedule that this release does not declare");
             return self.set_timer(messaging, entity, timer, None, writes).await;
         }
 
@@ -64,7 +67,9 @@ impl Recorder {
 
         // Runs must not overlap: a due run is skipped while an earlier run's activity is pending.
         if now_ms >= tick.due_ms {
-            let name = of_app.unwrap_or(timer);
+            let name = app_schedule.unwrap_or(timer);
+            // A run is recognized by an activity with the name of the schedule. That activity
+            // counts until its outcome is handled, unless it has been cancelled.
             let is_earlier_run = |earlier: &&str| {
                 ActivityTimer::parse(earlier).is_some_and(|activity| {
                     activity.name == name && activity.stage != ActivityStage::Cancelled

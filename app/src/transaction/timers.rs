@@ -58,6 +58,9 @@ fn note_cleanup(
 
 impl Recorder {
     /// Calls `view` with the names of the pending timers, as this entity's writes will leave them.
+    ///
+    /// The names come from the queue in memory, from the rows of the timers on disk, and from the
+    /// *marks*, which are this entity's writes that the queue has not read yet.
     pub(crate) async fn timer_names<R>(
         &mut self,
         entity: &str,
@@ -65,7 +68,9 @@ impl Recorder {
     ) -> Result<R, Refusal> {
         load(&self.state.timers, &mut self.has_timers).await?;
 
-        // The cached rows are valid only for the revision at which they were listed.
+        // No timer moves between the queue and the disk while `steady` is held, so none is missed.
+        // Its value is the revision, which each move changes. The cached rows are valid only for
+        // the revision at which they were listed.
         let disk_timers = &self.state.disk_timers;
         let steady = disk_timers.steady().await.map_err(unavailable)?;
         if disk_timers.needs_no_read() {
@@ -78,6 +83,7 @@ impl Recorder {
         Ok(self.state.timers.view(self.writer, |queue, marks| {
             let mut pending: BTreeSet<&str> = queue.timers().timers_of(entity).collect();
             let rows = self.rows.iter().flat_map(|rows| &rows.1);
+            // The row of a cancelled or replaced timer stays on disk for a while.
             pending.extend(
                 rows.filter(|row| row.is_live(queue))
                     .map(|row| &*row.name.1),
@@ -114,6 +120,8 @@ impl Recorder {
         }
     }
 
+    /// Makes all activities with the name `wanted` end with `Outcome::Cancelled`. That also
+    /// replaces another outcome that the entity has not handled yet.
     pub(super) async fn cancel_activities(
         &mut self,
         entity: &str,
@@ -141,6 +149,7 @@ impl Recorder {
                 Some(changed) => changed.clone(),
                 None => self.timer(entity, &name).await?,
             };
+            // The timer is `None` if this command has already ended it.
             if let Some((parsed, timer)) = ActivityTimer::parse(&name).zip(timer) {
                 conclude(
                     changes,
@@ -155,6 +164,10 @@ impl Recorder {
     }
 
     /// Stores the progress or the outcome of an activity, unless it has ended.
+    ///
+    /// `name` is the timer that stands for the activity while it runs. Its delay is the total
+    /// timeout, and its command receives the outcome. `recode` checks that this release can decode
+    /// a command.
     pub(super) async fn admit_report(
         &mut self,
         messaging: &Messaging,
@@ -168,6 +181,8 @@ impl Recorder {
         let Some((parsed, mut timer)) =
             ActivityTimer::parse(name).zip(self.timer(entity, name).await?)
         else {
+            // An operator must learn that the result was not accepted. Any other report is late or
+            // repeated, and is only acknowledged.
             return match report {
                 Report::Completed { .. } => Err(Refusal::rejected("it has already ended".into())),
                 _ => Ok(Admission::Repeated(NO_REPLY)),
@@ -212,6 +227,7 @@ impl Recorder {
                 changes.insert(name.into(), Some(timer.with_timeout(None)));
             }
             Report::Progress(saved) => {
+                // A late report of an earlier step must not replace newer progress.
                 if let Some(Awaited { progress, .. }) = &mut timer.activity
                     && progress
                         .as_ref()
@@ -277,6 +293,8 @@ impl Recorder {
 
     /// Adds the records for `changes` to `writes`, and ends each running activity whose timer is
     /// removed.
+    ///
+    /// It fails if the entity would have more than `TIMERS_MAX` timers.
     pub(super) async fn record_timers(
         &mut self,
         messaging: &Messaging,
@@ -328,6 +346,9 @@ impl Recorder {
 
         for ((name, timer), replaces) in changes.into_iter().zip(were_pending) {
             let mark = Some((name.clone(), timer.clone().map(Box::new)));
+
+            // A timer on disk can only be ended by its name. An internal timer is always in memory,
+            // so at format level 3 the shorter `done` event with its ID suffices.
             let ends_by_id = is_compact && timer.is_none() && is_internal(&name);
             let id = ends_by_id.then(|| self.id_of(entity, &name)).flatten();
             let entity = entity.into();

@@ -46,7 +46,12 @@ pub(crate) fn running_activity(timer: &str) -> Option<ActivityTimer<'_>> {
 }
 
 impl Timers {
-    /// Adds a timer that was set, copied or returned.
+    /// Adds a timer that an entity has set, a compaction has copied, or the mover has returned from
+    /// its row on disk.
+    ///
+    /// The ID of a timer is the sequence number of the event that first set it. A copy and a
+    /// returned timer keep that ID, so a higher ID means a newer timer. In the record of a timer,
+    /// `queued_ms` is the Unix time at which it is due.
     fn add_timer(&mut self, pending: &mut Pending, event: QueueEvent<'_>) -> Applied {
         let sequence = event.sequence;
         let now = event.now;
@@ -58,21 +63,24 @@ impl Timers {
         let name: TimerName = (timer.entity.into(), timer.name.into());
 
         // A copy must not bring back a timer that has been replaced or has ended.
-        let other = self.ids.get(&name).copied();
-        if other > Some(id) || !self.tracker.is_live(&name, id) {
+        let id_with_same_name = self.ids.get(&name).copied();
+        if id_with_same_name > Some(id) || !self.tracker.is_live(&name, id) {
             pending.stale_copies.push(id);
             return Ok(());
         }
 
+        // The replaced timer may be on disk, and `end_timer` marks its row as dead. Only the
+        // original event does that. A copy or a returned timer only displaces one in memory.
         if timer.replaces && id == sequence {
             self.end_timer(pending, name.clone(), sequence, now.instant);
-        } else if let Some(older) = other {
+        } else if let Some(older) = id_with_same_name {
             pending.end(self, older, now.instant);
         }
         if let Some(activity) = running_activity(&name.1) {
             let tag = activity.key as u64;
             self.running.insert(tag);
-            // It has only been replaced.
+            // Ending the replaced timer above has listed the activity as stopped, but it continues
+            // with the new timer.
             self.stopped.pop_if(|stopped| stopped.1 == tag);
         }
 
@@ -85,6 +93,8 @@ impl Timers {
             .schedule
             .map_or(0, |schedule| schedule.valid_from_ms());
         let due = if timer.is_absolute {
+            // Before `valid_from_ms`, the due time is from a wrong clock, and the timer does not
+            // wait for it.
             self.wall.add(id, valid_from_ms..record.queued_ms, now)
         } else {
             // `delay` is at most the whole delay, even if the wall clock has gone back.
@@ -93,6 +103,7 @@ impl Timers {
         };
 
         if may_leave {
+            // The tracker makes a distant timer a candidate for eviction.
             self.tracker.add(id, due, now.instant);
         }
         pending.records.schedule(id, due);

@@ -1,5 +1,11 @@
 //! [`Mover`]: evicts, sweeps and returns the timers of a range.
 //!
+//! - An *eviction* moves distant timers from the scheduler, which is in memory, into rows on disk.
+//! - A *return* moves them back shortly before they are due.
+//! - A *sweep* deletes the *dead* rows, whose timers have been cancelled or replaced.
+//!
+//! Rows are grouped into *lanes*, within which they are ordered by their due times.
+//!
 //! It runs within the dispatcher of the timers, so no timer is fired or copied during a move.
 
 use std::sync::Arc;
@@ -82,12 +88,17 @@ impl<'a> Mover<'a> {
         })
     }
 
-    /// Makes the moves that are due, and returns when to call it again at the latest.
+    /// Makes the moves that are due, and returns when to call it again at the latest, or `None` if
+    /// no move is planned. `random` spreads the evictions of different ranges.
     ///
-    /// It fails only with the scheduler. After another error, the timers in memory keep firing.
+    /// It fails only if the store has failed or is closed, or if the scheduler cannot read its
+    /// journal. After another error, the timers in memory keep firing, and the move is retried.
     pub(crate) async fn step(&mut self, random: u64) -> Result<Option<Instant>, Failure> {
         let now = Now::read();
         let instant = Instant::from_std(now.instant);
+
+        // Rows need format level 2. `migrates_to` separates the timers from before the upgrade, so
+        // that the progress of their migration can be reported.
         if !self.may_evict && self.shared.formats.is_upgraded() {
             self.may_evict = true;
             self.state
@@ -95,6 +106,8 @@ impl<'a> Mover<'a> {
                 .with(|queue, read| queue.tracker().migrates_to = Some(read));
         }
 
+        // A plan needs the lanes, which a move loads. Without them, a move is due at once, or after
+        // the pause that follows an error.
         let next = if self.is_loaded {
             self.next_at(now)
         } else {
@@ -114,7 +127,7 @@ impl<'a> Mover<'a> {
         match moved {
             Ok(()) => drop(self.state.problems.locked().remove(journal)),
             Err(error) if store.has_failed() || store.is_closed() => return Err(error),
-            // The disk reports this itself.
+            // A full disk is reported elsewhere, and is not a problem of this journal.
             Err(error) if matches!(error.downcast_ref(), Some(AppendError::Full(_))) => {}
             Err(error) => self.state.report(journal, &error),
         }
@@ -149,16 +162,18 @@ impl<'a> Mover<'a> {
         .min()
     }
 
-    /// The lanes must have been loaded.
+    /// Returns when each kind of move is due. The lanes must have been loaded.
     fn plan(&mut self, now: Now) -> Plan {
         let instant = Instant::from_std(now.instant);
-        let next = self.state.disk_timers.lanes.locked().next(now);
+        let next_lane = self.state.disk_timers.lanes.locked().next(now);
         self.state.timers.with(|queue, read| {
             let purge_to = queue.purge_to;
             let tracker = queue.tracker();
             // These changes are needed only during the first read of the journal, which has ended.
             tracker.replayed.clear();
-            if next.is_none() {
+
+            // Without a lane there are no rows, so no change has left a dead one.
+            if next_lane.is_none() {
                 tracker.swept(read);
             }
 
@@ -172,13 +187,15 @@ impl<'a> Mover<'a> {
                 }
             });
 
-            // The margin covers the rounding of equal due times.
+            // No more rows return while a full batch of returned timers is due before them, because
+            // they would only queue behind those in memory. The margin covers the rounding of equal
+            // due times.
             let is_busy = |wait| {
                 wait <= RETURN_STARTS_WITHIN
                     && tracker.is_busy_until(now.instant + wait + Duration::from_millis(10))
             };
             Plan {
-                returning: next
+                returning: next_lane
                     .filter(|&(_, wait)| !is_busy(wait))
                     .map(|(lane, wait)| {
                         (instant + wait.saturating_sub(RETURN_STARTS_WITHIN), lane)
@@ -260,6 +277,7 @@ impl DiskTimers {
         let mut done = Vec::new();
         let mut total = 0;
         for (id, deadline) in candidates {
+            // The timer may have ended since it was selected.
             let Some(queued) = payload_ahead(&self.timers, id).await? else {
                 continue;
             };
@@ -272,6 +290,8 @@ impl DiskTimers {
                 continue;
             };
 
+            // The original record has its sequence number as its ID. The row must store that ID, so
+            // that the timer keeps it when it returns.
             let mut copy = Vec::new();
             Envelope { id, ..record }.put(&mut copy);
             let place = Place {
@@ -294,7 +314,11 @@ impl DiskTimers {
                 .await?;
         }
         self.timers.with(|queue, _| {
+            // An error above skips this, because a commit with an unknown outcome can still have
+            // created the rows.
             queue.tracker().leaving.clear();
+            // The events of the evicted timers are no longer needed, and a new owner should not
+            // have to read them.
             queue.is_compaction_urgent = true;
         });
         Ok(())
@@ -324,7 +348,9 @@ impl DiskTimers {
         Ok(())
     }
 
-    /// Moves the first rows of a lane into the scheduler.
+    /// Moves the first rows of the lane `number` into the scheduler, and deletes the dead ones
+    /// among them. An unreadable row stays on disk and is tried again later, so it does not block
+    /// the rest.
     async fn return_rows(&self, number: u8, lane: Lane) -> Result<(), Failure> {
         // This reloads stale lanes. The read guard is dropped because `commit` takes the write
         // lock.
@@ -377,13 +403,17 @@ impl DiskTimers {
             transaction = self.rows.delete(transaction, &row);
             lanes.remove(place);
             self.timers.with(|queue, _| {
-                // An inherited timer waits at most its whole delay after the store was opened.
+                // An inherited timer was set before this owner opened the store. Its due time may
+                // be from a wrong clock, so it waits at most its whole delay after that opening.
                 if let Some(delay_ms) = timer
                     .delay_ms
                     .filter(|_| place.id <= queue.inherited.last_id)
                 {
                     due = due.min(self.opened.instant + Duration::from_millis(delay_ms));
                 }
+
+                // `arriving` passes the deadline to the scheduler, which reads the returned record
+                // during the commit.
                 if row.is_live(queue) {
                     queue.tracker().arriving.insert(place.id, due);
                     records.push(record);
@@ -391,6 +421,8 @@ impl DiskTimers {
             });
         }
 
+        // `plan` starts a return `RETURN_STARTS_WITHIN` early, so the pause for unreadable rows
+        // must include that time.
         lanes.continue_at(
             number,
             later.first().map(|place| place.due_ms),

@@ -1,5 +1,8 @@
 //! [`KeyIndex`]: finds the older idempotency keys of a range, which are not in its table.
 //!
+//! The *table* is [`Keys`], which has the newest keys in memory. The *worker* is the background
+//! task of the range that indexes and expires keys.
+//!
 //! The digests of each 256 consecutive keys become a [`Block`] in the journal `key-digests`. A
 //! [`Filter`] follows that journal from the first lookup on, so a new key needs no read.
 //!
@@ -81,14 +84,18 @@ impl KeyIndex {
         let first = self.keys.journal.first_sequence();
         let (id, block) = match self.newest().await {
             Ok(Some((id, block))) if block.last >= first => (id, block),
+            // There is no block, or all indexed keys have expired, so the table reads every key.
             Ok(_) => return Ok(()),
+            // An outage does not mean that the blocks are damaged, so they stay.
             Err(error) if is_outage(&error) => {
                 return Err(error);
             }
             Err(error) => return self.discard(&error.to_string()).await,
         };
 
-        // A repair of the store can have removed events from either journal.
+        // A repair of the store can have removed events from either journal. There must be enough
+        // blocks for the `count` indexed keys, and the last digest must be that of the last of
+        // them.
         let count = block.last + 1 - first;
         let matches_keys = count <= (id + 1 - journal.first_sequence()) * BLOCK_KEYS
             && block.last <= self.keys.journal.last_sequence()
@@ -327,8 +334,11 @@ impl KeyIndex {
         Ok(())
     }
 
-    /// Moves all whole blocks out of the table. Returns the sequence number at which to do it again.
+    /// Moves all whole blocks out of the table. Returns the sequence number of the key that will
+    /// complete the next block, at which to do it again.
     pub(crate) async fn flush(&self) -> Result<u64, Failure> {
+        // `rewrite` takes the lock itself. Its failure is only logged, because lookups can still
+        // compute the block from its keys, and then request another rewrite.
         if self.has_unreadable_block.swap(false, Relaxed)
             && let Err(error) = Box::pin(self.rewrite()).await
         {
@@ -372,9 +382,12 @@ impl KeyIndex {
         let _writing = self.writing.lock().await;
         let journal = &self.blocks.journal;
 
-        // A dropped worker may have left a block in the store's queue.
+        // A dropped worker may have left a block in the store's queue. The empty transaction waits
+        // for that write.
         journal.store().transaction().commit().await?;
 
+        // Only the blocks with unexpired keys are copied. If either journal is empty, there are
+        // none, and any old blocks are just deleted.
         let last = journal.last_sequence();
         let first_key = self.keys.journal.first_sequence();
         let mut blocks = Vec::new();
@@ -400,6 +413,8 @@ impl KeyIndex {
             // From now on, a lookup first makes the filter read the copies, because the old blocks
             // are about to be deleted.
             self.rewritten.store(last + events.len() as u64, Relaxed);
+
+            // After a failure the old blocks stay, and 0 means that lookups need no copies.
             let appended = journal.append(Expected::Any, &events).await;
             self.end.locked().block = appended
                 .inspect_err(|_| self.rewritten.store(0, Relaxed))?

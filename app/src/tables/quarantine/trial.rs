@@ -1,4 +1,8 @@
 //! [`Trial`]: a run of suspect work, which is recorded before it starts.
+//!
+//! A record that is still stored when the range is opened again counts as a crash, and repeated
+//! crashes quarantine the work. A [`Turn`] lets one suspect start at a time, so that a crash counts
+//! against only that one. A suspect that is still running when its turn ends *overruns* it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -163,13 +167,15 @@ impl Holds {
 
         let needs_turn = match (&before, suspicion) {
             (Some(suspect), _) if suspect.is_quarantined() => return Err(self.quarantined(suspect)),
-            // A caller is waiting, so weak evidence does not hold the work.
+            // A caller is waiting, so the work runs without a trial, unless its next crash would
+            // quarantine it.
             (Some(suspect), Suspicion::Call) if !suspect.is_last_chance() => {
                 return Ok(Trial::default());
             }
             // Work without a counted crash waits for a turn only with the setting `suspects_wait`.
             (Some(suspect), _) if suspect.crashes == 0 => self.quarantine.all_wait,
             (Some(_), _) | (None, Suspicion::Crashed) => true,
+            // Work that has been waiting for its turn stays suspect beyond the probation.
             (None, Suspicion::Interrupted) if has_waited || self.opened.elapsed() < PROBATION => {
                 self.quarantine.all_wait
             }
@@ -178,13 +184,16 @@ impl Holds {
 
         match self.begin(&subject, before, needs_turn).await {
             Err(why) if needs_turn => Err(self.wait(subject, why)),
-            // Nothing speaks against this work yet, so a full disk does not hold it.
+            // Work that needs no turn has no counted crash. If its trial cannot start, for example
+            // on a full disk, it runs without a record.
             begun => Ok(begun.unwrap_or_default()),
         }
     }
 
     /// Starts a trial by storing a record that counts a crash in advance. `record.is_quarantined()`
     /// thus means that a crash in this trial would quarantine the work.
+    ///
+    /// `before` is the earlier record of the work. The error is the reason why the work must wait.
     async fn begin(
         self: &Arc<Self>,
         subject: &Subject,
@@ -193,8 +202,9 @@ impl Holds {
     ) -> Result<Trial, String> {
         let record = Suspect::after(subject, before.as_ref(), now_ms());
 
-        // The activities beside a fatal one have the same crashes, and a turn ends too early to
-        // tell them apart.
+        // Activities with excused crashes run for longer than a turn, so the activities beside a
+        // fatal one have the same crashes. They share the long turn, but a last run takes all of
+        // it, so that its crash is its own.
         let shares = if record.is_quarantined() {
             LONG_TURN_SHARES
         } else {
@@ -211,6 +221,7 @@ impl Holds {
             .map_err(|_| "another suspect activity is running")?;
 
         let mut turn = None;
+        // A recovery would otherwise wait for the turn of the command that waits for it.
         if needs_turn && !self.is_part_of_a_turn(subject) {
             turn = Some(Turn::take(&self.quarantine, subject).await?);
             // The crash that quarantines work must be its own.
@@ -220,6 +231,8 @@ impl Holds {
             }
         }
 
+        // A stop or an abort waits until `busy` is dropped, so that the record is withdrawn first.
+        // It is taken before the check, so that neither can start unnoticed in between.
         let busy = self.quarantine.drain.recording();
         if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
             // The lease of an aborting node must last until its peers have noticed its end.
@@ -229,8 +242,10 @@ impl Holds {
             return Err("the node is stopping".into());
         }
 
+        // The channel has one place for progress and one for survival.
+        let (trial, evidence) = mpsc::channel(2);
+
         // `before` was read before the wait for the turn, so it may be stale.
-        let (trial, ended) = mpsc::channel(2);
         let is_recorded = self.change(|state| {
             if state.suspect(subject) != before.as_ref() {
                 return false;
@@ -249,7 +264,7 @@ impl Holds {
         // cancelled. The work starts after the save, so that a crash is counted.
         task::spawn(
             self.clone()
-                .conclude(record, before, ended, turn, busy, long_turn),
+                .conclude(record, before, evidence, turn, busy, long_turn),
         );
         let saved = self.save().await;
         saved.map_err(|error| format!("failed to record the attempt: {error:#}"))?;
@@ -262,6 +277,10 @@ impl Holds {
     }
 
     /// Waits for the end of a trial, and replaces its record.
+    ///
+    /// During the trial, an activity gets a milder record if it saves progress or runs for long, so
+    /// that a crash after that does not count against it. `_busy` and `_long_turn` are held until
+    /// the end.
     async fn conclude(
         self: Arc<Self>,
         mut record: Suspect,
@@ -273,7 +292,8 @@ impl Holds {
     ) {
         let started = Instant::now();
         let quarantine = &self.quarantine;
-        let alone = if record.is_quarantined() {
+        // A run whose crash would quarantine the work gets the longest turn.
+        let turn_length = if record.is_quarantined() {
             TURN_MAX
         } else {
             quarantine.short_turn
@@ -286,9 +306,12 @@ impl Holds {
             let milder = tokio::select! {
                 biased;
                 evidence = evidence.recv() => match evidence {
+                    // The number of runs that progress can clear is limited, so each counts once.
                     Some(Evidence::Progress) if has_advanced => None,
                     Some(Evidence::Progress) => {
                         has_advanced = true;
+                        // Progress also clears the earlier crashes, which must not be restored
+                        // below.
                         before.take_if(|before| before.advance().is_some());
                         record.advance()
                     }
@@ -299,7 +322,8 @@ impl Holds {
                 () = quarantine.aborting() => break false,
                 // An orderly stop is not a crash.
                 () = quarantine.drain.until(|phase| phase == Phase::Cancelling) => break false,
-                () = sleep_until(started + alone), if overrun.is_none() => {
+                // The work continues, but no longer keeps the other suspects waiting.
+                () = sleep_until(started + turn_length), if overrun.is_none() => {
                     overrun = Some(quarantine.overrun(&record.subject, started + TURN_MAX));
                     Turn::end(turn.take()).await;
                     None
@@ -313,6 +337,7 @@ impl Holds {
             if let Some(milder) = milder {
                 let verdict = (std::mem::replace(&mut record, milder.clone()), Some(milder));
                 self.change(|state| state.apply(&verdict));
+                // The range may have moved, and its next owner has read the harsher record.
                 if self.save().await.is_err() {
                     self.forward(&verdict).await;
                 }
@@ -324,6 +349,8 @@ impl Holds {
         // is cleared, and other work gets its earlier record back.
         let verdict = (record, before.filter(|_| !has_survived));
         self.change(|state| {
+            // If this work has aborted the process, the abort has ended the trial, and its record
+            // must stay.
             if state.on_trial.remove(&verdict.0.subject).is_some() {
                 state.apply(&verdict);
             }

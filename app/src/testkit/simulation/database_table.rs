@@ -1,5 +1,8 @@
 //! [`ClusterTable`]: the simulated counterpart of the SQL function `cluster_exchange`.
 //!
+//! A row is a key, or a lease with an end. A *timeline* is one history of the database. A lease of
+//! another timeline is neither listed nor renewed.
+//!
 //! Its revisions do not follow a clock, so after a failover they behave like those of a standby
 //! whose clock is far behind.
 
@@ -56,7 +59,14 @@ impl ClusterTable {
         now
     }
 
-    /// Returns the token of the evicted session. No simulated replica runs an earlier release.
+    /// Ends the leases of a replica that has stopped renewing its session, before they expire.
+    ///
+    /// `replica` is the name of its row, and `holder` is the start of the values of its session and
+    /// its coordinator's lease. Returns the fencing token of the session, or `None` if there is no
+    /// session that may be evicted.
+    ///
+    /// Unlike the SQL function, it does not check for replicas of an earlier release, because no
+    /// simulated replica runs one.
     fn evict(
         &mut self,
         now: Duration,
@@ -96,6 +106,11 @@ impl ClusterTable {
         Some(token)
     }
 
+    /// Performs one request. A change returns its entry without the value, or nothing if it is
+    /// refused.
+    ///
+    /// `highest` is the highest revision that the caller has seen. A new revision exceeds it, so
+    /// fencing tokens keep increasing even if the database has lost commits.
     pub(super) fn execute(
         &mut self,
         server_time: Duration,
@@ -112,6 +127,7 @@ impl ClusterTable {
             revision,
             ttl,
         } = request;
+        // `Write` creates a key, which never expires.
         let ends = (verb != Verb::Write).then_some(now + ttl);
         let entry = |name: &str, revision, value: &[u8]| Entry {
             name: name.into(),
@@ -120,10 +136,11 @@ impl ClusterTable {
         };
         let is_valid = |row: &Row| row.ends > Some(now);
 
-        let changed = match (verb, self.rows.get_mut(&name)) {
+        let reply_revision = match (verb, self.rows.get_mut(&name)) {
             // `moment` clears the timeline of expired leases at each tick, so a lease stays listed
             // until the first tick after its expiry.
             (Verb::List, _) => {
+                // For this verb, `ttl` is how long expired leases are kept in the table.
                 self.rows
                     .retain(|_, row| row.ends.is_none_or(|ends| ends + ttl >= now));
                 let valid = self
@@ -136,6 +153,7 @@ impl ClusterTable {
             }
 
             (Verb::Evict, _) => self.evict(now, &name, &value, timeline),
+            // The value of this row is the remaining time in milliseconds, rounded up.
             (Verb::Read, Some(row)) if name == EVICTION => {
                 let left = row.ends.unwrap_or(now).saturating_sub(now);
                 let millis = left.as_micros().div_ceil(1000).to_string();
@@ -151,12 +169,14 @@ impl ClusterTable {
                 row.timeline = None;
                 revision
             }
+            // An announcement writes a lease unconditionally, and keeps its revision.
             (Verb::Announce, Some(row)) => {
                 row.value = value;
                 row.ends = row.ends.max(ends);
                 row.timeline = timeline;
                 Some(row.revision)
             }
+            // A valid lease can only be renewed: by its holder, in the timeline that granted it.
             (Verb::Acquire, Some(row)) if is_valid(row) => {
                 (row.value == value && row.timeline == timeline).then(|| {
                     row.ends = row.ends.max(ends);
@@ -185,7 +205,7 @@ impl ClusterTable {
             }
         };
 
-        changed
+        reply_revision
             .map(|revision| entry(&name, revision, &[]))
             .into_iter()
             .collect()

@@ -191,7 +191,7 @@ impl Network {
         }
     }
 
-    /// Delivers the packets that are due.
+    /// Delivers the packets that are due. The result determines the length of the next round.
     pub(super) fn deliver(&self, now: Duration) -> Traffic {
         let mut state = self.state.locked();
         let mut traffic = Traffic {
@@ -199,6 +199,7 @@ impl Network {
             has_delivered: false,
             next_in: Duration::MAX,
         };
+        // Each check also records its result in `traffic`.
         let mut is_due = |due: Duration| {
             if due <= now {
                 traffic.has_delivered = true;
@@ -208,11 +209,13 @@ impl Network {
             due <= now
         };
 
-        // As with UDP, a datagram is dropped if its port is closed or full.
+        // As with UDP, a datagram is dropped if its port is closed or full. Its route was checked
+        // when it was sent.
+        let is_tcp = false;
         for datagram in std::mem::take(&mut state.datagrams) {
             if !is_due(datagram.due) {
                 state.datagrams.push(datagram);
-            } else if let Some(port) = state.port_at(datagram.to, false)
+            } else if let Some(port) = state.port_at(datagram.to, is_tcp)
                 && port.datagrams.len() < DATAGRAMS_QUEUED_MAX
             {
                 port.datagrams.push_back(datagram);
@@ -231,6 +234,7 @@ impl Network {
                 .get_mut(&id)
                 .filter(|end| !end.in_flight.is_empty())
             {
+                // `is_open` comes first, so that a segment on a cut link does not count as traffic.
                 let Some((_, segment)) = end
                     .in_flight
                     .pop_front_if(|(due, _)| is_open && is_due(*due))

@@ -291,6 +291,8 @@ impl env::Process for Process {
         self.enter(work);
     }
 
+    /// Polls `work` in this process on behalf of another one, such as the test. The result also
+    /// completes if this process is killed, and `work` is then left unfinished.
     fn run<'a>(self: Arc<Self>, work: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         /// Drops the future in its process.
         struct Visit<'a>(Arc<Process>, BoxFuture<'a, ()>);
@@ -306,6 +308,8 @@ impl env::Process for Process {
             let visit = &mut visit;
             let mut changed = pin!(self.changed.notified());
             poll_fn(|cx| {
+                // This registers the waker for the next resumption or kill, either of which can end
+                // the wait below.
                 while changed.as_mut().poll(cx).is_ready() {
                     changed.set(self.changed.notified());
                 }
@@ -318,6 +322,8 @@ impl env::Process for Process {
                 if self.is_behind.load(Relaxed) {
                     return Poll::Pending;
                 }
+
+                // The work can have effects on this process, so the round ends after one tick.
                 self.machine.world.activity.wake_by_ref();
                 self.enter(|| visit.1.poll_unpin(cx))
             })

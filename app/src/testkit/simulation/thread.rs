@@ -69,9 +69,13 @@ pub(super) struct Threads {
 }
 
 impl Threads {
-    /// The task of a thread.
+    /// Runs `work` as a simulated thread. This is the tokio task of that thread.
+    ///
+    /// A poll of `work` either returns (`Polled`), or blocks in the middle (`Parked`). A parked
+    /// stack is kept in `blocked`, where a kill or a wait for a lock can also resume it.
     pub(super) async fn run(self: Arc<Self>, work: Work) {
         let id = self.started.fetch_add(1, Relaxed);
+        // This is `None` while the work is in `blocked`.
         let mut idle = Some(work);
         let mut timer = pin!(None);
 
@@ -84,10 +88,12 @@ impl Threads {
             };
 
             match resume(state, cx.waker()) {
+                // The work has finished or panicked.
                 State::Polled(None) => return Poll::Ready(()),
                 State::Polled(work) => {
                     idle = work;
-                    // A wake-up of the future may have been taken for an unpark.
+                    // Unparking and waking use the same waker. A wake-up of the future may thus
+                    // have been taken for an unpark, so the future is polled again.
                     if was_blocked {
                         cx.waker().wake_by_ref();
                     }
@@ -96,6 +102,8 @@ impl Threads {
                     self.blocked
                         .locked()
                         .insert(id, (state, cx.waker().clone()));
+                    // The timer ends a park with a deadline. If it has already expired, it has not
+                    // registered the waker.
                     timer.set(deadline.map(sleep_until));
                     let timer = timer.as_mut().as_pin_mut();
                     if timer.is_some_and(|timer| timer.poll(cx).is_ready()) {

@@ -86,7 +86,8 @@ impl World {
         Self::current().expect("this works only in a simulation; run the test with `simulate`")
     }
 
-    /// Runs one seed on this thread. The error is the report of the failure.
+    /// Runs one seed on this thread, for at most `limit` of virtual time that is not skipped. The
+    /// error is the report of the failure.
     pub(super) fn run(seed: u64, limit: Duration, test: Test<'_>) -> Result<SimulationRun, String> {
         let mut random = Random::new(mix(seed));
         let trace = Arc::new(Trace::new());
@@ -104,6 +105,7 @@ impl World {
         });
         CURRENT.set(Some(world.clone()));
 
+        // The driver is the process of the test itself. The nodes follow its clock.
         let driver = Process::of_test(&world);
         let mut future = Box::pin(async { test().await }) as LocalBoxFuture<'_, ()>;
         let result = catch_unwind(AssertUnwindSafe(|| {
@@ -124,13 +126,17 @@ impl World {
 
         // Destructors can still use the runtime and the world, so the world is removed last.
         driver.enter(|| drop(future));
+        // The list is copied, because each kill removes its process from it.
         let nodes = world.processes.locked().clone();
         nodes.iter().chain([&driver]).for_each(Process::kill);
         CURRENT.take();
         result
     }
 
+    /// Runs rounds until the test finishes. It panics if the test does, if a node has a forbidden
+    /// panic, or if the rounds exceed `limit`.
     fn drive(&self, driver: &Arc<Process>, test: &mut LocalBoxFuture<'_, ()>, limit: Duration) {
+        // This flag is the waker of the test. It starts set, so that the test gets its first poll.
         let woken = Arc::<Flag>::default();
         woken.wake_by_ref();
         let mut now = Duration::ZERO;
@@ -151,12 +157,14 @@ impl World {
             // Rounds grow while nothing happens, so that idle time is cheap to simulate.
             let length = traffic.next_in.min(now - active_at);
             let round = self.run_test(test, &woken, length.clamp(self.tick, longest));
+            // `None` means that the test has finished.
             let Some(was_active) = driver.block_on(round) else {
                 return super::panics::check();
             };
 
             let end = driver.elapsed();
-            // The test has called tokio's `advance`.
+            // No round is this long, so the test has called tokio's `advance`. The nodes then skip
+            // that time too, instead of running through it.
             let is_leap = end - now > 2 * longest;
             if was_active || is_leap {
                 active_at = end;
@@ -194,10 +202,12 @@ impl World {
         let waker = Waker::from(woken.clone());
 
         poll_fn(|cx| {
+            // The clock has moved, and the nodes must catch up before the test continues.
             if Instant::now() > start {
                 return Poll::Ready(Some(was_active));
             }
 
+            // The test has its own waker, so that its wake-ups can be told from those of the round.
             let is_woken = woken.take(cx);
             if is_woken
                 && test
