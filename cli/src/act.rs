@@ -129,7 +129,8 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
 
     let path = action["path"].as_str().unwrap_or_default();
     let effect = plain(action["effect"].as_str().unwrap_or_default());
-    // Up to release 0.1.5, a service has only the sentence.
+    // A read-only action needs no confirmation. Up to release 0.1.5, a service does not send this
+    // field, and ends the description of the effect with a fixed sentence instead.
     let is_read_only = action["is_read_only"].as_bool();
     let is_read_only = is_read_only.unwrap_or_else(|| effect.ends_with("Changes nothing."));
     if !act.is_confirmed && !is_read_only {

@@ -130,7 +130,9 @@ impl BackupArgs {
         }
     }
 
+    /// Starts a backup on the node, and polls its progress until it has finished.
     fn take(&self, out: &mut dyn Write) -> Result<(), Error> {
+        // Each service offers its actions at `backup/NAME`. Exactly one must be selected.
         let mut services = act::subjects(&self.at, "backup/", "start")?;
         let all = escape::line(&services.join(", ")).to_string();
         services.retain(|name| self.service.as_ref().is_none_or(|wanted| wanted == name));
@@ -164,12 +166,16 @@ impl BackupArgs {
         let bytes = |text: &str| size(text.parse().unwrap_or_default());
         loop {
             let reply = act("progress", run)?;
+            // The reply is `running DONE ALL BYTES` or `done ID KIND JOURNALS BYTES DIR`. The
+            // directory may contain spaces, so it takes the rest. A failed backup is an error of
+            // the action.
             match reply.splitn(6, ' ').collect::<Vec<_>>()[..] {
                 ["running", _, "0", _] => line.show(|| "waiting for all ranges".into()),
                 ["running", done, all, copied] => {
                     line.show(|| format!("copied {done} of {all} ranges, {}", bytes(copied)));
                 }
                 ["done", id, kind, journals, copied, dir] => {
+                    // This erases the progress line before the result is printed.
                     drop(line);
                     let copied = bytes(copied);
                     let took = duration(started.elapsed());

@@ -104,6 +104,8 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, ChaosErro
     }
 }
 
+/// Runs a parsed subcommand. An experiment that does not hold results in `WithProblems`, and the
+/// later ones still run. An experiment that cannot start is an error, which ends the command.
 pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosError> {
     // All files are validated before the first experiment runs.
     let experiments = read(args)?;
@@ -134,6 +136,7 @@ pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosEr
         Verb::Run(_) => {
             let mut reports = Vec::new();
             for experiment in &experiments {
+                // A failed write of the progress must not interrupt a running experiment.
                 let mut tell = |line: &str| drop(say(out, &format!("{}\n", client::plain(line))));
                 let report = experiment.run(&args.by(), &mut tell);
                 reports.push(report.map_err(ChaosError::Run)?);

@@ -62,6 +62,7 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
     for kind in selected {
         let mut act = Act::new(format!("entities/{kind}"));
         act.addr.clone_from(&query.addr);
+        // These actions only read, so no confirmation is needed and the input is empty.
         act.is_confirmed = true;
         act.verb = Some(if query.key.is_some() { "find" } else { "show" }.into());
         act.value.clone_from(&query.key);
@@ -70,6 +71,8 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
         }
         act::run(&act, &mut std::io::empty(), out)?;
 
+        // If the type is sharded, its sharding also reports where the key is located. The subject
+        // of that action ends with the name of the type.
         if query.key.is_some() {
             write_sharding(
                 query,
@@ -84,6 +87,7 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
         }
     }
 
+    // The overview of all types ends with the report of every sharding.
     if query.kind.is_none() {
         write_sharding(query, "report", |_| true, out)?;
     }

@@ -23,6 +23,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
     let kinds = act::subjects(addr, "entities/", "inspect")?;
     if !kinds.iter().any(|known| known == kind) {
+        // Without any entity type, the service is either an app that has none, or no app of a
+        // release that supports this command.
         let known = if !kinds.is_empty() {
             escape::line(&kinds.join(", "))
         } else if !pending::apps(addr)?.is_empty() {
@@ -45,6 +47,7 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
             why: error.to_string(),
         })
     };
+    // Every report has a list of problems. Any other response is a refusal.
     let checked = |report: Value, response: &client::Response| {
         if report["problems"].is_array() {
             Ok(report)
@@ -66,6 +69,7 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
         let order = json!({ "path": path, "verb": "inspect", "value": key, "by": by });
         let response = request("/api/actions", Some(&order.to_string()))?;
         if !matches!(response.status.as_u16(), 401 | 403) {
+            // The result of an action is text, which here is the report as JSON.
             let report = response.json()["done"]
                 .as_str()
                 .and_then(|text| text.parse().ok());
@@ -122,6 +126,8 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
+    /// Writes the owner of the entity, a verdict, and the problems and gaps. A gap is a part of the
+    /// report that the service could not collect, for example because a node did not respond.
     fn summary(&mut self) {
         let report = self.report;
         let [kind, key, owner] = ["type", "key", "owner"].map(|field| shown(&report[field]));
@@ -246,6 +252,10 @@ impl Page<'_> {
         }
     }
 
+    /// Writes the report's listing `field`, which is `incoming`, `outgoing` or `timers`.
+    ///
+    /// Times are compared with the time of the report, so the clock of this machine does not
+    /// matter. The `at` of a timer is when it is due, and that of a message is when it was sent.
     fn deliveries(&mut self, title: &str, field: &str) {
         let listing = &self.report[field];
         let now = number(&self.report["at"]);
@@ -259,6 +269,7 @@ impl Page<'_> {
             let text = |field: &str| shown(&delivery[field]);
             let age = span(now.saturating_sub(at));
             let peer = match field {
+                // A request waits for its reply as a timer, even if it has no timeout.
                 "timers" if delivery["is_never_due"] == true => {
                     "after a reply, without a timeout".into()
                 }
@@ -303,11 +314,14 @@ impl Page<'_> {
         }
     }
 
+    /// Writes the current state of the entity, and the records in its store.
     fn stored(&mut self) {
         let stored = &self.report["stored"];
         let state = &stored["state"];
         let events = list(&stored["events"]);
 
+        // The service computes `current` only for an entity with events. It has content only if the
+        // type of the state can be printed.
         let current = &self.report["current"];
         if current["content"].is_string() {
             self.title("STATE", Some(1));
@@ -322,6 +336,8 @@ impl Page<'_> {
         } else {
             std::slice::from_ref(state)
         };
+        // If the entity has events, its stored state is only a snapshot, which later events may
+        // have changed.
         let title = if events.is_empty() {
             "STATE"
         } else {

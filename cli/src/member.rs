@@ -120,6 +120,7 @@ pub fn run(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError>
     runtime.block_on(speak(config, out))
 }
 
+/// Joins the cluster and prints its events, until a signal arrives or the output fails.
 async fn speak(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError> {
     use tokio::signal::unix::{SignalKind, signal};
 
@@ -137,12 +138,14 @@ async fn speak(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberEr
         tokio::select! {
             event = events.next() => match event {
                 Some(event) => {
+                    // The stream drops events if the output is slow, and counts them in total.
                     if events.missed() > missed {
                         written = line(out, json!({"event": "missed", "count": events.missed() - missed}));
                         missed = events.missed();
                     }
                     written = written.and_then(|()| line(out, describe(&event)));
                 }
+                // The agent has stopped, so it cannot leave any more.
                 None => return Ok(()),
             },
             _ = interrupt.recv() => break,
@@ -153,6 +156,7 @@ async fn speak(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberEr
     // The member leaves even if the output has failed, so that the others need not detect a crash.
     let left = tokio::time::timeout(LEAVE_WITHIN, member.leave()).await;
     written.map_err(MemberError::Output)?;
+    // `told` is false if the graceful leave has failed or timed out.
     let told = matches!(left, Ok(Ok(())));
     line(out, json!({"event": "left", "told": told})).map_err(MemberError::Output)
 }

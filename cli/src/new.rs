@@ -314,6 +314,8 @@ fn template(is_durable: bool) -> Vec<(&'static str, String)> {
     }
 }
 
+/// Validates the name and the source, and writes the files of the plain or the durable template.
+/// Returns the instructions to print.
 fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, NewError> {
     // The absolute path gives `.` a name too.
     let whole = std::path::absolute(folder).unwrap_or_default();
@@ -322,6 +324,8 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
     if fs::symlink_metadata(folder).is_ok() {
         return Err(NewError::Exists(folder.to_owned()));
     }
+
+    // A durable service uses its name as that of its app, which has a lower limit.
     let checked = if is_durable && name.len() > DURABLE_NAME_MAX {
         Err("the name of a durable service has at most 48 characters")
     } else {
@@ -339,6 +343,9 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
             .map(|(file, text)| (words.put_into(file), words.put_into(&text)))
             .collect()
     };
+
+    // Cargo refuses to build a package inside a workspace that does not list it, unless the package
+    // is a workspace itself.
     if is_in_workspace(&whole) {
         let manifest = files.iter_mut().find(|(file, _)| file == "Cargo.toml");
         let (_, manifest) = manifest.expect("each template has a manifest");
@@ -347,6 +354,8 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
         );
     }
 
+    // The temporary directory is beside the target, because a rename works only within one file
+    // system.
     let parent = whole.parent().unwrap_or(&whole);
     let beside = parent.join(format!(".{name}-{}", std::process::id()));
     let written = write_all(&beside, &files).and_then(|()| {

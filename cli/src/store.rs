@@ -130,6 +130,10 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreErro
     }
 }
 
+/// Runs a parsed subcommand, and writes its result as text or JSON.
+///
+/// `--schema` and `--name` select a store within a PostgreSQL database. They are accepted with
+/// every subcommand, so the combinations that make no sense are rejected here.
 pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreError> {
     let Args {
         verb,
@@ -147,6 +151,8 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             return Err(StoreError::Usage(what.into()));
         }
         Verb::List { url } => schemas::list(&locate(url)?)?,
+        // These options select the SQL for the targets of an app, such as an inbox or read models,
+        // instead of that for its stores.
         Verb::Schema { role, objects, .. } if objects.inbox || objects.has_cursors() => {
             targets::sql(schema.as_deref(), role.as_deref(), &objects)?
         }
@@ -159,6 +165,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
         Verb::Migrate { all: true, .. } if schema.is_some() => {
             return Err(StoreError::Usage("give either --all or --schema".into()));
         }
+        // Like `dump` below, this writes its output as it proceeds.
         Verb::Migrate { url, all } => return schemas::migrate(&locate(url)?, all, json, out),
         Verb::TakeOver {
             url,
@@ -169,6 +176,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
         Verb::TakeOver {
             url, app, cluster, ..
         } => {
+            // This is the schema that an app uses by default.
             let schema = schema.clone().unwrap_or_else(|| app.replace('-', "_"));
             let place = StoreLocation::new(url, Some(&schema), None)?;
             schemas::take_over(&place, &app, cluster.as_deref())?

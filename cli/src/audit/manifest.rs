@@ -19,6 +19,11 @@ pub(super) fn query(file: &Path) -> Result<String, String> {
     of_text(&text).map_err(named)
 }
 
+/// Returns the query string for a manifest. Its times are in seconds.
+///
+/// `grace` is the time to shut down. `killed_after` and `left_alone_after` are how long the
+/// liveness and the readiness probe may fail before the process is killed or gets no more requests.
+/// `killed_unready` means that the process is killed just for not being ready.
 fn of_text(text: &str) -> Result<String, String> {
     let documents = YamlLoader::load_from_str(text).map_err(|error| {
         let line = error.marker().line();
@@ -27,11 +32,11 @@ fn of_text(text: &str) -> Result<String, String> {
     })?;
 
     let pods = documents.iter().filter_map(pod);
-    let found = pods.flat_map(|pod| {
+    let containers_with_pods = pods.flat_map(|pod| {
         let containers = pod["containers"].as_vec().into_iter().flatten();
         containers.map(move |container| (pod, container))
     });
-    let (pod, container) = found
+    let (pod, container) = containers_with_pods
         .into_iter()
         .find(|(_, container)| is_ours(container))
         .ok_or(
@@ -47,10 +52,11 @@ fn of_text(text: &str) -> Result<String, String> {
 
     let grace = number(&pod["terminationGracePeriodSeconds"], GRACE);
     let mut query = format!("?grace={grace}");
+    // A missing key yields a "bad value", which here means that there is no such probe.
     if !liveness.is_badvalue() {
         query += &format!("&killed_after={}", seconds_to_fail(liveness));
-        let is_unready = path(liveness) == Some("/readyz");
-        query += &format!("&killed_unready={is_unready}");
+        let kills_when_unready = path(liveness) == Some("/readyz");
+        query += &format!("&killed_unready={kills_when_unready}");
     }
     if !readiness.is_badvalue() {
         query += &format!("&left_alone_after={}", seconds_to_fail(readiness));

@@ -66,6 +66,9 @@ impl Report {
     pub fn new(answers: &[Answer], accepted: &[Accepted], today: Date) -> Self {
         let mut findings: Vec<Finding> = Vec::new();
         let mut left_out = 0;
+
+        // Findings are equal if they have the same name and path. The text is that of the first
+        // node. `left_out` counts the findings beyond a node's limit for each rule.
         for Answer { addr, body } in answers {
             left_out += body["left_out"].as_u64().unwrap_or(0);
             for body in body["findings"].as_array().into_iter().flatten() {
@@ -85,6 +88,7 @@ impl Report {
             }
         }
 
+        // The worst findings come first, and an unknown risk counts as high.
         let risk = |finding: &Finding| match finding.body["risk"].as_str() {
             Some("low") => 2,
             Some("medium") => 1,
@@ -96,6 +100,7 @@ impl Report {
         for finding in &mut findings {
             let name = finding.text("name");
             let path = finding.text("path");
+            // An entry that has expired still counts as used.
             unused.retain(|accepted| !accepted.is_about(&name, &path));
             // If several entries accept a finding, the one that expires last applies.
             let about = accepted.iter().filter(|entry| entry.is_about(&name, &path));
@@ -119,7 +124,8 @@ impl Report {
     /// Returns the report as text, grouped by the name of the finding.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
-        let (new, known): (Vec<_>, Vec<_>) =
+        // Only the new findings are listed. The accepted ones are counted in the last line.
+        let (new, still_accepted): (Vec<_>, Vec<_>) =
             self.findings.iter().partition(|finding| finding.is_new);
 
         // Consecutive findings with the same name share a heading and the advice below them.
@@ -140,6 +146,7 @@ impl Report {
             if finding.nodes.len() > 1 {
                 let _ = write!(text, " (on {} nodes)", finding.nodes.len());
             }
+            // The finding is new, so this entry has expired.
             if let Some(accepted) = &finding.accepted {
                 let _ = write!(text, "; it was accepted until {}", accepted.until);
             }
@@ -172,7 +179,7 @@ impl Report {
             );
         }
 
-        let accepted = match known.len() {
+        let accepted = match still_accepted.len() {
             0 => String::new(),
             count => format!("; {count} accepted"),
         };

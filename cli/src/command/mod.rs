@@ -150,6 +150,7 @@ pub fn run(args: impl IntoIterator<Item = impl Into<OsString>>) -> ExitCode {
     let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
     let result = match parse(&args) {
         Ok(command) => execute(command),
+        // In this case, the text of the error is only the help, without a reason.
         Err(error)
             if error.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand =>
         {
@@ -170,6 +171,8 @@ pub fn run(args: impl IntoIterator<Item = impl Into<OsString>>) -> ExitCode {
     let Err(Failure { code, messages }) = result else {
         return ExitCode::SUCCESS;
     };
+
+    // A message can quote the arguments, which may contain secrets such as the password in a URL.
     for message in messages {
         // If the standard error is closed, the exit code is all that is left.
         let _ = writeln!(
@@ -181,6 +184,7 @@ pub fn run(args: impl IntoIterator<Item = impl Into<OsString>>) -> ExitCode {
     ExitCode::from(code)
 }
 
+/// Runs a subcommand, and converts its result into an exit code and messages.
 fn execute(command: Command) -> Result<(), Failure> {
     let out = &mut io::stdout();
     match command {

@@ -82,18 +82,24 @@ impl Top {
         });
         let tops: Vec<_> = tops.collect();
 
+        // The live view has its own loop. The loop below prints plain text once, or JSON once or at
+        // each refresh.
         if !self.once && !self.json {
             return top::watch(&tops, &mut io::stdout().lock()).map_err(failure);
         }
 
         loop {
             let states = top::fetch_all(&tops);
+            // Here a node that does not respond fails the command. The summary of several nodes
+            // shows it as a line instead.
             if self.json || tops.len() == 1 {
                 for state in states {
                     let state = state.map_err(failure)?;
                     print(if self.json {
                         format!("{state}\n")
                     } else {
+                        // Text is printed only once, so there are no earlier counts to compute
+                        // rates from.
                         top::render(&state, &mut top::Before::default())
                     })?;
                 }
