@@ -68,6 +68,7 @@ impl<M: Member> Group<M> {
         let mut groups = of_process.locked();
         let existing = groups.get(&key).and_then(Weak::upgrade);
         let existing = existing.and_then(|group| group.downcast::<Self>().ok());
+        // `add` returns `false` if the group is closed.
         let joined = existing.filter(|group| group.add(&member));
 
         // A closed group has unregistered itself and accepts no member, so a new one replaces it.
@@ -80,6 +81,7 @@ impl<M: Member> Group<M> {
             });
             let log = Arc::default();
             let group = Arc::new(Self { name, state, log });
+            // Nothing else removes the entries of dropped groups.
             groups.retain(|_, group| group.strong_count() > 0);
             groups.insert(key.clone(), Arc::<Self>::downgrade(&group));
             group

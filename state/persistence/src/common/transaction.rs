@@ -153,7 +153,11 @@ pub(crate) type Outcome = Result<Committed, AppendError>;
 /// Events that are kept in memory once their frame is durable, with their last sequence number.
 pub(crate) type Kept<'t> = (&'t Mutex<Recent>, &'t Write, u64);
 
-/// Checks the condition of a write. `found` is the number and the last sequence of its journal.
+/// Checks the condition of a write, and records in `binding` which journal its handle has seen.
+///
+/// `found` is the number and the last sequence number of the journal that has the binding's name,
+/// or `None` if there is no such journal. A journal that is deleted and created again keeps its
+/// name, but gets a higher number.
 pub(crate) fn check_expected(
     found: Option<(u64, u64)>,
     binding: &Binding,
@@ -161,16 +165,21 @@ pub(crate) fn check_expected(
 ) -> Result<(), AppendError> {
     // A snapshot or a deletion refers to existing events, and does not advance the journal.
     let covers_events = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
+    // Without a condition, this is the sequence number that a snapshot or a deletion covers.
     let expected = write.expected.unwrap_or(write.sequence);
 
     let mut tail = found.map_or(0, |(_, tail)| tail);
     if let Some((number, _)) = found {
-        // The sequence refers to a deleted journal, even if its successor has the same one.
+        // If the handle last saw an earlier journal of this name, its sequence number refers to
+        // that deleted journal. It must conflict even if the successor has reached the same number.
+        // An expectation of 0 refers to no journal in particular.
         if expected > 0 && binding.seen().is_some_and(|seen| seen < number) {
             tail = 0;
         }
 
-        // A caller that ignores a rejected snapshot must still get the conflict of its append.
+        // Recording the successor ends those conflicts. A snapshot or a deletion does not record
+        // it, because a caller that ignores a rejected snapshot must still get the conflict of its
+        // append.
         if !covers_events {
             binding.see(number);
         }

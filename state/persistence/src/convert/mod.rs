@@ -106,24 +106,27 @@ impl Store {
     pub async fn convert_to_rows(&self) -> Result<(), ConvertError> {
         let store = self.clone();
         let Some(backend) = self.inner.convertible.clone() else {
+            // The store has rows already, or its storage cannot hold any.
             return Ok(());
         };
 
         self.run_compaction(async move {
+            // The inner error says what an operator must do before the tables can be created.
             backend
                 .create_tables()
                 .await?
                 .map_err(ConvertError::Interrupted)?;
 
             let shared = &store.inner.shared;
-            // The key of the rows that step 2 has verified. A purge discards those rows.
-            let mut verified = None;
+            // The key of the rows that step 2 has verified. A purge between two iterations discards
+            // those rows. The new ones then get another key, and are verified again.
+            let mut verified_key = None;
             loop {
                 // Compaction must not retire a segment that is still to be copied.
                 let compacting = shared.compacting.lock().await;
                 let mut conversion = Conversion::resume(&store, &*backend).await?;
                 let key = conversion.header.key;
-                let is_verified = verified.replace(key) == Some(key);
+                let is_verified = verified_key.replace(key) == Some(key);
                 let has_switched = conversion.run(is_verified).await;
 
                 // A retry would otherwise continue from the rejected rows.
@@ -134,9 +137,11 @@ impl Store {
                     return Ok(());
                 }
 
-                // The backup may hang, so compaction and purges must not wait for it.
+                // A running backup has pinned the index, which has prevented the switch. The backup
+                // may hang, so compaction and purges must not wait for it.
                 let copied = conversion.header.position;
                 drop((conversion, compacting));
+                // The condition keeps the later iterations from repeating this message.
                 if !is_verified {
                     tracing::info!(store = %shared.store, "the switch to rows waits for a running backup");
                 }
@@ -218,11 +223,14 @@ impl<'a> Conversion<'a> {
         })
     }
 
-    /// Returns whether the store has switched to its rows.
+    /// Runs steps 1 to 4, or only 3 and 4 if `is_verified` is set. Returns `true` if the store has
+    /// switched to its rows, and `false` if a running backup has prevented that.
     async fn run(&mut self, is_verified: bool) -> Result<bool, ConvertError> {
         let store = self.store;
         let shared = &self.store.inner.shared;
         if !is_verified {
+            // A *pin* preserves the index as it is now, so that `verify` can compare it with the
+            // rows while appends continue. The lock places the pin between two commits.
             let pinned = {
                 let _paused = store.inner.queue.committing.lock().await;
                 Pinned::new(shared)
@@ -234,7 +242,8 @@ impl<'a> Conversion<'a> {
 
         // The log's writer needs this lock to commit, so the log does not grow from here on.
         let _paused = store.inner.queue.committing.lock().await;
-        // Each switch would make a running backup start again with a new cut.
+        // The pin above has been dropped, so this one belongs to a backup. Each switch would make a
+        // running backup start again with a new cut.
         if shared.is_pinned() {
             return Ok(false);
         }
@@ -259,6 +268,8 @@ impl<'a> Conversion<'a> {
         // The marker is the switch: until it exists, only the log counts.
         let commit = Commit {
             creates_marker: true,
+            // `next_commit` infers this from a header without segments, but `complete_header` has
+            // just added them.
             is_beside_log: true,
             ..self.header.next_commit()
         };
@@ -318,6 +329,8 @@ impl<'a> Conversion<'a> {
         let shared = &self.store.inner.shared;
         let queue = &self.store.inner.queue;
         while self.header.position < end {
+            // `read` advances `header.position`, so the commit below records the progress together
+            // with its rows.
             let Translated { journals, new, .. } = self.read(end).await?;
             let entries = self.without_duplicates(new.entries).await?;
 
@@ -332,7 +345,8 @@ impl<'a> Conversion<'a> {
                 ..self.header.next_commit()
             };
 
-            // The log's commits lock the same row, and would otherwise poll for it.
+            // The log's commits lock the same database row, and would otherwise poll for it. In a
+            // pause, the caller already holds the lock.
             let turn = match phase {
                 Phase::Paused => None,
                 _ => Some(queue.committing.lock().await),
@@ -348,6 +362,8 @@ impl<'a> Conversion<'a> {
                 ));
             }
 
+            // Nothing is swept during a conversion, so `swept` is still the position at which the
+            // copy began.
             let Header {
                 swept: start,
                 position,
@@ -469,6 +485,7 @@ impl Translated {
                 JournalRow {
                     number,
                     name,
+                    // The log does not record the position at which a journal was created.
                     created: 0,
                     erased,
                 },
@@ -484,16 +501,21 @@ impl Translated {
             Kind::State => new.add(shared, (number, EntryKind::State, sequence), records)?,
             Kind::Snapshot => new.add(shared, (number, EntryKind::Snapshot, sequence), records)?,
             Kind::Deleted => new.mark(number, EntryKind::Trimmed, sequence),
+            // The records of this entry are the journal's name.
             Kind::Erased => {
                 add_journal(records, Some(new.position))?;
                 new.mark(number, EntryKind::Erased, sequence);
             }
+            // This entry names a journal. Its records are the sequence number up to which events
+            // are deleted, and then the name. `sequence` is the journal's last one.
             Kind::Journal => {
                 let deleted = varint::take(&mut records)?;
                 add_journal(records, None)?;
                 if deleted > 0 {
                     new.mark(number, EntryKind::Trimmed, deleted);
                 }
+                // A new, empty journal needs no `Reached` row if its first write follows in the
+                // same transaction.
                 if sequence > 0 || !entry.is_more {
                     new.mark(number, EntryKind::Reached, sequence);
                 }

@@ -17,7 +17,10 @@ use crate::shortcuts;
 use crate::storage::StorageError;
 use crate::store::shared::Shared;
 
-/// The rows must have been copied exactly up to the pin.
+/// Compares all journals of the log, as they were when `pinned` was taken, with their rows. The
+/// rows must have been copied exactly up to that position. `live` is used only to report progress.
+///
+/// A difference is a [`ConvertError::Rejected`].
 pub(super) async fn verify(
     live: &Shared,
     pinned: &Pinned,
@@ -26,6 +29,7 @@ pub(super) async fn verify(
 ) -> Result<(), ConvertError> {
     let total = live.index().len() as u64;
     let mut done = 0;
+    // The number of the first journal of the next page, or `None` after the last page.
     let mut next = Some(0);
 
     while let Some(first) = next {
@@ -51,6 +55,7 @@ pub(super) async fn verify(
 
         let mut covered = 0;
         for (at, (_, head)) in rows.iter().enumerate() {
+            // A prefetch has a size limit, so it may cover only some journals of the page.
             if at == covered {
                 let prefetch = Prefetch::new(&sides.log, &upcoming[at..], RESPONSE_BYTES).await?;
                 covered += prefetch.covered;
@@ -144,11 +149,15 @@ impl<'a> Sides<'a> {
         }
     }
 
+    /// Returns whether the rows have the journal's remaining events, and the same last and deleted
+    /// sequence numbers. `head` is the summary of the journal's rows.
     async fn have_same_events(
         &mut self,
         journal: &Journal,
         head: &Head,
     ) -> Result<bool, ReadError> {
+        // A run is a series of consecutive events in one segment. Its first events may be deleted.
+        // Its `end` is exclusive, whereas a span includes its `last`.
         for run in &journal.runs {
             let mut span =
                 Span::events(head.number, run.first.max(journal.deleted + 1), run.end - 1);

@@ -122,17 +122,21 @@ impl Existing {
         filter: &mut Filter,
         sequence: u64,
     ) -> Result<(), FollowError> {
-        let resumed = self.unlisted.start;
+        let first_unlisted = self.unlisted.start;
         while self.rest.is_empty() && !self.unlisted.is_empty() {
-            if self.unlisted.start > resumed {
+            // A narrow selection can pass many pages that have no followed journal, so other tasks
+            // get a turn between them.
+            if self.unlisted.start > first_unlisted {
                 crate::pool::yield_now().await;
             }
 
+            // A journal from `end` on was created after the reader began, so the log has all its
+            // events.
             let Range { start, end } = self.unlisted.clone();
-            let mut numbers = Vec::new();
+            let mut page_numbers = Vec::new();
             let rest = &mut self.rest;
             let mut add = |number, journal: &Journal| {
-                numbers.push(number);
+                page_numbers.push(number);
                 rest.extend(Rest::of(number, journal, &filter.follow).filter(|_| number < end));
             };
             let next = shared
@@ -140,10 +144,16 @@ impl Existing {
                 .await
                 .map_err(ReadError::from)?;
 
+            // `has_states` may search all journals, so it is called only if the page has a state.
             if rest.iter().any(|rest| rest.state.is_some()) && !filter.has_states(shared).await? {
                 rest.retain(|journal| journal.state.is_none());
             }
-            if let Some(first) = rest.first_mut().filter(|first| first.journal == resumed) {
+            // `sequence` is from a cursor. If the cursor's journal has been deleted, the next
+            // journal starts at its beginning.
+            if let Some(first) = rest
+                .first_mut()
+                .filter(|first| first.journal == first_unlisted)
+            {
                 first.next = sequence.max(first.next);
             }
 
@@ -155,13 +165,16 @@ impl Existing {
             rest.retain_mut(|journal| self.appended.cut(journal) > 0);
             rest.reverse();
             self.unlisted.start = next.unwrap_or(end);
+            // Nothing of this page has been prefetched yet.
             self.uncovered = rest.len();
 
+            // The appends to this page's journals have been cut off, so only those to later
+            // journals are kept.
             let later = self.appended.firsts.split_off(&self.unlisted.start);
             for (number, first) in std::mem::replace(&mut self.appended.firsts, later) {
-                // The earlier events of a deleted journal cannot be read, so its later ones are
-                // skipped.
-                if first > 1 && numbers.binary_search(&number).is_err() {
+                // A journal that is missing from the page has been deleted. If it had events before
+                // its first append, they cannot be read, so its later ones are skipped too.
+                if first > 1 && page_numbers.binary_search(&number).is_err() {
                     filter.names.skip(number);
                 }
             }
@@ -200,6 +213,7 @@ impl Existing {
             if visited == sample && number < end {
                 share = (number + 1 - start) as f64 / (end - start) as f64;
             }
+            // The visit continues while this is true.
             number < end && visited < sample
         };
 
@@ -216,15 +230,18 @@ impl Existing {
         self.rest.last().map(|rest| (rest.journal, rest.next))
     }
 
-    /// Fills a batch.
+    /// Adds the next existing events and states to a batch, until it is full or none are left.
     pub(super) async fn read(
         &mut self,
         shared: &Shared,
         filter: &mut Filter,
         batch: &mut Batch,
     ) -> Result<(), FollowError> {
+        // Events that the filter drops count too, so that the work for one batch is bounded.
         let mut seen = 0;
         while seen < BATCH_EVENTS && batch.size() < BATCH_BYTES {
+            // Only the first page can start within a journal, so there is no sequence number to
+            // resume at.
             self.list(shared, filter, 0).await?;
 
             // `uncovered` counts the listed journals after the prefetched ones, so this is true
@@ -260,6 +277,8 @@ impl Existing {
                         let origin = read::origin_of(shared, &self.prefetched, located).await?;
                         time_ms = self.times.of(shared, origin).await?;
                     }
+                    // The batch derives a cursor from this. Among the existing events, a cursor is
+                    // a journal and a sequence number.
                     let place = (rest.journal, rest.next);
                     batch.add(
                         shared,
@@ -286,6 +305,7 @@ impl Existing {
                 .await
             {
                 Ok(()) => cursor.next(),
+                // The events before `first` are deleted. The next iteration starts there.
                 Err(ReadError::Gone { first }) if filter.follow.without_deleted => {
                     self.cursor = None;
                     first
@@ -301,8 +321,12 @@ impl Existing {
                 Err(error) => return Err(error.into()),
             };
 
+            // The cursor reads whole entries, so it can return more than `events_max` events. Those
+            // from `end` on come later from the log.
             self.memory.truncate_at(rest.end);
             for (index, (sequence, record)) in self.memory.events().enumerate() {
+                // Finding a time takes a further read. Without an origin, the time is 0, which
+                // means unknown.
                 let origin = self
                     .memory
                     .origin(index)
@@ -319,6 +343,8 @@ impl Existing {
                 );
             }
 
+            // A read without events counts too, or deleted events could prolong a batch without
+            // limit.
             seen += self.memory.len().max(1);
             self.left = self.left.saturating_sub(next.min(rest.end) - rest.next);
             rest.next = next;
@@ -327,6 +353,8 @@ impl Existing {
                 self.cursor = None;
             }
         }
+        // `next` must return `None` only at the end, so the next page is listed if this one is used
+        // up.
         self.list(shared, filter, 0).await
     }
 
@@ -361,6 +389,9 @@ async fn read_state(
 }
 
 /// Returns the error at which a reader of `follow` would fail if it began with the first event.
+///
+/// That error is [`FollowError::Deleted`], for a followed journal whose first events are deleted. A
+/// journal that holds a state does not count, because a reader needs only its latest state.
 #[cfg(feature = "actors")]
 pub(super) async fn find_deleted(
     store: &crate::Store,

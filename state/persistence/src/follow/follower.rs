@@ -42,6 +42,10 @@ pub struct Follower {
 }
 
 impl Follower {
+    /// Creates a follower that starts after `cursor`, and a *bookmark*, which makes the store
+    /// retain the log from there on. It reads nothing yet.
+    ///
+    /// Fails if the cursor belongs to a history that this store does not have.
     pub(super) fn new(store: Store, follow: Follow, cursor: Cursor) -> Result<Self, FollowError> {
         let shared = &store.inner.shared;
         if !cursor.is_of(&shared.histories) {
@@ -50,6 +54,8 @@ impl Follower {
             });
         }
 
+        // A new reader gets the existing events through the index, so it needs the log only from
+        // its current end on.
         let needed = match cursor.stage {
             Stage::Start => shared.index().position,
             stage => stage.position(),
@@ -62,6 +68,7 @@ impl Follower {
             Stage::Start => Stage::Existing {
                 history: shared.opening(),
                 begun: shared.index().position,
+                // These zeros stand for the first event of the first journal.
                 journal: 0,
                 sequence: 0,
             },

@@ -115,6 +115,7 @@ impl Names {
                     if entry.kind == Kind::Erased {
                         let name = str::from_utf8(entry.records).ok();
                         let name = name.filter(|name| follow.has_journal(name));
+                        // `or_insert` preserves the `None` of a journal that is being skipped.
                         known.entry(entry.subject).or_insert(name.map(Arc::from));
                     }
                 }
@@ -131,6 +132,7 @@ impl Names {
         search?;
         self.ahead = Some(ahead);
 
+        // The index lacks the journal, so its deletion must be in the log.
         if !self.known.contains_key(&number) {
             let what = "an entry belongs to a journal that has no name";
             return Err(reader.damaged(reader.position(), what).into());

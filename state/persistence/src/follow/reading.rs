@@ -37,7 +37,9 @@ impl Reading {
         cursor: &Cursor,
     ) -> Result<Self, FollowError> {
         let mut filter = Filter::new(follow);
-        let (position, existing) = match cursor.stage {
+        // `next_existing` is the journal and the sequence number of the next existing event, or
+        // `None` if all of them have been read. `(0, 0)` precedes every event.
+        let (position, next_existing) = match cursor.stage {
             Stage::Start => (shared.index().position, Some((0, 0))),
             Stage::Existing {
                 begun,
@@ -47,8 +49,9 @@ impl Reading {
             } => (begun, Some((journal, sequence))),
             Stage::Log { position, .. } => (position, None),
         };
-        let existing_rows = existing.filter(|_| shared.rows.is_some());
-        let existing = match existing.filter(|_| shared.rows.is_none()) {
+        // A store has either rows or a log, so at most one of these two is set.
+        let existing_rows = next_existing.filter(|_| shared.rows.is_some());
+        let existing = match next_existing.filter(|_| shared.rows.is_none()) {
             Some(next) => Some(Existing::find(shared, &mut filter, position, next).await?),
             None => None,
         };
@@ -117,9 +120,11 @@ impl Reading {
         Ok(())
     }
 
+    /// Adds the followed events of the next frames to a batch, until it is full or the log ends. A
+    /// *frame* is one group commit.
     async fn read_log(&mut self, shared: &Shared, batch: &mut Batch) -> Result<(), FollowError> {
         let end = shared.index().position;
-        let mut read = 0;
+        let mut bytes_read = 0;
         let Self {
             filter,
             position: next,
@@ -134,10 +139,12 @@ impl Reading {
                 if problem.is_some() {
                     return Visit::Repeat;
                 }
+                // The tail can start at a frame well before `next`, which must not move back.
                 *next = frame.end().max(*next);
-                read += frame.head.length;
+                bytes_read += frame.head.length;
                 // A batch ends only between frames, so a transaction is never split.
-                if batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX {
+                if batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && bytes_read < READ_MAX
+                {
                     Visit::Continue
                 } else {
                     Visit::Stop
@@ -150,6 +157,7 @@ impl Reading {
             match problem {
                 None => return Ok(()),
                 Some(Problem::Undecided) => {
+                    // The filter remembers the result.
                     filter.has_states(shared).await?;
                 }
                 Some(Problem::Unnamed(numbers)) => {
@@ -198,6 +206,8 @@ enum Problem {
 }
 
 /// Adds the followed events of a frame to a batch, from the position `next` on.
+///
+/// After `Unnamed` or `Undecided`, the batch is unchanged, so the caller can repeat the frame.
 fn add_frame(
     shared: &Shared,
     filter: &mut Filter,
@@ -205,7 +215,7 @@ fn add_frame(
     next: u64,
     batch: &mut Batch,
 ) -> Result<(), Problem> {
-    let new = || frame.entries().filter(|(position, _)| *position >= next);
+    let unread = || frame.entries().filter(|(position, _)| *position >= next);
 
     // A copy is old data that compaction has moved, so it is not a change.
     let is_change =
@@ -214,7 +224,7 @@ fn add_frame(
     // The names come first, so that a frame is added as a whole or not at all.
     let mut journals = Vec::new();
     let mut unnamed = Vec::new();
-    for (_, entry) in new().filter(|(_, entry)| is_change(entry)) {
+    for (_, entry) in unread().filter(|(_, entry)| is_change(entry)) {
         match filter.journal(shared, entry.subject) {
             Ok(Some(name)) if entry.kind == Kind::State => {
                 let has_states = filter.knows_states(shared).ok_or(Problem::Undecided)?;
@@ -232,15 +242,18 @@ fn add_frame(
     let mut open_transaction = None;
     let before = batch.len();
     let time_ms = frame.head.time_ms;
-    for (position, entry) in new() {
+    for (position, entry) in unread() {
         // A transaction is identified by the position of its first entry. `is_more` means that the
         // next entry belongs to it too.
         let transaction = open_transaction.unwrap_or(position);
         open_transaction = entry.is_more.then_some(transaction);
         if entry.kind == Kind::Erased {
+            // The whole journal is deleted, so no later entry needs its name.
             filter.names.forget(entry.subject);
             let name = str::from_utf8(entry.records).map_err(|_| Problem::Malformed(position))?;
             if filter.follow.with_deletions && filter.follow.has_journal(name) {
+                // The entry has the journal's last sequence number, and the deletion is reported as
+                // the event after it.
                 let place = (transaction, entry.sequence + 1);
                 batch.add_deletion((entry.subject, name), place, time_ms);
             }
@@ -267,6 +280,7 @@ fn add_frame(
             );
         }
     }
+    // A batch has the time of its first event, from which the lag is computed.
     if batch.written_ms == 0 && batch.len() > before {
         batch.written_ms = time_ms;
     }

@@ -1,5 +1,9 @@
 //! Follows a store that has rows: first its journals as they were when the reader began, and then
 //! its changes by position.
+//!
+//! The *sweep* deletes the rows that were replaced or deleted before the oldest retained position.
+//! The *head* of a journal summarizes its rows below a position, and a *span* is a range of its
+//! sequence numbers.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -47,9 +51,11 @@ pub(super) async fn read_changes(
         .map_err(ReadError::from)?;
     // This fails if a sweep may have deleted entries that the query should have returned.
     retained(shared, position)?;
+    // The ordinal orders the entries of one transaction, which share a position.
     found
         .entries
         .sort_by_key(|entry| (entry.position, entry.ordinal));
+    // The query selects only by prefix, which can match more journals than are followed.
     found
         .journals
         .retain(|journal| filter.follow.has_journal(&journal.name));
@@ -66,10 +72,13 @@ pub(super) async fn read_changes(
         entry.verify(shared)?;
         if entry.kind == EntryKind::Erased {
             if filter.follow.with_deletions {
+                // The deletion is reported as the event after the journal's last one.
                 let place = (entry.position, entry.sequence + 1);
                 batch.add_deletion((entry.journal, name), place, entry.written_ms);
             }
         } else if entry.kind == EntryKind::Event || filter.has_states(shared).await? {
+            // The query returns only events, states and erasures, so this is an event or a followed
+            // state.
             let place = (entry.position, entry.sequence);
             batch.add(
                 shared,
@@ -80,10 +89,12 @@ pub(super) async fn read_changes(
                 &entry.record(shared),
             );
         }
+        // A batch has the time of its first event, from which the lag is computed.
         if batch.written_ms == 0 && !batch.is_empty() {
             batch.written_ms = entry.written_ms;
         }
     }
+    // This is below `end` if the query has stopped at its size limit.
     Ok(found.reached)
 }
 
@@ -126,6 +137,8 @@ impl ExistingRows {
                 .sum::<u64>()
     }
 
+    /// Adds the next existing events and states to a batch, until it is full or the listed journals
+    /// are used up.
     pub(super) async fn read(
         &mut self,
         shared: &Shared,
@@ -158,7 +171,8 @@ impl ExistingRows {
             span.first += entries.len() as u64;
 
             // The next entry is missing. That is an error if the store no longer retains the
-            // position at which this reader began.
+            // position at which this reader began. Otherwise `after_gap` returns where to continue,
+            // which is `END` if the rest of the span is to be skipped.
             if entries.is_empty() {
                 retained(shared, self.begun)?;
                 span.first = after_gap(table, filter, name, *span).await?;
@@ -167,6 +181,7 @@ impl ExistingRows {
                 self.listed.pop_front();
             }
         }
+        // If nothing is left, this lets `next` return `None` without a further batch.
         self.list(shared, table, filter).await
     }
 
@@ -189,10 +204,12 @@ impl ExistingRows {
                 .await
                 .map_err(ReadError::from)?;
 
-            let end = shared.index().next_number;
+            // Journals are numbered in the order of their creation. No further page is needed after
+            // one that was created since the reader began, or after the newest one.
+            let next_number = shared.index().next_number;
             let last = page
                 .last()
-                .filter(|(row, _)| row.created < self.begun && row.number + 1 < end);
+                .filter(|(row, _)| row.created < self.begun && row.number + 1 < next_number);
             self.unlisted = last.map(|(row, _)| (row.number + 1, 0));
             self.estimate = 0;
 
@@ -208,9 +225,11 @@ impl ExistingRows {
                     retained(shared, self.begun)?;
                     return Err(missing(&row.name, 1).into());
                 }
+                // A journal with a state contributes only that state.
                 let mut span = head
                     .state()
                     .unwrap_or(Span::events(row.number, 1, head.last));
+                // The reader's cursor can be within the first journal.
                 if row.number == first {
                     span.first = span.first.max(sequence);
                 }
@@ -224,8 +243,9 @@ impl ExistingRows {
                 }
             }
 
+            // The unlisted numbers are assumed to have as many events each as those of this page.
             if let Some((next, _)) = self.unlisted {
-                self.estimate = self.left().saturating_mul(end - next) / (next - first);
+                self.estimate = self.left().saturating_mul(next_number - next) / (next - first);
             }
             self.ahead = ReadAhead::new(self.listed.iter().map(|(_, span)| *span));
         }

@@ -215,6 +215,8 @@ impl Filter {
             shared.for_each_journal(0, &mut visit).await?;
         }
 
+        // Events rule states out. Without events, states are followed if the selection is within an
+        // entity type.
         if has_events || self.is_entity_type(shared) {
             return Ok(*self.has_states.insert(!has_events));
         }

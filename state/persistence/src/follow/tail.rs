@@ -86,6 +86,7 @@ impl Tail {
         visit: &mut (dyn FnMut(&Frame<'_>) -> Visit + Send),
     ) -> Result<(), FollowError> {
         let mut piece = Vec::new();
+        // Reads start small, because a reader at the end of the log needs few bytes.
         let mut wanted = PIECE_MIN;
         while self.position < end {
             // `go_on` moves to the next segment if this one is exhausted, and returns the position
@@ -98,18 +99,21 @@ impl Tail {
             piece.resize(wanted, 0);
             let file = file_of(self.segment.into());
             let read = match shared.reader.read_at(&file, self.offset, &mut piece).await {
+                // The segment was retired after `go_on` had checked it.
                 Err(error) if error.kind == StorageErrorKind::NotFound => {
                     return Err(gone(shared, self.position));
                 }
                 read => read.map_err(ReadError::from)?,
             };
 
-            let is_end = read < wanted;
+            let is_end_of_file = read < wanted;
             let mut rest = &piece[..read];
-            let before = self.offset;
+            let piece_offset = self.offset;
             while self.position < stop {
+                // At the end of the file, an incomplete frame is not retried but counts as invalid,
+                // because all frames before `end` are durable.
                 let length = FrameHead::length_claimed(rest);
-                if rest.len() < length.unwrap_or(HEADER) && !is_end {
+                if rest.len() < length.unwrap_or(HEADER) && !is_end_of_file {
                     break; // The next read starts with this frame.
                 }
                 let bytes = length.and_then(|length| rest.get(..length));
@@ -117,22 +121,24 @@ impl Tail {
                 let Some(frame) = frame else {
                     let what = "a frame that was already durable is invalid";
                     let error = self.damaged(self.position, what);
+                    // If another writer has taken the store over, the error reports that instead of
+                    // damage.
                     return Err(shared.takeover_or(error).await.into());
                 };
-                let next = visit(&frame);
-                if next == Visit::Repeat {
+                let action = visit(&frame);
+                if action == Visit::Repeat {
                     return Ok(());
                 }
                 let padded = frame.head.end(self.offset) - self.offset;
                 self.offset += padded;
                 self.position = frame.end();
                 rest = rest.get(padded as usize..).unwrap_or_default();
-                if next == Visit::Stop {
+                if action == Visit::Stop {
                     return Ok(());
                 }
             }
 
-            let longest = if self.offset == before {
+            let longest = if self.offset == piece_offset {
                 // One frame is longer than the whole buffer.
                 usize::MAX
             } else {

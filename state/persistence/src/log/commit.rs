@@ -1,4 +1,7 @@
 //! Group commit, which writes many transactions as one frame with one sync.
+//!
+//! A frame is *composed* in memory, written and synced, and only then *published* to readers. Its
+//! *marks* are the changes that its entries make to the index. A *seal* is a frame without entries.
 
 use std::borrow::Borrow;
 
@@ -83,6 +86,8 @@ impl Log {
         Ok(())
     }
 
+    /// Does the part of [`commit`](Self::commit) that writes to the log: it starts a new segment if
+    /// necessary, and then composes, writes and publishes one frame.
     async fn commit_writes<T: Borrow<Transaction>>(&mut self, transactions: &[T]) -> Vec<Outcome> {
         if let Some(ended) = &self.ended {
             return refuse_all(transactions, &ended.refusal());
@@ -93,13 +98,14 @@ impl Log {
             return vec![Ok(Committed::NOTHING); transactions.len()];
         }
 
-        // Failed removals of retired files are retried whenever these writes need a new segment.
-        let next_segment = self.next_segment_for(transactions, size);
-        let unremoved = match next_segment {
+        // Failed removals of retired files are retried whenever these writes need a new segment. If
+        // they fail again, only the transactions that request a new segment report it.
+        let new_segment_format = self.next_segment_for(transactions, size);
+        let removal_error = match new_segment_format {
             Some(_) => self.remove_retired(Vec::new()).await.err(),
             None => None,
         };
-        if let Some(format) = next_segment
+        if let Some(format) = new_segment_format
             && let Err(error) = self.roll(format).await
         {
             // A full disk does not stop the log, which can continue once there is space.
@@ -118,25 +124,29 @@ impl Log {
         }
 
         let mut marks = std::mem::take(&mut self.marks);
-        let mut kept = Vec::new();
-        let mut outcomes = self.compose(transactions, &mut marks, &mut kept);
+        // The appends whose events their journal's handle caches once they are durable.
+        let mut to_cache = Vec::new();
+        let mut outcomes = self.compose(transactions, &mut marks, &mut to_cache);
+        // No entry was added, for example because every transaction was refused.
         if marks.is_empty() {
             return outcomes;
         }
 
         match self.write_frame((self.now_ms)()).await {
-            Ok(()) => self.publish(&marks, kept).await,
+            Ok(()) => self.publish(&marks, to_cache).await,
             Err(error) => {
                 // `compose` has already changed the index, for example the tails of the journals.
                 self.revert(&marks);
                 self.fail_accepted(transactions, &mut outcomes, error);
             }
         }
+        // The vector is put back only to reuse its allocation.
         marks.clear();
         self.marks = marks;
 
-        if let Some(error) = unremoved {
-            // A purge must not report success while an obsolete file exists.
+        if let Some(error) = removal_error {
+            // A purge, which requests a new segment, must not report success while an obsolete file
+            // exists.
             for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
                 if matches!(transaction.borrow(), Transaction::InNewSegment(_)) {
                     *outcome = Err(AppendError::Failed(error.clone()));
@@ -224,6 +234,9 @@ impl Log {
 
     /// Adds the transactions that pass their checks to the frame. The outcomes of the others are
     /// final.
+    ///
+    /// `marks` receives the index change of each entry, and `kept` the appends whose events are to
+    /// be cached. Both are for [`publish`](Self::publish).
     fn compose<'t, T: Borrow<Transaction>>(
         &mut self,
         transactions: &'t [T],
@@ -236,7 +249,8 @@ impl Log {
         let segment = self.segment.number as u32;
         let mut composer = Composer::new(segment, self.position, &mut self.frame, marks);
 
-        // A type is given its number before its first event is submitted, so it is listed here.
+        // A type is given its number before its first event is submitted, so it is listed here. Its
+        // entry comes first, so that it is durable no later than the events that use the number.
         for (number, name) in shared.types().unwritten() {
             composer.push(&Entry {
                 kind: Kind::Type,
@@ -266,6 +280,7 @@ impl Log {
     /// After an error, the log has stopped, unless the error is a full disk.
     pub(super) async fn write_frame(&mut self, time_ms: u64) -> Result<(), StorageError> {
         let count = self.frame.count();
+        // `finish` computes the checksum and the length.
         let head = FrameHead {
             checksum: 0,
             length: 0,
@@ -281,7 +296,8 @@ impl Log {
         let file = &self.segment.file;
         let end = self.segment.end;
         if let Err(error) = self.storage.io().append(file, end, bytes).await {
-            // A partly written frame must not stay in front of the next frame.
+            // A partly written frame must not stay in front of the next frame. Only a full disk is
+            // survivable, and only if the partial frame is removed.
             let is_cut = error.kind == StorageErrorKind::Full
                 && self.storage.io().truncate(file, end).await.is_ok();
             if !is_cut {
@@ -295,8 +311,9 @@ impl Log {
             return Err(error);
         }
 
-        // The end is recorded only after the sync. Otherwise a crash could leave a mark beyond the
-        // durable frames, and the next open would report lost data.
+        // The recorder keeps a high-water mark, by which an open detects a lost end of the log. It
+        // is set only after the sync. Otherwise a crash could leave it beyond the durable frames,
+        // and the next open would report lost data.
         self.segment.end = end + bytes.len() as u64;
         let writer = (self.shared.store, self.epoch);
         let segment = &self.segment;

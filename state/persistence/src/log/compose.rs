@@ -46,6 +46,10 @@ impl<'l> Composer<'l> {
         }
     }
 
+    /// Checks a transaction, and adds its entries to the frame. After an error, the frame is
+    /// unchanged. A success holds only once the frame is durable.
+    ///
+    /// `kept` receives the appends whose events their journal's handle caches.
     pub(super) fn add<'t>(
         &mut self,
         index: &mut Index,
@@ -58,11 +62,15 @@ impl<'l> Composer<'l> {
         let mut committed = Committed::NOTHING;
         let last = transaction.writes().len().saturating_sub(1);
         for (at, write) in transaction.writes().iter().enumerate() {
+            // Every entry but the last is flagged as continued, which is how readers find the end
+            // of a transaction.
+            let is_more = at < last;
             match write.target {
-                Target::Log => self.push(&write.entry(0, write.sequence, at < last)),
+                // This entry belongs to no journal, so its subject is 0.
+                Target::Log => self.push(&write.entry(0, write.sequence, is_more)),
                 Target::Copy { journal, segment } => self.copy(index, journal, write, segment),
                 Target::Named(ref binding) => {
-                    committed.sequence = self.write(index, binding, write, at < last);
+                    committed.sequence = self.write(index, binding, write, is_more);
                     if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
                         kept.push((recent, write, committed.sequence));
                     }
@@ -105,6 +113,9 @@ impl<'l> Composer<'l> {
     }
 
     /// Adds a write that has passed its check. Returns the last sequence of its journal.
+    ///
+    /// It creates the journal if there is none. `is_more` is set if the transaction has further
+    /// writes.
     fn write(&mut self, index: &mut Index, binding: &Binding, write: &Write, is_more: bool) -> u64 {
         let number = match self.find(index, binding) {
             Some((number, _)) => number,
@@ -117,7 +128,9 @@ impl<'l> Composer<'l> {
         };
         let journal = index.mention(number, self.segment);
 
-        // See `Journal::skip_to`. The entry that names a journal has both of these numbers.
+        // A restore uses this kind to raise a journal's last sequence number, through
+        // `Journal::skip_to`. The entry that names a journal records `last` and `deleted`, so no
+        // other entry is needed.
         if write.kind == Kind::Journal {
             journal.last = write.sequence;
             journal.tail = write.sequence;
@@ -130,6 +143,8 @@ impl<'l> Composer<'l> {
         }
 
         // Other entries refer to the journal by its number, so the log needs one that names it.
+        // `home` is the segment of that entry, or 0 if there is none. The write follows it in the
+        // same transaction.
         if journal.home == 0 {
             self.push_name(number, journal, true);
         }
@@ -138,17 +153,21 @@ impl<'l> Composer<'l> {
         // only when these entries are durable.
         let sequence = match write.kind {
             Kind::Events | Kind::State => journal.tail + 1,
+            // A deletion records the last sequence number that the journal had.
             Kind::Erased => journal.tail,
             _ => write.sequence,
         };
         let tail = match write.kind {
             Kind::Events => journal.tail + u64::from(write.count),
             Kind::State => journal.tail + 1,
+            // The name is free again, and a successor starts from the beginning.
             Kind::Erased => 0,
             _ => journal.tail,
         };
         journal.tail = tail;
         journal.is_erasing = write.kind == Kind::Erased;
+        // A compaction copy later in this frame must not replace this snapshot with an old one of
+        // the same sequence number.
         if write.kind == Kind::Snapshot {
             self.snapshots.push((number, sequence));
         }

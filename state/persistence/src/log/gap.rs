@@ -66,12 +66,15 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, O
     // The later segments may be only in the page cache. They must be durable before they justify
     // the removal of the earlier ones.
     storage.io().sync().await?;
+    // The survey reports damage if the later segments build on a missing one that they do not
+    // retire.
     let obsolete = match Survey::new(storage.reader(), OnDamage::Refuse)
         .run(&later)
         .await
     {
         Ok(segments) if !segments.headers.is_empty() => before,
-        // The replica has not acknowledged any data after the gap.
+        // The later segments are unused or incomplete. They can be dropped, because the replica has
+        // not acknowledged any data after the gap.
         Ok(_) | Err(OpenError::Damaged(_)) if !before.is_empty() => later,
         Ok(_) | Err(OpenError::Damaged(_)) => {
             let file = marker(next);

@@ -12,6 +12,10 @@
 //!    files.
 //!
 //! A crash at any point leaves a log that opens in the same way.
+//!
+//! An *epoch* numbers the claims of a storage. A *history* identifies one line of entries: a copied
+//! or shortened log starts a new one, so that cursors into the old one are recognized. A *table* is
+//! the summary at the end of a finished segment.
 
 use std::sync::{Arc, Mutex, RwLock};
 
@@ -93,7 +97,8 @@ impl Log {
         mut storage: Box<dyn Storage>,
         opening: Opening,
     ) -> Result<(Self, Opened), OpenError> {
-        // Run the checks before changing anything.
+        // Run the checks before changing anything, so that a refused open does not fence the
+        // running writer. A restore skips them, because they would reject its own marker.
         if !opening.is_restoring {
             match storage.io().list().await {
                 // The storage does not exist yet, and the claim creates it.
@@ -118,6 +123,8 @@ impl Log {
         // The previous owner may have converted the store since the first listing.
         refuse_as_log(&files)?;
         if let Some(token) = opening.token {
+            // The check is repeated, because an owner with a higher token may have opened the store
+            // between the first check and the claim.
             token::check(&files, token)?;
             // This records the fencing token in the storage, for the checks of later opens.
             token::leave(&mut *storage, &files, token).await?;
@@ -158,12 +165,15 @@ impl Log {
                 .await?;
         }
 
+        // The new segment starts at the unproven frame, which makes the old copy of that frame
+        // void. Otherwise it starts at the end of the log, or at 0 in a new one.
         let position = match (unproven, end) {
             (Some(unproven), _) => unproven.head.position,
             (None, Some(end)) => end.expected.position,
             (None, None) => 0,
         };
-        // A last segment without entries is replaced by ours.
+        // A last segment without entries is replaced by ours, so that repeated opens do not pile up
+        // empty files.
         let last = headers.last();
         let replaced = last.filter(|last| last.position == position && headers.len() > 1);
         let mut header = Header {
@@ -172,6 +182,7 @@ impl Log {
                 Some(last) => last.store,
                 None => new_store_id()?,
             },
+            // This is above the stray segments too, whose files still exist.
             segment: segments.highest + 1,
             previous: match replaced {
                 Some(replaced) => replaced.previous,
@@ -188,10 +199,12 @@ impl Log {
         if is_copy && survey.reader.revocable().is_none() {
             crate::log_limited!(warn, store = %header.store, "this store was moved or copied, so it starts a new history");
         }
+        // In each of these cases, another writer may have put other entries at the next positions.
+        // The same holds if the survey has given up a damaged end of the log.
         let begins_history = opening.begins_history || is_copy || standby.is_some();
         // The entries that are written again keep their positions in the previous opening.
-        let kept = unproven.map_or(0, |unproven| unproven.head.count.into());
-        let start = (position + kept, survey.has_given_up || begins_history);
+        let rewritten = unproven.map_or(0, |unproven| unproven.head.count.into());
+        let start = (position + rewritten, survey.has_given_up || begins_history);
         history::open(&mut header.histories, start, history::LOG_OPENINGS)?;
 
         let is_labeled = files.iter().any(|file| file.name.as_str() == INTERNAL);
@@ -255,6 +268,7 @@ impl Log {
             segment,
             position,
             is_unproven: false,
+            // This makes a compaction due after each open.
             has_finished: true,
             unremoved: Vec::new(),
             ended: None,
@@ -264,6 +278,8 @@ impl Log {
         };
         log.write_first_frame(unproven).await?;
 
+        // These segments are removed only after the first frame is durable, because only that frame
+        // makes the new segment a part of the log.
         let mut remove = segments.strays;
         remove.extend(segments.given_up);
         remove.extend(log.shared.index().take_retired());
@@ -279,6 +295,8 @@ impl Log {
         if let Some(marker) = standby {
             log.remove_file(&marker.name).await?;
         }
+        // From here on, the storage no longer reports these files as a copy. Like the removal of
+        // the marker, that must follow the write of the new history.
         if let Err(error) = log.storage.io().settle().await {
             tracing::warn!(%error, "failed to record the location of the store; a copy of it may not be recognized");
         }
@@ -314,6 +332,9 @@ impl Log {
 
     /// Writes missing tables and removes obsolete segments. This only speeds up the next open and
     /// frees space.
+    ///
+    /// `untabled` has the segments that the survey had to scan, and `remove` the numbers of the
+    /// obsolete ones.
     async fn tidy_up(
         &mut self,
         untabled: Vec<Untabled>,
@@ -324,9 +345,9 @@ impl Log {
                 continue;
             }
 
-            // Only the next open uses this table, and the index keeps its offsets until then. The
-            // previous owner may still be running, and could overwrite the table before it notices
-            // that it is fenced.
+            // The runs that `write_table` returns are ignored, so the index keeps its offsets in
+            // memory. The previous owner may still be running, and could overwrite the table before
+            // it notices that it is fenced.
             let finished = Finished {
                 number: segment.number,
                 place: segment.place,
@@ -337,7 +358,8 @@ impl Log {
             segment::write_table(&mut *self.storage, &self.shared, &finished, epoch).await?;
 
             if let Some(indexer) = &mut self.indexer {
-                // The size of the frames locates the table.
+                // An index on disk reads this table later, and finds it by the size of the frames.
+                // The survey's size may include an unproven frame, which the table has replaced.
                 let number = segment.number as u32;
                 let bytes = segment.end.offset - header::LENGTH;
                 self.shared.index().finish(number, bytes);

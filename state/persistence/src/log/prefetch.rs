@@ -85,14 +85,19 @@ pub(crate) struct Prefetch {
 
 impl Prefetch {
     /// Plans about `bytes` of the upcoming reads, or none if the storage cannot batch reads.
+    ///
+    /// `covered` in the result is the number of elements of `upcoming` that the caller should read
+    /// before it plans again.
     pub(crate) async fn new(
         shared: &Shared,
         upcoming: &[Upcoming],
         bytes: usize,
     ) -> Result<Self, ReadError> {
         let mut plan = Self::default();
-        let mut left = bytes.min(BYTES_MAX);
+        let mut bytes_left = bytes.min(BYTES_MAX);
         if shared.reader.as_ranges().is_none() {
+            // The empty plan covers everything, so that the caller does not plan again for each
+            // read.
             plan.covered = upcoming.len();
             return Ok(plan);
         }
@@ -105,17 +110,19 @@ impl Prefetch {
             // that cannot fit.
             let Range { start, end } = upcoming.events;
             let events =
-                start..end.min(start.saturating_add(left.div_ceil(EVENT_BYTES_MIN) as u64));
+                start..end.min(start.saturating_add(bytes_left.div_ceil(EVENT_BYTES_MIN) as u64));
             if !events.is_empty() {
-                let add =
-                    |journal: &Journal| plan.add_events(&journal.runs, events.clone(), &mut left);
+                // A journal that has been deleted adds nothing. Its reader finds that out itself.
+                let add = |journal: &Journal| {
+                    plan.add_events(&journal.runs, events.clone(), &mut bytes_left)
+                };
                 shared
                     .with_journal(upcoming.journal, &|run| run.overlaps(&events), add)
                     .await?;
             }
 
-            plan.add_snapshots(&upcoming.snapshots, &mut left);
-            if left == 0 {
+            plan.add_snapshots(&upcoming.snapshots, &mut bytes_left);
+            if bytes_left == 0 {
                 break;
             }
         }

@@ -1,4 +1,8 @@
 //! Reads the events of one journal in order, across segments, and reads its snapshots.
+//!
+//! An *entry* has the events of one append, and a *run* is a journal's consecutive events in one
+//! segment. The offsets of a run's entries are in memory until the segment is finished, and then in
+//! its *table*, the summary at its end. A *piece* is the bytes of one read.
 
 use super::Shared;
 use super::format::ChecksumSeed;
@@ -265,6 +269,9 @@ impl Cursor {
         found.await?.ok_or(ReadError::JournalDeleted)?
     }
 
+    /// Returns the run of `journal` that has the next event, or `None` if that event does not exist
+    /// yet. Fails if the event has been deleted, or if the index lacks it although the journal has
+    /// reached it.
     fn run_in(&self, journal: &Journal) -> Result<Option<FoundRun>, ReadError> {
         if self.next <= journal.deleted {
             return Err(ReadError::Gone {
@@ -301,6 +308,7 @@ impl Cursor {
             Entries::Here(offsets) => {
                 Entries::Here(offsets.get(passed..).unwrap_or_default().to_vec())
             }
+            // `find_run` reads these offsets from the table, and drops the passed ones then.
             elsewhere => elsewhere.clone(),
         };
 
@@ -329,6 +337,8 @@ impl Cursor {
         };
         let segment = found.segment;
         let passed = found.passed;
+        // If entries were passed, the cursor has used up the offsets that it knew, and the same run
+        // has grown. The first new entry then has the next event, so no search is needed.
         let is_new = passed == 0;
 
         // This precedes the reads of the segment, because `read` uses it to handle their errors.
@@ -347,6 +357,7 @@ impl Cursor {
 
         let offsets = match found.entries {
             Entries::Here(offsets) => offsets,
+            // A group stands for several runs, and `look_up` has replaced it with them.
             Entries::Group(_) => unreachable!("the group of this event is resolved"),
             Entries::InTable(at) => {
                 let mut offsets = match self.prefetched.offsets(segment, at) {
@@ -357,6 +368,7 @@ impl Cursor {
                 offsets
             }
         };
+        // The index has the next event in this run, so there must be an entry for it.
         if offsets.is_empty() {
             return Err(damaged(segment, 0, "events are missing in its table"));
         }
@@ -376,7 +388,8 @@ impl Cursor {
             at: 0,
         };
 
-        // The entries of a cut run start before its first event, so even that event needs a search.
+        // A run is *cut* if a compaction copy has replaced its earlier events. Its entries then
+        // start before its first event, so even that event needs a search.
         if is_new && (self.next > found.first || found.is_cut) {
             let likely = likely_entry(found.first..found.end, run.offsets.len(), self.next);
             run.at = self.search(shared, &run, likely).await?;
@@ -413,6 +426,9 @@ impl Cursor {
     }
 
     /// Reads the next entries that are close together in the file.
+    ///
+    /// It adds their events to `batch`, and advances the cursor. The limits are checked only
+    /// between entries, so the batch can exceed them. The run must have an unread entry.
     async fn read_piece(
         &mut self,
         shared: &Shared,
@@ -424,6 +440,8 @@ impl Cursor {
         let segment = run.segment;
         let place = ChecksumSeed::new(shared.store, segment.into());
         let start = run.offsets[run.at];
+        // The piece may not be used beyond the entry at `last_offset`. Later bytes may have been
+        // read before they were durable.
         let (piece, last_offset) = match self.prefetched.at(segment, start) {
             Some(prefetched) => prefetched,
             None => run.read_nearby(shared, &mut self.buffer).await?,
@@ -438,13 +456,15 @@ impl Cursor {
             let rest = piece.get((offset - start) as usize..).unwrap_or_default();
             let length = claimed_length(rest);
             let damaged = || damaged(segment, offset, "an event of a journal is corrupt");
-            let long;
+            let completed;
             let bytes = match rest.get(..length) {
                 Some(bytes) => bytes,
                 None if offset > start => return Ok(()), // The next read starts with this entry.
                 None => {
-                    long = complete_entry(shared, segment, offset, rest.to_vec()).await?;
-                    &long[..]
+                    // Even the first entry is longer than the piece, so another piece would not
+                    // help.
+                    completed = complete_entry(shared, segment, offset, rest.to_vec()).await?;
+                    &completed[..]
                 }
             };
 
@@ -461,6 +481,7 @@ impl Cursor {
             let mut records = entry.records;
             for sequence in entry.sequence..end {
                 let record = Record::take(&mut records).ok_or_else(damaged)?;
+                // The cursor may have started in the middle of this entry.
                 if sequence >= self.next {
                     batch.add_from(Origin::of(&entry, segment, offset), sequence, &record);
                 }
@@ -606,6 +627,9 @@ fn claimed_length(bytes: &[u8]) -> usize {
 }
 
 /// Returns all bytes of the entry that starts with `bytes`.
+///
+/// It reads the rest from the file, or drops the bytes after the entry. The result is not verified,
+/// and is too short if the file ends early.
 async fn complete_entry(
     shared: &Shared,
     segment: u32,
@@ -619,6 +643,7 @@ async fn complete_entry(
     // allocation.
     let length_max = crate::common::transaction::TRANSACTION_MAX + HEAD_MAX;
     let length = claimed_length(&bytes);
+    // This also rejects bytes that are too few to contain a length.
     if length > length_max {
         return Err(damaged(
             segment,

@@ -9,6 +9,10 @@
 //!   skipped.
 //! - The last valid frame may have reached only the page cache. It is returned separately, so that
 //!   it can be written again before anything relies on it.
+//!
+//! A valid frame is *proven* if a later frame or segment shows that it was synced. A *seal* is a
+//! frame without entries that is written for that purpose. The *table* is the frame that ends a
+//! finished segment, and summarizes it.
 
 use super::format::ChecksumSeed;
 use super::format::frame::{ALIGNMENT, FrameHead, HEADER, Holds};
@@ -112,6 +116,9 @@ impl From<StorageError> for ScanError {
 ///
 /// `bound` is the first position of the next segment, if there is one. That segment proves all
 /// frames before `bound`, and makes any later frames void.
+///
+/// Returns where the segment ends, with the last frame if that is unproven. The proven frames
+/// before any damage are visited too.
 pub(crate) async fn scan(
     place: ChecksumSeed,
     source: &mut impl Source,
@@ -120,21 +127,22 @@ pub(crate) async fn scan(
     mut visit: impl FnMut(&Found),
 ) -> Result<End, ScanError> {
     let mut expected = start;
-    let mut last: Option<Found> = None;
+    let mut unproven: Option<Found> = None;
     let mut has_frames = false;
 
+    // The value of the loop is the size of the torn tail in bytes.
     let torn = loop {
         if bound == Some(expected.position) {
-            // The value of the loop is the size of the torn tail in bytes.
             break 0;
         }
 
         let found = frame_at(place, source, expected.offset).await?;
         let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
             let remainder = next_frame(place, source, expected.offset).await?;
+            // With a bound, the frames up to it were durable, and the scan has not reached it.
             if bound.is_some() || remainder.frame.is_some() {
                 // A later frame or the next segment proves the previous frame.
-                last.iter().for_each(&mut visit);
+                unproven.iter().for_each(&mut visit);
                 let next = remainder.frame;
                 return Err(ScanError::Damaged { expected, next });
             }
@@ -147,7 +155,7 @@ pub(crate) async fn scan(
 
         // This frame was written only after the previous one was synced.
         has_frames = true;
-        if let Some(proven) = last.take() {
+        if let Some(proven) = unproven.take() {
             visit(&proven);
         }
         if found.head.holds == Holds::Table {
@@ -159,20 +167,20 @@ pub(crate) async fn scan(
         match found.head.count {
             // A seal proves the previous frame, and has no entries that need proof.
             0 => visit(&found),
-            _ => last = Some(found),
+            _ => unproven = Some(found),
         }
     };
 
     // The next segment proves the last frame of this one.
     if bound.is_some()
-        && let Some(proven) = last.take()
+        && let Some(proven) = unproven.take()
     {
         visit(&proven);
     }
 
     Ok(End {
         expected,
-        unproven: last,
+        unproven,
         has_frames,
         torn,
     })
@@ -250,6 +258,9 @@ struct Remainder {
 }
 
 /// Searches for a valid frame at or after `offset`.
+///
+/// `offset` must be aligned like a frame. Any frame with a valid checksum counts, whether or not it
+/// continues the previous one.
 async fn next_frame(
     place: ChecksumSeed,
     source: &mut impl Source,
@@ -282,6 +293,7 @@ async fn next_frame(
             }
         }
 
+        // A short read means that the file ends here.
         if length < PIECE {
             return Ok(Remainder {
                 frame: None,

@@ -34,7 +34,8 @@ pub(crate) fn start(shared: Arc<Shared>, mut pacer: Pacer) -> AbortOnDrop {
     }))
 }
 
-/// Reads all finished segments once.
+/// Verifies all finished segments once. It logs and records the damage that it finds, and clears
+/// the record of each intact segment. It repairs nothing.
 async fn pass(shared: &Shared, pacer: &mut Pacer) {
     // Damage is logged in every pass until it is repaired.
     let report = |damage: &Damage| {
@@ -44,10 +45,12 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
 
     let (survey, members) = loop {
         let files = shared.files();
+        // In this mode, the survey collects damage instead of failing.
         let mut survey = Survey::new(shared.reader.clone(), OnDamage::EndThere);
         match survey.members(&files).await {
             Ok(members) => break (survey, members),
-            // A file was removed during the survey, so retry.
+            // Compaction retires the oldest segment first. If the first file has changed, the error
+            // may come from a removal during the survey, so retry.
             Err(_)
                 if shared.files().first().map(|first| &first.name)
                     != files.first().map(|first| &first.name) => {}
@@ -73,12 +76,15 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
             Ok(_) => shared.found_whole(header.segment),
             // Compaction may have retired the segment since the survey.
             Err(VerifyError::Storage(error)) if error.kind == StorageErrorKind::NotFound => {}
+            // The offset of the failed read is unknown, so the damage is placed at the start.
             Err(VerifyError::Storage(error)) => report(&Damage::new(
                 header.segment,
                 0,
                 &format!("it cannot be read: {error}"),
             )),
             Err(VerifyError::Damaged(damage)) => {
+                // The damage may be in the segment's table. An open from a checkpoint would not
+                // read that table, and so would not rewrite it.
                 shared.distrust_index();
                 report(&damage);
             }

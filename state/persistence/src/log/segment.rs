@@ -1,4 +1,8 @@
 //! Starts and finishes segments.
+//!
+//! The *table* is the last frame of a finished segment. It lists what the segment adds to the
+//! index, including the entry offsets of each *run*, which is a series of consecutive events of one
+//! journal.
 
 use super::format::ChecksumSeed;
 use super::format::frame::{FrameBuilder, FrameHead, Holds};
@@ -73,9 +77,10 @@ pub(crate) struct Finished<'s> {
 }
 
 /// Writes the table of a segment after its last frame, and releases the preallocated space. Returns
-/// the locations of the segment's runs in the table.
+/// the locations of the segment's runs in the table. It does not sync.
 ///
-/// A full disk is not an error here, because the next open scans a segment that has no table.
+/// A full disk is not an error here, because the next open scans a segment that has no table. The
+/// result is empty then, so the index keeps the offsets in memory.
 pub(crate) async fn write_table(
     storage: &mut dyn Storage,
     shared: &Shared,
@@ -98,6 +103,7 @@ pub(crate) async fn write_table(
     };
 
     frame.body().append(&mut body);
+    // `finish` computes the checksum and the length. A table has no entries, and so no time.
     let (bytes, _) = frame.finish(FrameHead {
         checksum: 0,
         length: 0,

@@ -1,4 +1,8 @@
 //! Reads the files of a log to find its segments and build its index. It does not change the log.
+//!
+//! A segment's *table* is its last frame, and summarizes it for the index. A segment without one is
+//! *scanned*, which reads all its frames. The last frame of the log is *unproven* if no later frame
+//! shows that it was synced. A segment is *retired* once compaction has copied its live data.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -157,6 +161,8 @@ impl Survey {
 
     /// Fills the index. `covered` is the last segment that the index already has, with its end if
     /// no other segment follows.
+    ///
+    /// `spill` lets the survey move journals to index files. Without it, the index stays in memory.
     pub(super) async fn run_from(
         &mut self,
         files: &[FileInfo],
@@ -171,25 +177,28 @@ impl Survey {
             highest,
         } = members;
 
-        let (end, used) = self.index_segments(&headers, covered, spill).await?;
+        let (end, usable_count) = self.index_segments(&headers, covered, spill).await?;
         // The unproven frame is applied later, without I/O, so its journals must be loaded now.
         if let Some(unproven) = end.as_ref().and_then(|end| end.unproven.as_ref()) {
             self.prepare_frame(unproven.body()).await?;
         }
         // If the log was ended at damage, the later segments no longer belong to it.
-        let given_up = headers.split_off(used);
+        let given_up = headers.split_off(usable_count);
 
-        // The first segment's predecessor may be absent only if it was retired.
+        // The first segment's predecessor may be absent only if it was retired. The entry that
+        // retires it may be in the unproven frame, so `oldest` is updated first.
         self.apply_retirements(end.as_ref().and_then(|end| end.unproven.as_ref()));
         let missing = missing.filter(|missing| *missing >= self.index.oldest);
-        self.check_end(files, headers.last().zip(end.as_ref()), missing.is_none())?;
+        let is_usable = missing.is_none();
+        self.check_end(files, headers.last().zip(end.as_ref()), is_usable)?;
         if let Some(missing) = missing {
             let damage = Damage::new(missing, 0, "later log files build on it");
             // `note` fails the survey unless the mode is `OnDamage::EndThere`.
             self.note(damage.of_kind(DamageKind::Missing))?;
         }
 
-        // The number of a lost segment is not used again.
+        // The high-water mark may name a segment that has been lost. If that loss was accepted, its
+        // number is still not used again.
         let marked = self.mark.as_ref().and_then(|mark| segment_of(&mark.file));
         let highest = highest.max(marked.filter(|_| self.has_given_up).unwrap_or(0));
 
@@ -293,7 +302,8 @@ impl Survey {
         self.lengths.get(&segment).copied().unwrap_or_default()
     }
 
-    /// Reads the header of each segment.
+    /// Reads the header of each segment, and returns the candidates for the log by number. A used
+    /// segment of another store, or one whose header has another number, counts as damage.
     async fn find(&mut self, files: &[FileInfo]) -> Result<BTreeMap<u64, Candidate>, OpenError> {
         let mut found = BTreeMap::new();
         let mut store = None;
@@ -309,6 +319,8 @@ impl Survey {
             let is_used = match &header {
                 Ok(header) => {
                     let first = frame_at(header.place(), &mut source, header::LENGTH).await?;
+                    // A damaged first frame must not make the segment look unused, because an
+                    // unused segment is removed.
                     let is_used = first.is_some() || self.is_damaged_at_the_front(header).await?;
 
                     // The first used segment determines the store. An unused one has no
@@ -324,6 +336,7 @@ impl Survey {
                     }
                     is_used
                 }
+                // This is not damage, so it fails in every mode.
                 Err(Unreadable::Newer { needs }) => {
                     return Err(OpenError::Newer {
                         file: file.name.clone(),
@@ -331,9 +344,12 @@ impl Survey {
                         understands: VERSION,
                     });
                 }
+                // Frames cannot be verified without the header. `is_blank` decides whether this is
+                // damage.
                 Err(Unreadable::Damaged) => false,
             };
 
+            // An unreadable header is harmless in a blank segment, whose creation was interrupted.
             let is_blank = if self.is_replicated {
                 // Nothing is preallocated, and a header of full length was not torn.
                 file.length < header::LENGTH
@@ -363,12 +379,15 @@ impl Survey {
 
     /// Fills the index from all segments. Returns the end of the last usable segment, and the
     /// number of segments up to the point at which the log was given up.
+    ///
+    /// See [`run_from`](Self::run_from) for `covered` and `spill`.
     async fn index_segments(
         &mut self,
         headers: &[Header],
         covered: Option<(u64, Option<End>)>,
         mut spill: Option<Spill<'_>>,
     ) -> Result<(Option<End>, usize), OpenError> {
+        // Segment numbers start at 1, so the default of 0 covers nothing.
         let (covered, mut end) = covered.unwrap_or_default();
         for (at, header) in headers.iter().enumerate() {
             // When the index has a checkpoint, `headers` omits the segments before `covered`.
@@ -386,22 +405,26 @@ impl Survey {
             self.index.format = header.format;
             self.index.begin(header.segment as u32, header.position);
 
-            // A table does not show damage in the entries, so a segment that is known to be damaged
-            // is scanned to find its usable end.
+            // `bound` is the position at which the next segment starts, and so at which this one
+            // must end. A table does not show damage in the entries, so a segment that is known to
+            // be damaged is scanned to find its usable end.
             let bound = headers.get(at + 1).map(|next| next.position);
             let table = if self.is_found_damaged(header, bound).await? {
                 None
             } else {
                 self.read_table(header, bound).await?
             };
-            let here = match table {
+            let segment_end = match table {
                 Some(end) => end,
                 None => self.read_entries(header, bound).await?,
             };
 
-            self.index
-                .finish(header.segment as u32, here.expected.offset - header::LENGTH);
-            end = Some(here);
+            self.index.finish(
+                header.segment as u32,
+                segment_end.expected.offset - header::LENGTH,
+            );
+            end = Some(segment_end);
+            // The log ends at damage in this segment.
             if self.has_given_up {
                 return Ok((end, at + 1));
             }
@@ -501,6 +524,8 @@ impl Survey {
         let mut index = take(&mut self.index);
         let mut types = take(&mut self.types);
         let mut malformed = None;
+        // With index files, applying an entry can need I/O, which the visitor cannot await. Such
+        // entries are collected, and applied after the scan.
         let mut deferred = Deferred::default();
         let scanned = self
             .scan(header, start_of(header), bound, |found| {

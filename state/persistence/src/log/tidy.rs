@@ -3,6 +3,9 @@
 //! Compaction runs concurrently with the writer, and submits its writes like any other caller. The
 //! writer checks each copy against the index, and omits data that was deleted or replaced in the
 //! meantime. The writer also refuses to retire a segment that the index still needs.
+//!
+//! A segment's *table* is the summary at its end, which lists the journals that it has changed. A
+//! reader takes a *hold* on the segments that it still needs.
 
 use std::sync::Arc;
 
@@ -153,6 +156,9 @@ pub(crate) fn excess(shared: &Shared) -> u64 {
 
 /// Retires segments while the log has an [`excess`], however few it has. If the current segment is
 /// most of the log, it is finished first.
+///
+/// Fails with [`Stopped::Held`] if a reader needs the oldest segment, or if a follower without a
+/// hold may still return with its cursor.
 pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<(), Stopped> {
     check_not_converted(shared)?;
     let finished = || {
@@ -181,6 +187,7 @@ pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<
         submit.submit(Transaction::new_segment()).await?;
     }
 
+    // The list is taken once, so the segments that the copies fill are not copied again.
     for segment in finished() {
         // A reader may have appeared while an earlier segment was copied.
         if shared.is_held(segment) || shared.expects_follower() {
@@ -245,7 +252,8 @@ fn has_name_in(journal: &Journal, segment: u32) -> bool {
     journal.needs_name() && [segment, 0].contains(&journal.home)
 }
 
-/// Copies the live data of the oldest segment.
+/// Copies the live data of the oldest segment: events, snapshots, and the names of journals and
+/// event types. It finds the journals that have such data, and `copy` does the rest.
 async fn copy_live_data(
     shared: &Shared,
     segment: u32,
@@ -253,16 +261,21 @@ async fn copy_live_data(
     submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
     let mut journals = Vec::new();
-    let next = u64::from(segment) + 1;
+    let next_segment = u64::from(segment) + 1;
 
-    // The table is a shortcut that avoids reading all index files. It can be missing.
+    // If the index has files, visiting every journal would read all of them. The segment's table is
+    // a shortcut, but it can be missing.
     if shared.index().has_files() {
-        if shared.index().usage().needs_before(next) {
+        // The usage counts what all journals need of each segment, including their names.
+        if shared.index().usage().needs_before(next_segment) {
             shared
                 .mentions(segment, &mut |mention| journals.push(mention.journal))
                 .await?;
+            // The mentions of one journal are adjacent, so no sort is needed.
             journals.dedup();
         }
+        // This runs even without journals, because it also has the segment's type names written
+        // again.
         copy(
             shared,
             std::mem::take(&mut journals),
@@ -271,16 +284,19 @@ async fn copy_live_data(
             submit,
         )
         .await?;
-        if !shared.index().usage().needs_before(next) {
+        if !shared.index().usage().needs_before(next_segment) {
             return Ok(());
         }
     }
 
     // Without index files, or if the table did not lead to all live data, every journal is checked.
     let mut add = |number, journal: &Journal| {
-        if journal.needs_before(next) || has_name_in(journal, segment) {
+        // `needs_before` omits the name of an empty journal. `has_name_in` covers it, and also a
+        // name whose last write has failed, and whose segment is therefore unknown.
+        if journal.needs_before(next_segment) || has_name_in(journal, segment) {
             journals.push(number);
         }
+        // The visit continues through all journals.
         true
     };
     shared.for_each_journal(0, &mut add).await?;
@@ -377,6 +393,8 @@ struct Copies<'s, S> {
 }
 
 impl<S: Submit> Copies<'_, S> {
+    /// Copies the events of a journal from `first` up to, but not including, `end`. It skips those
+    /// that are deleted in the meantime.
     async fn events(
         &mut self,
         shared: &Shared,
@@ -399,8 +417,9 @@ impl<S: Submit> Copies<'_, S> {
                 read => read?,
             }
 
+            // The cursor reads whole entries, so it can return events from `end` on.
             batch.truncate_at(end);
-            let Some((mut first, _)) = batch.events().next() else {
+            let Some((mut entry_first, _)) = batch.events().next() else {
                 return Ok(());
             };
 
@@ -411,15 +430,15 @@ impl<S: Submit> Copies<'_, S> {
             for (sequence, record) in batch.events() {
                 if count > 0 && records.len() + record.payload.len() > COMBINED_MAX {
                     let earlier = std::mem::take(&mut records);
-                    self.add(journal, Kind::Events, first, count, earlier)
+                    self.add(journal, Kind::Events, entry_first, count, earlier)
                         .await?;
-                    first = sequence;
+                    entry_first = sequence;
                     count = 0;
                 }
                 record.put(&mut records);
                 count += 1;
             }
-            self.add(journal, Kind::Events, first, count, records)
+            self.add(journal, Kind::Events, entry_first, count, records)
                 .await?;
         }
 

@@ -1,4 +1,8 @@
 //! Reads a whole segment, and verifies its checksums.
+//!
+//! A *seal* is a frame without entries. The last frame is *unproven* if no later frame or segment
+//! shows that it was synced. A finished segment ends with its *table*, which summarizes it for the
+//! index, and a *trailer*, which locates the table.
 
 use std::sync::Arc;
 
@@ -32,6 +36,9 @@ pub(crate) enum VerifyError {
 
 /// Reads a segment up to `bound`, the first position of the next one. A `pacer` counts the bytes
 /// and limits the rate.
+///
+/// `bound` is `None` for the last segment of a log, in which an invalid tail counts as a torn write
+/// and not as damage.
 pub(crate) async fn verify(
     reader: &Arc<dyn Reader>,
     header: &Header,
@@ -47,7 +54,7 @@ pub(crate) async fn verify(
 
     // A seal has no entries, so its time does not count.
     let mut written_ms = 0;
-    let mut note = |count: u32, time_ms: u64| {
+    let mut note_time = |count: u32, time_ms: u64| {
         if count > 0 {
             written_ms = written_ms.max(time_ms);
         }
@@ -57,7 +64,7 @@ pub(crate) async fn verify(
         &mut source,
         start_of(header),
         bound,
-        |found| note(found.head.count, found.head.time_ms),
+        |found| note_time(found.head.count, found.head.time_ms),
     )
     .await;
 
@@ -73,7 +80,7 @@ pub(crate) async fn verify(
 
     // The scan does not visit an unproven last frame.
     if let Some(last) = &end.unproven {
-        note(last.head.count, last.head.time_ms);
+        note_time(last.head.count, last.head.time_ms);
     }
 
     // A segment does not need a table. But a trailer shows that one was written, so a valid frame
@@ -86,6 +93,7 @@ pub(crate) async fn verify(
             .map_err(VerifyError::Storage)?
     {
         let what = "its events are intact, but its index table is not; open the store again to rewrite the table";
+        // The damage has no position, because no entry is affected.
         return Err(damage(&file, end.expected.offset, None, what));
     }
 

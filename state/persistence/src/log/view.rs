@@ -1,4 +1,7 @@
 //! A read-only view of a log, which works whether or not a process is writing the log.
+//!
+//! A *survey* reads the log's files and builds its index. The last frame is *unproven* if no later
+//! frame shows that it was synced.
 
 use std::sync::{Arc, Mutex, RwLock};
 
@@ -32,18 +35,23 @@ pub(crate) struct View {
 
 impl View {
     /// Reads a log. Returns `None` if there is none.
+    ///
+    /// It does not claim the storage, so it retries if a running writer disturbs it. Damaged
+    /// headers and frames are not errors, but are listed in the view.
     pub(crate) fn new(storage: &mut dyn Storage) -> Result<Option<Self>, OpenError> {
         let mut previous_damages = None;
         let mut attempts = 0;
         loop {
             attempts += 1;
 
-            // The mark is read first, so that a running writer cannot move it past the files.
+            // `Survey::of` reads the high-water mark, which the log must reach. That precedes the
+            // listing, so that a running writer cannot move the mark past the listed files.
             let mut survey = block_on(Survey::of(storage, OnDamage::EndThere))?;
             let files = match storage.list() {
                 Err(error) if error.kind == StorageErrorKind::NotFound => return Ok(None),
                 files => files?,
             };
+            // A store that was converted to rows may still have the files of its outdated log.
             crate::common::files::refuse_as_log(&files)?;
 
             let segments = match block_on(survey.run(&files)) {
@@ -58,18 +66,20 @@ impl View {
 
             // A frame that is being written can appear damaged. Damage is real if it is found twice
             // in a row.
-            let text = format!("{:?}", survey.damages);
+            let damages_text = format!("{:?}", survey.damages);
             if survey.damages.is_empty()
-                || previous_damages.as_ref() == Some(&text)
+                || previous_damages.as_ref() == Some(&damages_text)
                 || attempts == ATTEMPTS_MAX
             {
                 let is_internal = files.iter().any(|file| file.name.as_str() == INTERNAL);
                 return Ok(Self::of(survey, segments, is_internal));
             }
-            previous_damages = Some(text);
+            previous_damages = Some(damages_text);
         }
     }
 
+    /// Creates the view from a finished survey. Returns `None` if it has found neither a segment
+    /// nor damage.
     fn of(survey: Survey, segments: Segments, is_internal: bool) -> Option<Self> {
         let Survey {
             reader,
@@ -82,7 +92,8 @@ impl View {
         } = survey;
 
         let Some(last) = segments.headers.last() else {
-            // The log may have nothing left but damaged segments.
+            // The log may have nothing left but damaged segments. The store's ID is then unknown,
+            // because it comes from their headers.
             let shared = Arc::new(Shared::new(StoreId(0), reader));
             return (!damages.is_empty()).then_some(Self {
                 shared,
@@ -101,7 +112,8 @@ impl View {
             let mut body = Found::body(unproven);
             while let Some((entry, length)) = Entry::take(&mut body) {
                 let segment = last.segment as u32;
-                // This changes only the index and the types in memory.
+                // This changes only the index and the types in memory. A malformed entry is
+                // skipped.
                 let _ = take_over(&mut index, &mut types, &entry, segment, offset);
                 offset += length as u64;
             }

@@ -83,8 +83,10 @@ async fn frame_around(
     offset: u64,
 ) -> Result<Option<Frame>, StorageError> {
     let place = ChecksumSeed::new(shared.store, segment.into());
+    // The 0 turns off reading ahead, because the search goes backward.
     let mut source = Buffered::new(shared.reader.clone(), file_of(segment.into()), 0);
 
+    // Frames start at aligned offsets, and the first one follows the segment's header.
     let mut end = offset - offset % ALIGNMENT;
     let mut piece = PIECE_MIN;
     while end > header::LENGTH {

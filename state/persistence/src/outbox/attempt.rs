@@ -24,7 +24,8 @@ pub enum Outcome {
     HeldBack(Option<Duration>),
 }
 
-/// Makes one attempt to deliver a letter.
+/// Makes one attempt to deliver a letter, which is a stored message of an outbox. `bytes` is the
+/// encoded letter, and `attempt` is the number of this attempt, which `deliver` receives.
 pub async fn attempt<T, F, Fut>(
     bytes: &[u8],
     attempt: u32,
@@ -59,6 +60,9 @@ where
     let blames_receiver = |error: &NotDelivered| error.failed.class != Class::Permanent;
     let is_failure =
         |outcome: &Result<(), NotDelivered>| outcome.as_ref().is_err_and(blames_receiver);
+    // An open breaker becomes half-open only at the first call after its wait. So a call that it
+    // admits in either state is a probe. The state is read first, because the call's outcome
+    // changes it.
     let is_probe = matches!(breaker.state(), State::Open | State::HalfOpen);
     match breaker.call_with(is_failure, call).await {
         Ok(()) => Outcome::Delivered,

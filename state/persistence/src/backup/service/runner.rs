@@ -171,6 +171,8 @@ impl Inner {
         })
     }
 
+    /// Takes a backup, removes the expired ones, and updates the status. Without `is_full`, the
+    /// backup is incremental if possible.
     pub(super) async fn take(
         &self,
         is_full: bool,
@@ -184,6 +186,8 @@ impl Inner {
             service,
             source: &*self.source,
             progress,
+            // A *chain* is a full backup with the incremental ones that build on it. It expires
+            // only as a whole, so a new one starts at least twice per retention period.
             chain_age_max: config.keep / 2,
         };
         let taken = taking.run(is_full).await;
@@ -272,8 +276,11 @@ impl Inner {
         }
     }
 
+    /// Polls the archive to keep the status current, and takes a backup when one is due. Every node
+    /// runs this, but only the one that the source selects takes the backups.
     async fn schedule(self: Arc<Self>) {
         let Some(config) = &self.config else {
+            // There is nothing to poll, but the child stays until its supervisor stops it.
             return std::future::pending().await;
         };
         let poll = config
@@ -284,7 +291,9 @@ impl Inner {
         let mut measure_at = started;
 
         loop {
-            // In this order, a backup that has just finished elsewhere is seen.
+            // A backup that is running in this process holds the lock, and needs no second one
+            // behind it. The refresh comes second, so that it sees a backup that has just finished
+            // elsewhere.
             let is_scheduler = self.source.is_scheduler() && self.taking.try_lock().is_ok();
             self.refresh(config).await;
             if Instant::now() >= measure_at {
@@ -296,11 +305,12 @@ impl Inner {
 
             // A failed backup stays due, so without `retry_at` each poll would repeat it.
             let age = self.status.locked().age();
+            let is_full = false;
             if let Some(every) = config.every
                 && age.is_none_or(|age| age >= every)
                 && is_scheduler
                 && Instant::now() >= retry_at
-                && self.take(false, &Progress::default()).await.is_err()
+                && self.take(is_full, &Progress::default()).await.is_err()
             {
                 retry_at = Instant::now() + every.min(RETRY_AFTER);
             }

@@ -2,6 +2,11 @@
 //!
 //! If a part of the cut becomes unreadable, for example because its node has died, the backup makes
 //! a new cut. The parts that it has finished then need only their latest changes.
+//!
+//! A *cut* is a consistent view of all stores of the service. It has one *part* for each range of
+//! each set of stores, and a *mark* is the point in a part's log at which it was cut. A *chain* is
+//! a full backup and the incremental ones that build on it, each of which is a *link*. The *draft*
+//! is the manifest of the backup that is being taken.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
@@ -58,6 +63,8 @@ impl Taking<'_> {
         }
     }
 
+    /// Makes one attempt at a backup. It extends the newest chain, unless `is_full` is set or that
+    /// chain cannot be continued. After a failed write, it removes the backup's files.
     async fn take(&self, is_full: bool) -> Result<ServiceBackupInfo> {
         let at_ms = now_ms();
         let manifests = self.archive.manifests().await?;
@@ -67,12 +74,15 @@ impl Taking<'_> {
         };
         let cut = self.cut().await?;
         let marks = cut.marks();
+        // This applies to a full backup too, because a success would lead to the removal of the
+        // other service's backups as they expire.
         self.check_owner(&manifests, &marks).await?;
 
         // Without links, this backup is a full one and starts a new chain.
         if !self.continues(&links, &marks, at_ms) {
             links.clear();
         }
+        // A chain must not build on a history that a store has lost, for example in a rollback.
         if let Some((_, parent)) = links.last()
             && let Some((part, reason)) = find_break(&*cut, parent).await
         {
@@ -80,6 +90,7 @@ impl Taking<'_> {
             links.clear();
         }
 
+        // The numbers continue across chains.
         let number = manifests.last().map_or(0, |newest| newest.id.number) + 1;
         let id = Id { number, at_ms };
         let name = Name {
@@ -88,6 +99,8 @@ impl Taking<'_> {
             kind: Kind::Manifest,
         };
         let parent = links.last().map(|(_, parent)| parent);
+        // The draft is a link from the start, so that a later cut is compared with what an
+        // interrupted one has already copied.
         links.push((name, self.draft(id, parent, marks)));
         let mut backup = ServiceBackup::new(self.archive, links);
 
@@ -213,11 +226,13 @@ impl Taking<'_> {
                 buffer: Vec::new(),
             }),
         };
+        // The draft lists its parts in the order of the marks, so the index identifies a part.
         let parts = stream::iter(marks.into_values().enumerate());
         let parts = parts.map(|(index, mark)| copying.part(index, mark));
         let results: Vec<_> = parts.buffer_unordered(CONCURRENCY).collect().await;
         let level = copying.level.into_inner();
         let mut packer = copying.packer.into_inner();
+        // The finished parts refer to the buffered blocks, also if another part has failed.
         packer.flush(self.archive).await?;
 
         let (_, draft) = backup.links.last_mut().expect("the draft is the last link");
@@ -230,7 +245,9 @@ impl Taking<'_> {
         for result in results {
             match result {
                 Ok(Some((index, part))) => draft.parts[index] = part,
+                // The part was not started, because another one had failed.
                 Ok(None) => {}
+                // The first error is kept.
                 Err(error) => outcome = outcome.and(Err(error)),
             }
         }
@@ -308,10 +325,13 @@ impl Copying<'_> {
         let is_same_log = before.store == mark.store
             && history::is_same(before.history, mark.history)
             && doubt(self.cut, &part.id, before).await?.is_none();
+        // No segment is below 0, so that value makes `want` read every journal.
         let finished_below = if is_same_log { before.segment } else { 0 };
 
         // `fold` reads the summaries of the journals that the chain of backups already has.
         let mut known = self.backup.fold(index).await?;
+        // The totals cover the whole chain, so they are counted again from the listing. The number
+        // of journals so far is also the offset of the next page.
         part.journals = 0;
         part.events = 0;
         loop {
@@ -326,8 +346,8 @@ impl Copying<'_> {
                     .fetch_max(level_of_journal(&listed.journal), Relaxed);
                 part.journals += 1;
                 part.events += listed.last - listed.deleted;
-                let known = known.remove(&listed.journal).map(|folded| folded.summary);
-                wants.extend(want(listed, known, finished_below));
+                let summary = known.remove(&listed.journal).map(|folded| folded.summary);
+                wants.extend(want(listed, summary, finished_below));
             }
             self.fetch(part, wants).await?;
             if is_last {

@@ -52,6 +52,8 @@ pub(super) fn register(system: &System, name: Arc<str>, status: Arc<Status>) -> 
     })
 }
 
+/// Returns the combined state and metrics of the projections of one name, or `None` once none of
+/// them is running, which unregisters the group.
 fn snapshot(group: &Group<Status>) -> Option<ProtectionSnapshot> {
     let (members, skipped) = group.read()?;
     let mut lag = Lag::default();
@@ -69,6 +71,8 @@ fn snapshot(group: &Group<Status>) -> Option<ProtectionSnapshot> {
             stalled += u32::from(failure.is_stalled);
         }
     }
+    // The worst state wins. `failing` includes the stalled projections, so it exceeds `stalled`
+    // only if one has failed with an error or a panic.
     let (state, passage) = match lag {
         _ if failing > stalled => ("failing", Passage::Blocked),
         _ if stalled > 0 => ("stalled", Passage::Blocked),

@@ -2,6 +2,10 @@
 //!
 //! A command interrupts the projection only between two calls, or during a call that has stalled.
 //! Otherwise a transaction of the old instance could commit after the read model was reset.
+//!
+//! An *instance* is one value of the projection, and an *attempt* is its lifetime. A *part* is a
+//! range of a batch that is delivered in one call. The *suspects* are the events of the last
+//! failure. They are delivered one transaction at a time, to find the event that causes it.
 
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -75,6 +79,8 @@ pub(super) struct Runner {
 }
 
 impl Runner {
+    /// Creates a runner that has not started yet. It is reported under `name`. The caller owns
+    /// `suspects`, so that they can outlive this runner.
     pub(super) fn new(
         host: Host,
         store: &Store,
@@ -100,6 +106,8 @@ impl Runner {
         });
         Self {
             host,
+            // This journal records the events that an operator has skipped. It belongs to the
+            // reader, whose name can differ from the reported one.
             skip_journal: skipped::journal(store, follow.name.as_ref().unwrap_or(&name)),
             name,
             store: store.clone(),
@@ -113,6 +121,7 @@ impl Runner {
             backoff: BACKOFF_MIN,
             is_reading: false,
             must_catch_up: false,
+            // `run` replaces this with the limit that all projections of this name share.
             log: Arc::default(),
         }
     }
@@ -137,6 +146,7 @@ impl Runner {
                     Err(interruption) => interruption,
                 },
             };
+            // The instance is gone, and its successor may start from an earlier position.
             self.status.reached.send_replace(None);
 
             let outcome = match interruption {
@@ -152,6 +162,8 @@ impl Runner {
                 }
                 Interruption::Failed(error) => {
                     self.record_failure(&error);
+                    // An outage of the storage is not the projection's fault. The shorter limit
+                    // lets it resume soon after the outage ends.
                     let delay = if error.chain().any(crate::Store::is_outage) {
                         self.backoff.min(OUTAGE_BACKOFF_MAX)
                     } else {
@@ -176,13 +188,15 @@ impl Runner {
         }
 
         // The projection has caught up once it reaches this position.
-        let existing = *self.store.durable().borrow();
+        let end_at_start = *self.store.durable().borrow();
         let journal = self.skip_journal.clone();
         let to_skip = self.read(skipped::load(&journal)).await?;
         self.status.to_skip.locked().replace(to_skip);
 
         let mut projection = factory();
         let resuming = projection.resume();
+        // `resume` can report that the read model is outdated. That is not a failure: like a cursor
+        // of another history, it leads to a reset.
         let opened = match self.call("Projection::resume", None, resuming).await {
             Err(Interruption::Failed(error)) => match error.downcast_ref() {
                 Some(FollowError::Outdated(reason)) => Err(FollowError::Outdated(reason.clone())),
@@ -200,13 +214,16 @@ impl Runner {
 
         let mut has_read = false;
         let mut has_caught_up = false;
+        // The earliest time at which a commit may wake an idle projection.
         let mut next_wake = Instant::now();
         self.is_reading = true;
         loop {
-            let end = *self.store.durable().borrow();
+            let end_before_read = *self.store.durable().borrow();
             let page = async { Ok::<_, Failure>(follower.page().await) };
             let batch = match self.read(page).await? {
-                // If the reader fell behind during this attempt, the next one checks its cursor.
+                // On the first read, this means that the store no longer retains the saved cursor,
+                // so the read model is rebuilt. If the reader falls behind later, the attempt
+                // fails, and the next one checks the cursor that was saved.
                 Err(why @ FollowError::Gone { .. }) if !has_read => {
                     follower = self.reset(&mut projection, why).await?;
                     has_read = true;
@@ -222,9 +239,13 @@ impl Runner {
             if !is_idle {
                 self.deliver(&mut projection, Arc::new(batch)).await?;
             }
-            if !has_caught_up && follower.reached() >= Some(existing) {
+            // `reached` is `None`, which is below any position, until the existing events have been
+            // read.
+            if !has_caught_up && follower.reached() >= Some(end_at_start) {
                 has_caught_up = true;
                 projection.on_caught_up();
+                // A suspect that has not been delivered by now no longer exists, and must not keep
+                // the projection reported as failing.
                 self.suspects.locked().clear();
                 self.must_catch_up = false;
                 self.host.ready();
@@ -238,6 +259,8 @@ impl Runner {
 
             if is_idle {
                 match self.unless_hurried(follower.wait()).await? {
+                    // `wait` returns `false` if the store was closed, and `true` after a commit.
+                    // `None` means that a caller waits for the projection.
                     Some(false) => return Err(AppendError::Closed.into()),
                     // Commits to other journals must not cause a read each either.
                     Some(true) if Instant::now() < next_wake => {
@@ -246,7 +269,7 @@ impl Runner {
                     _ => {}
                 }
                 next_wake = Instant::now() + self.interval;
-            } else if !self.interval.is_zero() && follower.reached() >= Some(end) {
+            } else if !self.interval.is_zero() && follower.reached() >= Some(end_before_read) {
                 // The interval applies only at the end of the log, so a backlog is read without
                 // pauses.
                 self.unless_hurried(sleep(self.interval)).await?;
@@ -308,8 +331,11 @@ impl Runner {
         batch: Arc<Batch>,
     ) -> Result<(), Interruption> {
         let mut start = 0;
+        // Only a `BatchTooLarge` lowers this limit, and only for the rest of this batch.
         let mut events_max = usize::MAX;
         loop {
+            // Each part is delivered with the cursor after it. An empty batch is one empty part, so
+            // that its cursor is saved.
             let (end, cursor) = self.suspects.locked().split(&batch, start);
             let limit = events_max.min(projection.batch_events_max());
             let (end, cursor) = shorten(&batch, (start, end), limit).unwrap_or((end, cursor));
@@ -318,6 +344,7 @@ impl Runner {
                 range: start..end,
             };
 
+            // This stays set after a failure, so that a command to skip an event can find it.
             self.delivering = Some(part.clone());
             let events = self.unskipped(&part);
             // The box keeps the future of an idle projection small.

@@ -45,11 +45,13 @@ pub(crate) enum Unreadable {
 }
 
 impl Header {
+    /// Returns the [`LENGTH`] bytes of the header, which are two identical copies.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut copy = Vec::with_capacity(LENGTH as usize);
         copy.extend_from_slice(&MAGIC.to_le_bytes());
+        // The format is stored twice: as the writer's version, and as the minimum version of a
+        // reader. `decode` uses only the second.
         copy.extend_from_slice(&self.format.to_le_bytes());
-        // The minimum reader version.
         copy.extend_from_slice(&self.format.to_le_bytes());
 
         copy.extend_from_slice(&self.store.0.to_le_bytes());
@@ -68,6 +70,7 @@ impl Header {
         let first_kept = self.histories.len().saturating_sub(HISTORIES_MAX);
         let histories = &self.histories[first_kept..];
         copy.extend_from_slice(&(histories.len() as u32).to_le_bytes());
+        // The histories start at a fixed offset, and take 16 bytes each.
         copy.resize(HISTORIES, 0);
         for history in histories {
             copy.extend_from_slice(&history.id.to_le_bytes());

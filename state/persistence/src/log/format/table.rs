@@ -45,7 +45,12 @@ pub(crate) struct TabledRun {
     pub(crate) at: u32,
 }
 
-/// Writes the table of a segment. `start` is the offset of the first byte of `into`.
+/// Appends the table of a segment to `into`, whose first byte will be at the offset `start` of the
+/// segment. `touched` has the journals that the segment has changed.
+///
+/// Returns where the table has the entry offsets of each *run*, which is a series of consecutive
+/// events of one journal, so that the index can drop them from memory. The result is empty if the
+/// table was encoded in advance.
 pub(crate) fn encode(
     index: &Index,
     types: &Types,
@@ -77,6 +82,8 @@ pub(crate) fn encode(
         put(into, number);
         put_journal(into, journal, segment);
 
+        // The index of each run is taken before the filter, because `TabledRun` refers to all runs
+        // of the journal.
         let runs = journal.runs.iter().enumerate();
         let runs = runs.filter_map(|(at, run)| match &run.entries {
             Entries::Here(offsets) if run.segment == segment => Some((at, run, offsets)),
@@ -148,6 +155,7 @@ pub(crate) fn decode(
 ) -> Option<()> {
     let bytes = &mut &*table;
     index.oldest = index.oldest.max(take(bytes)?);
+    // Each list starts with its length. The event types come first, and then the journals.
     for _ in 0..take(bytes)? {
         let number = take_u32(bytes)?;
         let name = std::str::from_utf8(take_bytes(bytes)?).ok()?;
@@ -163,6 +171,7 @@ pub(crate) fn decode(
         }
         let journal = index.mention(number, segment);
         journal.last = journal.last.max(take(bytes)?);
+        // `tail` is ahead of `last` only while a frame is being written.
         journal.tail = journal.last;
         let deleted = take(bytes)?;
 
@@ -229,6 +238,9 @@ pub(crate) struct Mention {
 }
 
 /// Visits everything that [`decode`] would change. Both stop at the same malformed byte.
+///
+/// `start` is the offset of the table's first byte in the segment. The mentions of one journal are
+/// adjacent. Returns `None` if the table is malformed.
 pub(crate) fn mentions(start: u64, table: &[u8], visit: &mut dyn FnMut(Mention)) -> Option<()> {
     let bytes = &mut &*table;
     let skip = |bytes: &mut &[u8], count| (0..count).try_for_each(|_| take(bytes).map(drop));
@@ -255,6 +267,7 @@ pub(crate) fn mentions(start: u64, table: &[u8], visit: &mut dyn FnMut(Mention))
         }
         let _last = take(bytes)?;
         let deleted = take(bytes)?;
+        // Every listed journal is visited, also one without runs. The range has its deleted events.
         visit(number, 0..deleted.saturating_add(1), None);
 
         // A snapshot has four numbers, and changes no events.

@@ -311,6 +311,7 @@ pub(super) struct Walk {
 }
 
 impl Walk {
+    /// Returns the newest entry of the next key, which may be a tombstone, or `None` at the end.
     pub(super) async fn next(&mut self) -> Result<Option<Found>, StorageError> {
         let heads = self.heads.iter().flatten();
         // The newest file must win, and it comes last. Of equal elements, `max` returns the last
@@ -334,6 +335,7 @@ impl Walk {
             let Some(Found { block, at }) = head.as_mut().filter(|head| head.key() == key) else {
                 continue;
             };
+            // Leaves are not linked, so at the edge of one, the search starts again at the root.
             if self.is_backward {
                 if *at > 0 {
                     *at -= 1;

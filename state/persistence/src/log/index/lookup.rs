@@ -1,4 +1,7 @@
 //! Reads journals from memory or from the index files. The index is never locked during I/O.
+//!
+//! A *run* is a series of consecutive events of one journal in one segment. A *group* is a run with
+//! a level above 0. It stands for several runs, its *members*, which are only in the files.
 
 use std::ops::Range;
 use std::sync::atomic::Ordering::{Acquire, Release};
@@ -102,7 +105,9 @@ impl Shared {
                     };
                     (files.clone(), Some(excerpt))
                 }
+                // Everything that is wanted is in memory.
                 (Some(journal), _) => return Ok(Some(read(journal))),
+                // There are no files to search if the journal is deleted, or newer than they are.
                 (None, _) => match index.files_for(number) {
                     Some(files) => (files, None),
                     None => return Ok(None),
@@ -203,6 +208,9 @@ impl Shared {
     }
 
     /// Returns a page of the names of the journals that have been written to.
+    ///
+    /// It merges the names in the index files with those in memory, in the direction of `scan`.
+    /// `on_miss` says whether a block that is not cached is read, or is an error.
     pub(crate) async fn scan(
         &self,
         mut scan: Scan,
@@ -223,8 +231,10 @@ impl Shared {
                 continue;
             }
 
-            // The files may have further names, which precede some of those in memory.
-            let (read, rest) = match page.get(scan.limit - 1) {
+            // If the files have filled the page, they may have further names, which precede some of
+            // those in memory. Memory is then scanned only up to the page's last name, and `rest`
+            // is the range after it.
+            let (covered, rest) = match page.get(scan.limit - 1) {
                 Some(last) if scan.is_backward => {
                     (scan.clone().at_least(last), Some(scan.before(last)))
                 }
@@ -234,18 +244,22 @@ impl Shared {
 
             // Memory overrides the files, also for deleted names.
             page.retain(|name| !index.hides(name));
-            page.extend(index.scan(&read));
+            page.extend(index.scan(&covered));
             drop(index);
             page.sort();
-            if read.is_backward {
+            if covered.is_backward {
                 page.reverse();
             }
             names.append(&mut page);
 
             let Some(rest) = rest else { break };
-            // Many names may have been deleted since the last checkpoint.
-            let limit = limit.max(self.page_size().min(rest.limit.saturating_mul(2)));
-            scan = Scan { limit, ..rest };
+            // Many names may have been deleted since the last checkpoint, so the pages double in
+            // size, up to `page_size`.
+            let page_limit = limit.max(self.page_size().min(rest.limit.saturating_mul(2)));
+            scan = Scan {
+                limit: page_limit,
+                ..rest
+            };
         }
 
         names.truncate(limit);

@@ -404,7 +404,8 @@ impl Index {
         Some(())
     }
 
-    /// Applies a durable entry.
+    /// Applies a durable entry, which makes it visible to readers. For an entry that names a
+    /// journal, the caller must have set the name already, because a mark has no records.
     pub(crate) fn apply(&mut self, mark: Mark) {
         match mark.kind {
             // These two kinds do not refer to a journal.
@@ -413,6 +414,7 @@ impl Index {
                 self.oldest = self.oldest.max(mark.sequence);
                 return;
             }
+            // This removes the journal, so it must not be listed as changed below.
             Kind::Erased => return self.erase(mark),
             _ => {}
         }
@@ -429,6 +431,7 @@ impl Index {
                 is_state: mark.kind == Kind::State,
             }),
             Kind::Journal => {
+                // Only now that the name is durable can the journal be found by it.
                 journal.home = mark.segment;
                 let name = journal.name.clone();
                 self.numbers.insert(name, mark.subject);

@@ -260,8 +260,11 @@ impl Index {
         })
     }
 
-    /// Returns how memory differs from the files. The tables of all segments must have been
-    /// encoded.
+    /// Returns how memory differs from the files, as the entries of a new index file. It changes
+    /// nothing; [`saved`](Self::saved) does that once the file is durable.
+    ///
+    /// The tables of all segments must have been encoded, because they are built from the changed
+    /// journals, which `saved` evicts.
     pub(super) fn changes(&self) -> Changes {
         assert!(self.touched.journals.is_empty(), "the segment is finished");
 
@@ -289,7 +292,8 @@ impl Index {
         }
 
         // An empty value is a tombstone. Tombstones come last, because the first entry of a key
-        // counts, and a name or a group may have been created again.
+        // counts, and a name or a group may have been created again. A group counts as deleted once
+        // it has been opened, which has moved its members back into the journal.
         let paging = &self.paging;
         let names = paging.erased_names.iter().map(|name| name_key(name));
         let numbers = paging.erased.iter().map(|number| journal_key(*number));

@@ -3,6 +3,9 @@
 //! A checkpoint is used only if the log still has the history and the files that it covers. The
 //! later segments are then read as usual, whichever release has written them. Anything doubtful
 //! leads to a survey of the whole log, so only that survey can refuse a store.
+//!
+//! A *survey* reads a log's files to build its index. A *checkpoint* describes the log at the end
+//! of a segment. A *manifest* is the file that has a checkpoint and lists the index files for it.
 
 use std::mem::take;
 use std::ops::Range;
@@ -58,6 +61,10 @@ fn unlocked(index: Mutex<Index>) -> Index {
 
 impl Survey {
     /// Like [`run`](Self::run), for a store whose index is on disk.
+    ///
+    /// If `may_resume` is set, it starts from the last checkpoint. Otherwise, or if that is
+    /// unusable, it rebuilds the index from all segments. If the index files fill the disk, it
+    /// builds the index in memory instead.
     pub(in crate::log) async fn run_indexed(
         &mut self,
         storage: &mut dyn Storage,
@@ -66,12 +73,14 @@ impl Survey {
         may_resume: bool,
     ) -> Result<(Segments, IndexWriter), OpenError> {
         let mut files = files.to_vec();
+        // The reason why the index was unusable. An absent or outdated one is not a problem.
         let mut problem = None;
 
         if may_resume && files.iter().any(|file| file.name.is_index()) {
-            let disk = Disk::new(self.reader.clone(), cache.clone(), false);
+            let was_rebuilt = false;
+            let disk = Disk::new(self.reader.clone(), cache.clone(), was_rebuilt);
             let mut writer = IndexWriter::new(disk, &files);
-            let unused = self.unused();
+            let fresh_survey = self.unused();
             let spill = Spill {
                 storage,
                 writer: &mut writer,
@@ -82,6 +91,7 @@ impl Survey {
                 Err(Unusable::Invalid(reason)) => Some(reason),
                 Err(Unusable::Failed(error)) => {
                     // A rebuild helps only if the index is damaged. Any other error fails the open.
+                    // `recheck` repeats a failed read to tell the two apart.
                     writer.disk.recheck(storage).await;
                     Some(writer.disk.damage.get().ok_or(error)?.to_string())
                 }
@@ -89,26 +99,29 @@ impl Survey {
 
             // The attempt may have filled a part of the index, and created or removed index files.
             files = storage.io().list().await?;
-            *self = unused;
+            *self = fresh_survey;
         }
 
         if let Some(reason) = &problem {
             crate::log_limited!(warn, reason, "rebuilding the index of a store from its log");
         }
-        let disk = Disk::new(self.reader.clone(), cache, problem.is_some());
+        let was_rebuilt = problem.is_some();
+        let disk = Disk::new(self.reader.clone(), cache, was_rebuilt);
         let mut writer = IndexWriter::new(disk, &files);
-        let unused = self.unused();
+        let fresh_survey = self.unused();
         let members = self.members(&files).await?;
         let spill = Spill {
             storage,
             writer: &mut writer,
         };
+        // Without a checkpoint, no segment is covered.
         let segments = self.run_from(&files, members, None, Some(spill)).await?;
 
+        // `save` does not fail on a full disk, but records the error in `unsaved`.
         if writer.unsaved.is_some() && self.index.has_files() {
             // The index has filled the disk, and the log needs that space to open.
             writer.remove_all(storage).await?;
-            *self = unused;
+            *self = fresh_survey;
             return Ok((self.run(&files).await?, writer));
         }
 
@@ -132,12 +145,16 @@ impl Survey {
 
         let headers = &members.headers;
         let position = checkpoint.position;
+        // A restored or copied store has the same ID, but may have other entries at these
+        // positions. The history tells them apart.
         let is_same_log = headers.last().is_some_and(|newest| {
             newest.store == checkpoint.store
                 && history_before(&newest.histories, position) == Some(checkpoint.history)
         });
         require(is_same_log, "it belongs to another log")?;
 
+        // The end is needed only if no segment follows, because the survey finds the end of each
+        // segment that it reads.
         let (end, is_continued) = match headers.iter().find(|header| header.segment > last) {
             // The segment that followed the checkpoint has been retired.
             Some(next) if next.previous > last => return Err(Unusable::Outdated),
@@ -151,7 +168,8 @@ impl Survey {
 
         self.index.format = headers[0].format;
         self.restore(&checkpoint, index_files).await?;
-        // The covered segments are checked below.
+        // The first of these segments seems to lack its predecessor, because the earlier ones were
+        // left out. `check_covered` checks them instead.
         members.missing = None;
         let mut segments = self
             .run_from(files, members, Some((last, end)), Some(spill))
@@ -183,6 +201,10 @@ impl Survey {
     }
 
     /// Compares the segments that were not read with the checkpoint.
+    ///
+    /// It adds the leftover files of retired segments to `strays`, for the caller to remove. It
+    /// must run after the later segments have been read, because they may have retired covered
+    /// ones.
     fn check_covered(
         &mut self,
         checkpoint: &Checkpoint,
@@ -211,8 +233,9 @@ impl Survey {
         }
 
         let mut usage = self.index.usage();
-        // Segment 0 stands for the journals that no entry names.
-        // These names are waiting to be written again.
+        // The usage is what the journals need of each segment. Segment 0 stands for the journals
+        // that no entry names. These names are waiting to be written again, so they need no retired
+        // file.
         usage.0.remove(&0);
         require(
             !usage.needs_before(oldest),
@@ -269,12 +292,15 @@ impl Survey {
     }
 
     /// Moves the journals to an index file if they need too much memory.
+    ///
+    /// The survey calls this between two segments. `files_left` is only for the log message.
     pub(in crate::log) async fn spill(
         &mut self,
         spill: &mut Spill<'_>,
         files_left: usize,
     ) -> Result<(), StorageError> {
         let Spill { storage, writer } = spill;
+        // The share is this store's part of a memory limit that several stores can have in common.
         writer.share.set(self.index.paging.changed_bytes);
         if !writer.share.is_exceeded() {
             return Ok(());
@@ -286,11 +312,15 @@ impl Survey {
         let journals = self.index.len();
         crate::log_limited!(info, journals, files_left, "building the index of a store");
         writer.sweep_or_warn(*storage).await;
+        // The writer expects the index behind a lock. After an error, the survey is abandoned, so
+        // the index need not be put back.
         let index = Mutex::new(take(&mut self.index));
+        // There is no checkpoint, because the survey has not reached the end of the log.
         writer.save(*storage, &index, None).await?;
 
         // The index is complete without the merge, so a full disk only ends the merge.
-        if let Some(mut merge) = Merge::start(&index, false).await? {
+        let of_all_files = false;
+        if let Some(mut merge) = Merge::start(&index, of_all_files).await? {
             while let Some(step) = merge.next().await? {
                 self.cancellation.check()?;
                 match writer.run(*storage, &index, &step).await {
@@ -319,6 +349,8 @@ impl Survey {
 
 impl IndexWriter {
     /// Continues from the newest manifest that is intact and has all its files.
+    ///
+    /// Returns its checkpoint and its index files, and makes it this writer's current manifest.
     async fn read_manifest(
         &mut self,
         files: &[FileInfo],
@@ -342,9 +374,10 @@ impl IndexWriter {
                     length: tree.length(),
                 })
                 .collect();
+            // This compares the lengths too, so a truncated file counts as missing.
             if needed.iter().all(|file| files.contains(file)) {
                 let checkpoint = Arc::new(checkpoint);
-                // A new writer treats all index files as obsolete.
+                // A new writer treats all index files as obsolete, and would remove these.
                 self.obsolete.retain(|(obsolete, _)| {
                     obsolete != name && needed.iter().all(|file| file.name != *obsolete)
                 });

@@ -140,12 +140,14 @@ impl IndexWriter {
             Ok(()) => index.locked().saved(Files::new(&self.disk, trees)),
             Err(error) if error.kind == StorageErrorKind::Full => {
                 crate::log_limited!(warn, %error, "failed to write the index of a store; its changes stay in memory until there is space");
+                // The file may have been written in part, and the sweep below removes it.
                 self.discard(file);
             }
             Err(error) => return Err(error),
         }
 
-        // Also after a failure, so that not every commit starts a segment for a retry.
+        // These counts trigger the next checkpoint, which starts a segment. They are reset also
+        // after a full disk, so that not every commit starts a segment for a retry.
         index.locked().paging.changed_bytes = 0;
         self.share.set(0);
         self.sweep_or_warn(storage).await;
@@ -172,6 +174,8 @@ impl IndexWriter {
         Ok(())
     }
 
+    /// Executes one step of a merge: it appends to the merged file, or replaces the inputs with
+    /// that file. A `Sweep` abandons the merge instead, and removes the obsolete files.
     pub(super) async fn run(
         &mut self,
         storage: &mut dyn Storage,
@@ -194,6 +198,8 @@ impl IndexWriter {
             Step::Replace { inputs, tree } => self.replace(storage, index, inputs, tree).await,
             Step::Sweep => {
                 self.abandon_merge();
+                // Unlike after the other steps, a failed removal is an error here, because a purge
+                // relies on it.
                 self.sweep(storage).await?;
 
                 // After a failed checkpoint, the files may still have deleted names. A purge must
