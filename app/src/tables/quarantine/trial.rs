@@ -161,8 +161,9 @@ impl Holds {
         // messages, and one of those can ask before the record is durable. If that write fails, the
         // caller that began the trial gets the error.
         if let Some(running) = running {
+            let trial = Trial(running.upgrade());
             let _ = self.save().await;
-            return Ok(Trial(running.upgrade()));
+            return Ok(trial);
         }
 
         let needs_turn = match (&before, suspicion) {
