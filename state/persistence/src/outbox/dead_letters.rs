@@ -1,5 +1,8 @@
 //! [`DeadLetter`]: a message whose delivery has failed permanently. It is kept until it is resent
 //! or discarded.
+//!
+//! The journal of dead letters has a `dead` event for each letter, whose sequence number identifies
+//! the letter. A `taken` event with that number removes the letter.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -190,24 +193,27 @@ impl Inner {
     pub(super) async fn discard_damaged(&self) -> Result<(), OutboxError> {
         let journal = &self.dead;
         let mut letters = BTreeSet::new();
-        let mut damaged = 0;
+        // Sequence numbers start at 1, so 0 means that nothing is moved or deleted.
+        let mut last_damaged = 0;
         let all = journal.first_sequence()..=journal.last_sequence();
         let replay = journal
             .replay_past_damage(all, &mut |piece| {
                 match piece {
-                    Err((sequence, _)) => damaged = sequence,
+                    Err((sequence, _)) => last_damaged = sequence,
                     Ok(events) => events.iter().for_each(|mut event| match event.name {
                         TAKEN => _ = varint::take(&mut event.payload).map(|id| letters.remove(&id)),
                         _ => _ = letters.insert(event.sequence),
                     }),
                 }
+                // The replay continues to the end, because a later event can take an earlier
+                // letter.
                 true
             })
             .await;
         replay?;
 
         // One append adds the copy and takes the original, so an interruption duplicates no letter.
-        for &sequence in letters.range(..damaged) {
+        for &sequence in letters.range(..last_damaged) {
             let mut replay = journal.replay(sequence..=sequence);
             let taken = numbers(&[sequence]);
             let letter = replay.next().await?.and_then(|events| events.iter().next());
@@ -220,7 +226,9 @@ impl Inner {
             }
         }
 
-        journal.delete_to(damaged).await?;
+        // A journal can delete only a prefix of its events, which is why the intact letters had to
+        // move.
+        journal.delete_to(last_damaged).await?;
         Ok(())
     }
 
@@ -232,26 +240,28 @@ impl Inner {
             return Err(OutboxError::OtherOutbox { outbox, store });
         }
 
+        // A sequence number identifies a letter only within its outbox, hence the check above.
         // Each transaction expects `last`, so two concurrent calls cannot both take a letter.
         let (mut dead, mut last) = self.dead_now().await?;
         let mut taken = 0;
         let mut rest = letters;
         while !rest.is_empty() {
-            let (now, later) = rest.split_at(together(rest));
+            let (chunk, later) = rest.split_at(together(rest));
             // Removing each letter here also skips one that the caller has listed twice.
-            let now: Vec<_> = now
+            let chunk: Vec<_> = chunk
                 .iter()
                 .filter(|letter| dead.remove(&letter.sequence))
                 .collect();
-            if now.is_empty() {
+            if chunk.is_empty() {
                 rest = later;
                 continue;
             }
 
-            match self.take_together(&now, last, again).commit().await {
+            match self.take_together(&chunk, last, again).commit().await {
                 Ok(_) => {
-                    last += now.len() as u64;
-                    taken += now.len();
+                    // The transaction has appended one `taken` event for each letter.
+                    last += chunk.len() as u64;
+                    taken += chunk.len();
                     rest = later;
                 }
                 // Another writer has changed the dead letters, so read them again.

@@ -8,6 +8,9 @@
 //! - First attempts and retries alternate, and retries leave a quarter of the slots free.
 //! - A retry needs a token from the budget. Without one, the letter waits as after a failure, but
 //!   this does not count as an attempt.
+//!
+//! A *letter* is a pending message. Its *place* is the sequence number of its latest `queued`
+//! event.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -64,6 +67,7 @@ pub struct Queue {
     orders: HashMap<Arc<str>, (u64, BTreeSet<u64>)>,
     /// The number of letters that have started, and are not yet done or rescheduled.
     under_way: usize,
+    /// The current limit of `under_way`, which grows up to `concurrency`.
     admitted: usize,
     paused_until: Option<Instant>,
     in_memory: usize,
@@ -90,8 +94,10 @@ struct Waiting {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
+    /// It waits for an earlier letter with the same ordering key.
     Behind,
     Ready,
+    /// It becomes ready at this time.
     Later(Instant),
     UnderWay,
     /// The outcome of its last attempt is being written.
@@ -146,6 +152,8 @@ impl Queue {
         // The ID of a letter is its first place. Only a copy that was carried forward stores it.
         let id = if letter.id == 0 { place } else { letter.id };
         self.places.insert(place, id);
+        // A copy only moves a known letter. If the original was deleted before this queue was
+        // created, the letter is unknown, and is added below with the stored number of attempts.
         if let Some(known) = self.letters.get_mut(&id) {
             let before = std::mem::replace(&mut known.place, place);
             self.places.remove(&before);
@@ -161,10 +169,12 @@ impl Queue {
             ticket: 0,
             tag: letter.key as u64,
             order: order.clone(),
+            // No set or counter includes this stage, so `set_stage` has nothing to undo.
             stage: Stage::Behind,
             bytes: None,
         };
         self.letters.insert(id, waiting);
+        // The letter counts as on disk until `remember` has kept its event.
         self.on_disk += 1;
         if self.on_disk == 1 {
             // The events of all other letters are in memory. If some were not, the memory would be
@@ -228,6 +238,9 @@ impl Queue {
     }
 
     /// Applies a `done` event, which removes the letter.
+    ///
+    /// The letter can be in any stage, because a new sender replays the events of its predecessors.
+    /// It is unknown if its `queued` event has been deleted.
     pub fn done(&mut self, id: u64) {
         // From any stage, this takes the letter out of the waiting sets and counts it as under way.
         self.set_stage(id, Stage::Ended);
@@ -245,16 +258,17 @@ impl Queue {
         let Some(order) = letter.order else {
             return;
         };
-        let Some((turn, behind)) = self.orders.get_mut(&order) else {
+        let Some((current, behind)) = self.orders.get_mut(&order) else {
             return;
         };
-        if *turn != id {
+        // A letter that was only waiting behind another one lets no successor start.
+        if *current != id {
             behind.remove(&id);
             return;
         }
         match behind.pop_first() {
             Some(next) => {
-                *turn = next;
+                *current = next;
                 self.set_stage(next, Stage::Ready);
             }
             None => {
@@ -263,7 +277,8 @@ impl Queue {
         }
     }
 
-    /// Starts and returns the next attempt at `now`, if there is one.
+    /// Starts and returns the next attempt at `now`, if there is one. `random` provides the jitter
+    /// of a backoff.
     pub fn begin(&mut self, now: Instant, random: u64) -> Option<Begin> {
         if self.paused_until.is_some_and(|until| now < until) {
             return None;
@@ -280,14 +295,15 @@ impl Queue {
             let id = self.next_ready()?;
             let attempts = self.letters[&id].attempts;
             if let Some(budget) = &self.rules.budget {
+                // First attempts fill the retry budget, and only retries can be refused by it.
                 if attempts == 0 {
                     budget.deposit(now);
                 } else if budget.withdraw(now).is_err() {
                     // The wait grows with the backlog, which bounds the requests to the budget.
                     let turns =
                         u32::try_from(self.later.len() / BUDGET_REQUESTS).unwrap_or(u32::MAX);
-                    let its_turn = BUDGET_INTERVAL.saturating_mul(turns.saturating_add(1));
-                    let wait = self.backoff(attempts, random).max(its_turn);
+                    let backlog_wait = BUDGET_INTERVAL.saturating_mul(turns.saturating_add(1));
+                    let wait = self.backoff(attempts, random).max(backlog_wait);
                     self.set_stage(id, Stage::Later(now + wait));
                     continue;
                 }
@@ -501,6 +517,7 @@ impl Queue {
             return;
         };
         let before = std::mem::replace(&mut letter.stage, stage);
+        // Unlike `under_way`, this count omits `Ended`, so it covers only running attempts.
         if letter.is_retry {
             self.retries_under_way += usize::from(stage == Stage::UnderWay);
             self.retries_under_way -= usize::from(before == Stage::UnderWay);
@@ -522,6 +539,8 @@ impl Queue {
 
         match stage {
             Stage::Ready if letter.is_retry => {
+                // Ordered by ID, the oldest failing letters could take every slot for retries. A
+                // new ticket puts the letter behind the retries that are already ready.
                 self.tickets += 1;
                 letter.ticket = self.tickets;
                 self.ready_again.insert(letter.ticket, id);

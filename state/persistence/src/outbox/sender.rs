@@ -47,6 +47,7 @@ pub(super) struct Sender<T, F> {
     dice: Dice,
     queue: Queue,
     running: JoinSet<Outcome>,
+    /// The ID of the letter that each running task delivers.
     letters: HashMap<Id, u64>,
     unwritten: Unwritten,
     replay: Replay,
@@ -54,6 +55,7 @@ pub(super) struct Sender<T, F> {
     last: u64,
     /// A future that resolves when a standby has the events up to this sequence number.
     copying: Option<(Appending, u64)>,
+    /// The events up to this sequence number are deleted.
     deleted: u64,
     /// The number of letters that have become dead letters.
     died: u64,
@@ -75,10 +77,13 @@ where
         context: TaskContext,
     ) -> Result<(), Failure> {
         let inner = outbox.inner.clone();
+        // The lock is held for the life of the sender, because two senders would both deliver each
+        // letter.
         let only = inner.sending.clone().try_lock_owned();
         let only = only.map_err(|_| HasSender(inner.letters.name().clone()))?;
 
-        // An earlier incarnation may have appends in flight, so wait for their outcome first.
+        // An earlier incarnation may have appends in flight, so wait for their outcome first. The
+        // empty transaction is queued behind them, so it completes after them.
         inner.letters.store().transaction().commit().await?;
         let first = follow_from(&inner.letters).await?;
 
@@ -102,17 +107,22 @@ where
 
         // `last` is read before the wait, so a synchronous standby has all events up to it.
         let last = inner.letters.last_sequence();
+        // `copying` is `None` if there is no standby to wait for.
         if let Some(copying) = inner.letters.store().copying() {
             copying.await?;
         }
         sender.read_to(last).await?;
 
+        // The first report precedes the registration, so that the metrics never show an empty
+        // backlog in place of the recovered one.
         sender.report();
         let _registered = backlog::register(context.system(), &inner.name, &sender.reported);
         context.ready();
         sender.serve(&context).await
     }
 
+    /// Starts attempts and writes their outcomes. After a stop request, it returns once the running
+    /// attempts have ended and their outcomes are written, or are delayed by a full disk.
     async fn serve(&mut self, context: &TaskContext) -> Result<(), Failure> {
         let mut durable = self.inner().letters.store().durable();
         let mut is_stopping = false;
@@ -133,11 +143,15 @@ where
             let wake = [retry_at.map(Instant::from_std), self.unwritten.next_at()];
             let wake = wake.into_iter().flatten().min();
             let alarm = async { sleep_until(wake.unwrap_or_else(Instant::now)).await };
+            // A new read would replace the pending wait for the standby. A change that arrives in
+            // the meantime stays unseen in `durable`, so it is not lost.
             let is_reading = self.copying.is_none();
             tokio::select! {
                 () = context.cancelled(), if !is_stopping => is_stopping = true,
                 Some(ended) = self.running.join_next_with_id() => self.handle_outcome(ended).await?,
                 outcome = self.unwritten.written() => match outcome {
+                    // The outcomes are kept for a retry. After any other error, the sender fails,
+                    // and its successor sends the letters without a `done` event again.
                     Err(AppendError::Full(error)) => {
                         tracing::warn!(outbox = %self.inner().letters.name(), %error, "failed to record deliveries because the disk is full; retrying");
                         self.unwritten.wait_until(Instant::now() + FULL);
@@ -202,9 +216,13 @@ where
             }
             // Neither this outcome nor a failed probe counts as an attempt, so nothing is written.
             Outcome::HeldBack(wait) => {
+                // The circuit breaker is open and would reject the other letters too, so the whole
+                // queue pauses.
                 self.queue.put_back(id);
                 self.queue.pause(now + wait.unwrap_or(HELD_BACK));
             }
+            // The breaker has used this letter to test a failing receiver, which is not the
+            // letter's fault.
             Outcome::ProbeFailed(error) => {
                 self.queue.put_off(id, error.failed, now, self.dice.roll());
             }
@@ -213,6 +231,8 @@ where
                 match after {
                     AfterFailure::Retry { attempts } => {
                         tracing::debug!(outbox = %self.inner().letters.name(), attempts, reason = error.reason, "a delivery attempt failed; retrying");
+                        // The count is stored, so that a restart does not reset the limit of
+                        // attempts.
                         self.unwritten.push(TRIED, numbers(&[id, attempts.into()]));
                     }
                     AfterFailure::GiveUp { attempts } => {
@@ -302,13 +322,15 @@ where
             return Ok(());
         }
 
-        let mut carried = 0;
+        let mut carried_bytes = 0;
         for id in self.queue.to_carry(self.last) {
-            if carried > CARRIED {
+            if carried_bytes > CARRIED {
                 break;
             }
             let bytes = self.bytes_of(id).await?;
             let attempts = self.queue.attempts(id);
+            // The copy needs the ID, which the original has only as its sequence number. It also
+            // needs the attempts, because the earlier `tried` events are deleted with the original.
             let letter = Letter::take(&bytes).map(|letter| Letter {
                 id,
                 attempts,
@@ -316,16 +338,18 @@ where
             });
             let mut copy = Vec::with_capacity(bytes.len() + 8);
             letter.expect("it was read before").put(&mut copy);
-            carried += copy.len();
+            carried_bytes += copy.len();
             self.unwritten.push(QUEUED, copy);
         }
 
         // A letter keeps its old place until its copy has been read back, so this deletes none of
         // the letters that were just carried.
-        let needless = self.queue.first_needed(self.last) - 1;
-        if needless >= self.deleted + DELETED {
-            match self.inner().letters.delete_to(needless).await {
-                Ok(_) => self.deleted = needless,
+        let last_needless = self.queue.first_needed(self.last) - 1;
+        if last_needless >= self.deleted + DELETED {
+            match self.inner().letters.delete_to(last_needless).await {
+                Ok(_) => self.deleted = last_needless,
+                // Only a fenced store or an unknown outcome is uncertain. A failure that has
+                // written nothing merely delays the freeing of space.
                 Err(error) if error.is_certain() => {
                     tracing::debug!(%error, "failed to delete delivered messages; it will be retried");
                 }

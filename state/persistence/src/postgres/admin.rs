@@ -45,6 +45,8 @@ impl Postgres {
         Self::script(schema, role, &[CLUSTER_TABLE])
     }
 
+    /// Returns a transaction that creates the schema if it is missing, runs the SQL in `tables` in
+    /// it, and grants `role` access to all tables, including those that exist already.
     fn script(schema: &str, role: Option<&str>, tables: &[&str]) -> Result<String, StorageError> {
         let invalid = |text| Failure::Refused(text).into_storage("write the schema's SQL".into());
         let schema = Schema::new(schema).map_err(invalid)?;
@@ -58,6 +60,8 @@ impl Postgres {
                 return Err(invalid(format!("invalid role name {role:?}")));
             }
             Some(role) => {
+                // Unlike the schema's name, a role's name can contain quotes, which SQL escapes by
+                // doubling them.
                 let role = format!("\"{}\"", role.replace('"', "\"\""));
                 format!(
                     "GRANT USAGE ON SCHEMA {schema} TO {role};\n\

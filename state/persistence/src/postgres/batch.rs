@@ -216,6 +216,8 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
         // `send` combines only adjacent calls of a schema into one function call.
         batch.sort_by(|a, b| a.call.schema.cmp(&b.call.schema));
 
+        // The connection borrows the pool, so it cannot move into a task. With one slot, no other
+        // batch could overlap this one anyway.
         if connection.is_some() {
             // A panic must fail only this batch, as it does in a task.
             let executing = AssertUnwindSafe(execute(&pool, connection, batch));
@@ -233,6 +235,9 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
 }
 
 /// Executes calls that are sorted by schema, and replies to each of them.
+///
+/// `connection` is the result of an earlier wait for the pool. With `None`, a connection is taken
+/// here. The future is boxed, because the function is recursive.
 fn execute<'p>(
     pool: &'p Pool,
     connection: Option<Result<Connection<'p>, Failure>>,
@@ -305,22 +310,29 @@ async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
     connection.watch(send(&connection, calls)).await
 }
 
-/// Sends one statement with a function call for each schema.
+/// Sends one statement with a function call for each schema. All calls must be of the same
+/// function.
 pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
     let mut statement = String::new();
     let mut arrays = Vec::new();
-    let mut first = 0;
+    let mut first_request = 0;
     for calls in calls.chunk_by(|a, b| a.schema == b.schema && a.guard == b.guard) {
         let schema = &calls[0].schema;
         let function = calls[0].function.name();
-        let union = if first == 0 { "" } else { " UNION ALL " };
-        let columns = calls[0].function.columns(first, arrays.len());
+        let union = if first_request == 0 {
+            ""
+        } else {
+            " UNION ALL "
+        };
+        let columns = calls[0].function.columns(first_request, arrays.len());
         let _ = write!(
             statement,
             "{union}SELECT {columns} FROM {schema}.{function}("
         );
 
-        // Plain SQL cannot raise an error, so a false guard reads a setting that does not exist.
+        // The first argument is the schema's name. A *guard* is the condition that the database is
+        // still the one that the service has verified. Plain SQL cannot raise an error, so a false
+        // guard reads a setting that does not exist.
         let _ = match &calls[0].guard {
             None => write!(statement, "'{schema}'"),
             Some(guard) => write!(
@@ -329,27 +341,29 @@ pub(super) async fn send(client: &Connection<'_>, calls: &[&Call]) -> Result<Vec
             ),
         };
         // This setting lasts for the whole transaction, so only the first function call needs it.
-        if first == 0 && calls[0].function.is_write() {
+        if first_request == 0 && calls[0].function.is_write() {
+            // The expression is an empty text. Its side effect makes the server send the warning
+            // about a commit that was not replicated.
             let _ = write!(statement, " || {SHOW_WARNINGS}");
         }
 
         // The requests are numbered across all function calls, so that `by_request` can assign each
         // row to its caller.
-        let requests = Array::Numbers((first..).take(calls.len()).collect());
+        let requests = Array::Numbers((first_request..).take(calls.len()).collect());
         let arguments = (0..calls[0].arguments.len()).map(|index| Array::of(calls, index));
         for array in [requests].into_iter().chain(arguments) {
             arrays.push(array);
             let _ = write!(statement, ", ${}", arrays.len());
         }
         statement.push(')');
-        first += calls.len() as i64;
+        first_request += calls.len() as i64;
     }
 
     let parameters: Vec<_> = arrays.iter().map(Array::parameter).collect();
-    // Activations wait for these reads, whose text is always the same for one schema.
-    if matches!(calls[0].function, Function::ReadRows)
-        && arrays.len() == 1 + calls[0].arguments.len()
-    {
+    // Activations wait for these reads, whose text is always the same for one schema. They are
+    // therefore worth preparing.
+    let has_one_function_call = arrays.len() == 1 + calls[0].arguments.len();
+    if matches!(calls[0].function, Function::ReadRows) && has_one_function_call {
         return Ok(client.query_prepared(&statement, &parameters).await?);
     }
     Ok(client.query_typed(&statement, &parameters).await?)

@@ -155,6 +155,8 @@ impl Failure {
     pub(super) fn into_storage(self, attempt: String) -> StorageError {
         // `StorageError::is_outage` recognizes an outage by the cause `NotConnected`.
         let mut cause = match &self {
+            // `is_outage` includes every failure to connect, because all are retried. A permanent
+            // one, such as a wrong password, is still not reported as an outage.
             Self::Connect(error) if error.kind() != ConnectErrorKind::Transient => {
                 io::ErrorKind::Other
             }

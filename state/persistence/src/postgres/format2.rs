@@ -83,14 +83,19 @@ fn done(mut rows: Vec<Row>, right: Right) -> Result<Row, Failure> {
 
 /// Fences the previous writer: raises the store's epoch above both its current value and `floor`,
 /// and sets its stamp to `stamp`.
+///
+/// Returns the new right to write, and the store's recorded and current locations, which show
+/// whether it is a copy. All attempts use the same `stamp`, so a repeated claim raises the epoch
+/// only once.
 pub(super) async fn claim(
     attempt: &Attempt,
     floor: i64,
     stamp: i64,
 ) -> Result<(Right, Home), Failure> {
     let link = &attempt.link;
-    let none = Right::default();
-    let claim = |action| Action::new(action, "", floor).call(link, none, stamp);
+    // A claim expects no stamp, so it needs no earlier right.
+    let no_right = Right::default();
+    let claim = |action| Action::new(action, "", floor).call(link, no_right, stamp);
 
     let rows = match (link.reclaiming_member(), attempt.locked_since) {
         // The service is a single process, not a cluster, and has claimed its store before. That
@@ -108,6 +113,8 @@ pub(super) async fn claim(
         (None, None) => link.call(claim("claim")).await?,
         // A busy writer rarely leaves its row unlocked, so the claim has to queue for it.
         (None, Some(_)) => {
+            // Waiting for the lock would delay all other calls of a batch, so it gets its own
+            // statement.
             let batches = &link.server.batches;
             batches
                 .call_isolated(link.guarded(claim("wait and claim"))?)
@@ -115,7 +122,7 @@ pub(super) async fn claim(
         }
     };
 
-    let row = done(rows, none)?;
+    let row = done(rows, no_right)?;
     let epoch = row.try_get("log_epoch")?;
     let home = Home::new(row.try_get("here")?, row.try_get("log_home")?);
     Ok((Right { epoch, stamp }, home))
@@ -130,6 +137,8 @@ pub(super) async fn change(
 ) -> Result<(), Failure> {
     let link = &attempt.link;
     let encoded;
+    // `schema.sql` lists the subject and the number of each action above `log_change`. The empty
+    // text and 0 fill the arguments that an action does not use.
     let action = match change {
         // An append keeps the stamp, so it does not use `next`.
         Change::Append(append) => {
@@ -193,12 +202,14 @@ pub(super) async fn append_outcome(
     }
 
     // The check locks the store's row, so its commit also waits until an earlier attempt is
-    // durable.
+    // durable. It keeps the stamp, fails if the writer is fenced, and returns the length of the
+    // file `id`.
     let check = Action::new("check", "", id).call(link, right, right.stamp);
     let end: i64 = done(link.call(check).await?, right)?.try_get("file_length")?;
 
     if end == offset {
-        // The append was skipped, and the lock has been released since.
+        // `log_append` skips a store whose row is locked, and the lock has been released since.
+        // This failure makes the caller retry.
         Err(Failure::Locked)
     } else if attempt.is_again && end == offset + bytes.len() as i64 {
         // The writer is not fenced, so its own earlier attempt has appended these bytes.

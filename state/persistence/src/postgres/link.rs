@@ -145,6 +145,8 @@ impl Link {
                 };
                 request(attempt).await.inspect_err(|failure| {
                     if let Some((member, guard)) = self.member.as_ref().zip(guard) {
+                        // A loss or a failed guard concerns all stores of the service. It makes the
+                        // next `prepare` verify the database.
                         member.failed(&guard, failure);
                     }
                 })
@@ -157,16 +159,20 @@ impl Link {
                 Err(failure) => failure,
             };
 
-            // This guard lasts through the next attempt. While it exists, the success of another
+            // This value lasts through the next attempt. While it exists, the success of another
             // statement does not end the outage, because large statements may still be lost.
             _unanswered = failure
                 .is_unanswered()
                 .then(|| pool.path.count_unanswered());
+
+            // The pool is shared, so another store's connection also proves that the address is
+            // right.
             if !failure.is_unconnected() || pool.connections.is_connected() {
                 self.has_answered.store(true, Relaxed);
             }
 
-            // The schema lacks the expected tables, as after a migration.
+            // The schema lacks the expected tables, as after a migration. The next attempt needs no
+            // pause, because it looks the format of the tables up again.
             if failure.is_outdated() && outdated < OUTDATED_MAX {
                 outdated += 1;
                 self.layout.forget().await;
@@ -192,6 +198,7 @@ impl Link {
                     .report_slow(waited, &format!("{}: {}", self.place(), failure.text()));
             }
             if failure.is_locked() {
+                // A claim uses this time to queue for the lock, and later to terminate its holder.
                 locked_since.get_or_insert_with(Instant::now);
                 timeout = timeout.max(LOCKED_MIN);
             }

@@ -112,6 +112,9 @@ impl Link {
         right: Right,
         change: Change,
     ) -> Result<Right, Failure> {
+        // The *stamp* is a random number that each change must present. Replacing it makes a late
+        // duplicate of a creation, truncation or removal ineffective. An append needs no new stamp,
+        // because it must also match the file's length.
         let next = match change {
             Change::Create(_) | Change::Truncate { .. } | Change::Remove { .. } => new_stamp()?,
             _ => right.stamp,
@@ -146,6 +149,8 @@ impl Link {
         let change = change.clone();
         let changing = self.request(move |attempt| {
             let change = change.clone();
+            // The first attempt only interprets the result of the call above, if there was one.
+            // Later attempts send the append again.
             let result = first_result.take();
             async move {
                 if let (Change::Append(append), Some(result)) = (&change, result) {
@@ -252,11 +257,15 @@ impl Link {
 }
 
 /// Makes one attempt to become the store's writer, which fences the previous writer.
+///
+/// The new epoch exceeds `floor`, and `stamp` is the random number that the writer's changes
+/// present.
 async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failure> {
     let link = &attempt.link;
     let format = match &link.member {
         None => link.supported(link.layout.prepare(link).await?)?,
-        // The service has created the tables.
+        // A *member* is a store of a service, which has created the tables. Creating them again
+        // here would hide their loss.
         Some(_) => link
             .format()
             .await?
@@ -267,6 +276,8 @@ async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failur
         Format::One => format1::claim(link, floor, stamp).await,
         Format::Two => format2::claim(&attempt, floor, stamp).await,
     };
+    // This attempt fails in any case. Terminating a transaction that has held the lock for too long
+    // lets a later attempt succeed.
     if claimed.as_ref().is_err_and(Failure::is_locked) {
         let row = match format {
             Format::One => right::FORMAT1_ROW,

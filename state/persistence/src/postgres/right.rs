@@ -67,6 +67,7 @@ impl Right {
 /// enough.
 ///
 /// That transaction was not acknowledged. If it is a batch, its other stores repeat their requests.
+/// `Ok` does not mean that the lock is free, which only the caller's next attempt shows.
 pub(super) async fn terminate_stuck_writer(
     attempt: &Attempt,
     locked: LockedRow,
@@ -82,11 +83,13 @@ pub(super) async fn terminate_stuck_writer(
     let row = locked.condition;
     // A locked row has the id of the locking transaction in its column `xmax`. If the whole table
     // is locked, as by a migration, the query would wait, and nothing is terminated.
-    let exclusive = format!(
+    let table_locks = format!(
         "SELECT FROM pg_catalog.pg_locks WHERE relation = '{schema}.{table}'::regclass \
          AND database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database()) \
          AND locktype = 'relation' AND mode = 'AccessExclusiveLock'"
     );
+    // A transaction holds an `ExclusiveLock` on its own id, unlike those that wait for it. A
+    // prepared transaction has no process to terminate.
     let holders = format!(
         "SELECT l.pid FROM {schema}.{table} s JOIN pg_catalog.pg_locks l ON l.transactionid = s.xmax \
          WHERE {row} AND l.granted AND l.mode = 'ExclusiveLock' AND l.pid IS NOT NULL"
@@ -94,7 +97,8 @@ pub(super) async fn terminate_stuck_writer(
 
     let client = link.server.pool.get().await?;
     let terminate = async {
-        if client.execute_typed(&exclusive, &[]).await? > 0 {
+        // For a `SELECT`, `execute_typed` returns the number of rows.
+        if client.execute_typed(&table_locks, &[]).await? > 0 {
             return Ok(());
         }
 

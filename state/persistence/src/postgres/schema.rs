@@ -144,26 +144,32 @@ impl Schema {
 
     /// Returns the format of the tables, if there are any.
     pub(super) async fn format(&self, client: &Client) -> Result<Option<Format>, Failure> {
+        // A schema with the name of a role heads that role's search path. The role's own migrations
+        // can then create empty tables here, which *hide* their tables in other schemas. With
+        // `false`, only the roles of the current user count.
         let hidden = scripts::hidden_table(&self.to_string(), false);
-        let exists = format!(
+        let find_store = format!(
             "SELECT {hidden} FROM pg_catalog.pg_class c \
              JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
              WHERE n.nspname = $1 AND c.relname = 'store'"
         );
         let name = [(&self.name() as _, Type::TEXT)];
-        let Some(found) = client.query_typed_opt(&exists, &name).await? else {
+        let Some(found) = client.query_typed_opt(&find_store, &name).await? else {
             return Ok(None);
         };
+        // The store is not affected, and the schema exists already, so this is only a warning.
         if let Some(table) = found.try_get(0)? {
             scripts::warn_of_hidden_table(&self.to_string(), table);
         }
 
-        let format = format!("SELECT format FROM {self}.store LIMIT 1");
-        let row = client.query_typed_opt(&format, &[]).await?;
+        let select_format = format!("SELECT format FROM {self}.store LIMIT 1");
+        let row = client.query_typed_opt(&select_format, &[]).await?;
         let text = match row.map(|row| row.try_get::<_, i32>(0)).transpose()? {
             Some(1) => return Ok(Some(Format::One)),
             Some(2) => return Ok(Some(Format::Two)),
-            // Format 3 adds rows. The stores that have a log keep format 2.
+            // The view reports 3 once a store keeps its journals in rows, which locks out older
+            // releases. The tables of format 2 are unchanged. Without the tables for rows, 3 stands
+            // for a format that this release does not know.
             Some(3) if super::rows::tables::exist(client, self).await? => {
                 return Ok(Some(Format::Two));
             }

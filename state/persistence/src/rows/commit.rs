@@ -1,5 +1,9 @@
 //! [`RowWriter`]: turns many transactions into one commit. Readers see nothing before it is
 //! durable.
+//!
+//! The *header* is the store's one row of metadata, which each commit replaces. A journal's *head*
+//! summarizes its highest entries. A *segment* is a range of positions, and the *floor* is the
+//! first position of the oldest retained one.
 
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, HashMap};
@@ -117,6 +121,7 @@ struct Draft<'w, 't> {
     journals: BTreeMap<u64, JournalRow>,
     new: NewEntries,
     changes: Vec<Change>,
+    /// The events that their handles keep in memory, once the commit has succeeded.
     kept: Vec<Kept<'t>>,
     /// The events that leave the header, with their sequence numbers.
     joined: Vec<(&'t Binding, Write, u64)>,
@@ -172,14 +177,19 @@ impl RowWriter {
     /// Writes the transactions that pass their checks, and returns one outcome for each.
     pub(crate) async fn commit<T: Borrow<Transaction>>(&mut self, all: &[T]) -> Vec<Outcome> {
         let all: Vec<&Transaction> = all.iter().map(T::borrow).collect();
-        let is_requested = all
+        let is_segment_requested = all
             .iter()
             .any(|transaction| matches!(transaction, Transaction::InNewSegment(_)));
-        // A purge requests a segment, and must leave no file of the log.
-        if is_requested || self.old_log.is_due() {
-            self.remove_old_log(if is_requested { u64::MAX } else { 1 })
+        // The *old log* has the files that remain after a conversion to rows. A purge requests a
+        // segment, and must leave none of them. Otherwise, the limit of 1 byte removes one file at
+        // a time, so that commits are delayed only briefly.
+        if is_segment_requested || self.old_log.is_due() {
+            self.remove_old_log(if is_segment_requested { u64::MAX } else { 1 })
                 .await;
         }
+
+        // The checks need the heads of all journals in memory. `ended` is permanent: the writer
+        // refuses all further transactions.
         if self.ended.is_none()
             && let Err(error) = self.load(&all).await
         {
@@ -191,7 +201,9 @@ impl RowWriter {
                 .map(|transaction| transaction.refuse(&error))
                 .collect();
         }
-        // An empty commit saves the totals if a pass has changed them.
+
+        // Transactions without writes need no commit, unless an integrity pass has changed the
+        // totals (the sums that reveal lost rows). An empty commit then saves them.
         if all
             .iter()
             .all(|transaction| transaction.writes().is_empty())
@@ -200,6 +212,8 @@ impl RowWriter {
             return vec![Ok(Committed::NOTHING); all.len()];
         }
 
+        // The draft works on copies of the header and the heads, so a failed commit leaves the
+        // originals intact.
         let mut header = std::mem::take(&mut self.spare);
         header.reset_to(&self.header);
         let mut draft = Draft {
@@ -240,7 +254,8 @@ impl RowWriter {
         if header == self.header {
             return outcomes;
         }
-        let ends_segment = self.extend_segment(&mut header, &new.entries, is_requested);
+        let ends_segment = self.extend_segment(&mut header, &new.entries, is_segment_requested);
+        // This follows the comparison, so the progress of the sweep alone causes no commit.
         header.swept = self.table.swept.load(Relaxed);
         let segment_bytes = self.table.backend.options().segment_bytes;
         // These entries are kept in memory for subscribers once the commit has succeeded.
@@ -252,7 +267,8 @@ impl RowWriter {
         };
 
         if let Err(error) = self.table.backend.write(commit).await {
-            // Handles have seen the numbers of the new journals.
+            // Handles have seen the numbers of the new journals. Those numbers must not be given to
+            // other journals.
             self.header.next_journal = header.next_journal;
 
             // Only a full disk leaves the writer usable. Transactions without writes then still
@@ -265,10 +281,15 @@ impl RowWriter {
             }
             return outcomes;
         }
+
+        // The age also counts if the segment was too small to end, so that the sweep still runs.
         if ends_segment || env::since(self.segment_begun) >= SEGMENT_AGE_MAX {
             self.is_sweep_due = true;
             self.segment_begun = env::now();
         }
+
+        // A running integrity pass must learn of the commit before `publish` lets a sweep use its
+        // floor.
         self.table.integrity.committed(&header, &changes);
         self.spare = std::mem::replace(&mut self.header, header);
         self.table.latest.locked().add(latest, segment_bytes);
@@ -377,6 +398,8 @@ impl<'t> Draft<'_, 't> {
             .or_insert_with(|| self.writer.table.head(name))
     }
 
+    /// Adds all writes of a transaction at one position, or none of them if a check fails. The
+    /// outcome holds only if the commit succeeds.
     fn add(&mut self, transaction: &'t Transaction) -> Outcome {
         transaction.check()?;
         match transaction.writes() {
@@ -406,6 +429,8 @@ impl<'t> Draft<'_, 't> {
         self.new.position = position;
         self.header.position = position + 1;
         for (binding, write) in named(transaction) {
+            // Small events can be *gathered* in the header until they fill a row. `Joined` is the
+            // write that replaces this one, and has the payloads of all of them.
             let joined = match self.header.gathered.take(&*self.writer.shared, write) {
                 Taken::Unchanged => None,
                 // The event waits in the header, and gets no row yet.
@@ -413,6 +438,8 @@ impl<'t> Draft<'_, 't> {
                 Taken::Joined(joined) => Some(joined),
             };
 
+            // The difference between the two heads updates the totals of the journal's backup
+            // range.
             let before = *self.head(&binding.name);
             sequence = self.write(binding, joined.as_ref().unwrap_or(write));
             let range = (self.writer.table.backend.options().placement)(&binding.name);
@@ -448,9 +475,10 @@ impl<'t> Draft<'_, 't> {
     }
 
     /// Adds a write that has passed its check, and returns the last sequence number of its journal.
+    /// That is 0 if the write erases the journal.
     fn write(&mut self, binding: &'t Binding, write: &Write) -> u64 {
-        let found = *self.head(&binding.name);
-        let mut head = found.unwrap_or(Head::new(self.header.next_journal));
+        let existing = *self.head(&binding.name);
+        let mut head = existing.unwrap_or(Head::new(self.header.next_journal));
         let number = head.number;
         let position = self.new.position;
         let start = self.new.entries.len();
@@ -461,9 +489,11 @@ impl<'t> Draft<'_, 't> {
             created: position,
             erased: None,
         };
-        if found.is_none() {
+        if existing.is_none() {
             self.header.next_journal += 1;
             self.journals.insert(number, row());
+            // The handle remembers the number, so that it notices if the journal is replaced by
+            // another with the same name.
             binding.see(number);
         }
 
@@ -482,6 +512,7 @@ impl<'t> Draft<'_, 't> {
             Kind::Events => add(EntryKind::Event, head.last + 1),
             Kind::State => add(EntryKind::State, head.last + 1),
             Kind::Snapshot => add(EntryKind::Snapshot, write.sequence),
+            // These events are already deleted.
             Kind::Deleted if write.sequence <= head.deleted() => {}
             // A restore skips sequence numbers. A count of 1 also marks their events as deleted.
             Kind::Journal if write.count == 0 => {
@@ -492,6 +523,8 @@ impl<'t> Draft<'_, 't> {
             }
             Kind::Erased => {
                 self.new.mark(number, EntryKind::Erased, head.last);
+                // The draft has the row already if this commit creates the journal. For a stored
+                // journal, the backend uses only `erased`, so `created` does not matter.
                 self.journals.entry(number).or_insert_with(row).erased = Some(position);
                 // The next write to this name creates a journal with a new number.
                 *self.head(&binding.name) = None;
@@ -501,7 +534,7 @@ impl<'t> Draft<'_, 't> {
         }
 
         // A journal without entries would look damaged.
-        if found.is_none() && self.new.entries.len() == start {
+        if existing.is_none() && self.new.entries.len() == start {
             self.new.mark(number, EntryKind::Reached, 0);
         }
 

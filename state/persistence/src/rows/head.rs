@@ -92,6 +92,9 @@ impl Head {
     }
 
     /// Returns what no reader needs from the position `floor` on, if this is the head at `floor`.
+    ///
+    /// In these spans, `position` is an exclusive bound: only the entries below it are deleted. The
+    /// sweep deletes the spans in order, and can be interrupted after any of them.
     pub(super) fn garbage(&self, floor: u64) -> Vec<Span> {
         let mut garbage = Vec::new();
         let mut add = |kind, first, last, below| {
@@ -104,6 +107,7 @@ impl Head {
 
         // The newest `Trimmed` entry stays, because it records how far the events are deleted.
         if let (deleted @ 1.., position) = self.trimmed {
+            // A sequence number is never used for a second event, so no position is spared.
             add(EntryKind::Event, 0, deleted, END);
             add(EntryKind::Trimmed, 0, deleted, position);
         }
@@ -122,15 +126,18 @@ impl Head {
                 );
             }
             if let Some(oldest) = self.values().last().filter(|span| span.first > 0) {
+                // A snapshot can be saved for any earlier sequence number. This head does not know
+                // those from `floor` on, so they are spared.
                 add(EntryKind::Snapshot, 0, oldest.first - 1, floor);
             }
         }
 
         // The state goes last, because it hides the snapshots before it.
-        let is_kept = self.values().any(|span| span.kind == EntryKind::State);
+        let is_state_kept = self.values().any(|span| span.kind == EntryKind::State);
+        // The newest revision is garbage too if snapshots have replaced it. Revisions start at 1.
         if let Some(replaced @ 1..) = self
             .state
-            .map(|(revision, _)| revision - u64::from(is_kept))
+            .map(|(revision, _)| revision - u64::from(is_state_kept))
         {
             add(EntryKind::State, 0, replaced, floor);
         }

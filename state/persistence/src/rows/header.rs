@@ -107,6 +107,8 @@ impl Header {
         }
     }
 
+    /// Returns the stored form of the header. [`decode`](Self::decode) reads the fields in the same
+    /// order.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(256 + self.gathered.payloads.len());
         // The checksum replaces these bytes at the end.
@@ -117,10 +119,12 @@ impl Header {
                 .for_each(|number| varint::put(&mut bytes, *number))
         };
 
-        // The newer format is used only when it is needed, because release 0.1.4 refuses it.
+        // *Gathered* events are small ones that wait in the header until they fill a row. The newer
+        // format is used only when it is needed, because release 0.1.4 refuses it.
         let has_gathered = !self.gathered.payloads.is_empty();
         put(&[
             if has_gathered { WITH_GATHERED } else { FORMAT },
+            // A varint has at most 64 bits, so the store's ID takes two.
             (self.store >> 64) as u64,
             self.store as u64,
             self.key,
@@ -146,6 +150,8 @@ impl Header {
             varint::put_bytes(&mut bytes, self.gathered.journal.as_bytes());
             varint::put_bytes(&mut bytes, &self.gathered.payloads);
         }
+        // The totals, which are sums that reveal lost rows, must come last. Only the remaining
+        // bytes show that they are present.
         if let Some(totals) = &self.totals {
             totals.encode(&mut bytes);
         }
@@ -155,6 +161,7 @@ impl Header {
         bytes
     }
 
+    /// Returns `None` if the bytes are damaged, or have the format of a later release.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let (checksum, mut bytes) = bytes.split_first_chunk()?;
         let is_intact = *checksum == crc32c::crc32c(bytes).to_le_bytes();

@@ -164,6 +164,9 @@ impl Integrity {
     }
 
     /// Reads all rows that the store needs, and returns their size. `visit` gets each journal.
+    ///
+    /// Lost and unreadable rows are recorded in `findings`, and are not errors. A pass that is
+    /// skipped returns 0.
     pub(crate) async fn pass(
         &self,
         backend: &dyn RowBackend,
@@ -181,10 +184,14 @@ impl Integrity {
         if has_totals && matches!(purpose, Purpose::Totals) {
             return Ok(0);
         }
+        // Without totals, this pass adopts those of the rows. It must first look for a loss in
+        // another way, or the loss would go unnoticed.
         let lacks_entries = !has_totals && self.lacks_recent_entries(backend).await?;
-        // This also fails if the sizes were read after another owner had taken over.
+        // The query for the sizes does not check the claim. This read does, so it fails if another
+        // owner has taken over and may have swept those entries.
         Header::read(backend).await?;
         {
+            // Journals that are created from here on are in neither `unread` nor `rest`.
             let state = &mut *self.state.locked();
             state.unread = 0..state.next_journal;
             state.rest = state.totals.clone();
@@ -207,6 +214,7 @@ impl Integrity {
             findings.lost = lost.into_iter().collect();
             findings.error = None;
         });
+        // Earlier findings may have been repaired or deleted since.
         self.recheck(backend).await?;
         Ok(bytes)
     }
@@ -256,7 +264,8 @@ impl Integrity {
         Ok(false)
     }
 
-    /// Returns the next journals that are not erased, and subtracts them from the rest.
+    /// Returns the next journals that are not erased, and subtracts them from the rest. Returns
+    /// `None` after the last page. A page can be empty before that.
     async fn next_page(
         &self,
         backend: &dyn RowBackend,
@@ -271,8 +280,9 @@ impl Integrity {
             limit: shortcuts::sized(PAGE),
             prefix: prefix.into(),
         };
-        // The writer must know where the page ends. A page always has its last journal.
-        // The prefix "\0" serves to filter out the other journals.
+        // The writer must know where the page ends before its heads are read. A page always has its
+        // last journal, whatever the prefix. The prefix "\0" serves to filter out the other
+        // journals, and the position 0 selects no entries.
         let last = heads(backend, select("\0"), 0).await?.pop();
         let end = last.map_or(end, |(row, _)| end.min(row.number + 1));
 
@@ -287,11 +297,14 @@ impl Integrity {
 
         let mut state = self.state.locked();
         let placement = backend.options().placement;
+        // A sweep may delete what was replaced below the floor. The heads at an earlier position
+        // may thus be incomplete, which would look like a loss.
         if state.floor > position {
             let attempt = "verify the rows, because a sweep has overtaken the query; retry";
             return Err(StorageError::new(StorageErrorKind::InUse, attempt));
         }
 
+        // A change from a head to `None` subtracts the journal's weight.
         let removal =
             |(row, head): &(JournalRow, Head)| Change::new(placement(&row.name), Some(*head), None);
         page.iter()
@@ -311,17 +324,19 @@ impl Integrity {
         let spans = || page.iter().flat_map(|(_, head)| needed(head));
         let mut ahead = ReadAhead::new(spans());
         let mut bytes = 0;
-        let mut cost = 0;
+        let mut unpaced_cost = 0;
         for mut span in spans() {
             while span.first <= span.last {
+                // `ReadAhead::read` would fail at a wrong checksum, but the pass must continue.
                 let entries = ahead.read_unverified(backend, span, RESPONSE_BYTES).await?;
                 let intact = entries.iter().take_while(|entry| entry.is_intact()).count();
                 let size = entries.iter().map(Entry::size).sum::<usize>() as u64;
                 bytes += size;
-                cost += size + ENTRY_COST * entries.len() as u64;
+                unpaced_cost += size + ENTRY_COST * entries.len() as u64;
                 span.first += intact as u64;
-                if cost >= RESPONSE_BYTES as u64 {
-                    self.pace(purpose, std::mem::take(&mut cost)).await;
+                // A page can have many small spans, so their cost is collected before a pause.
+                if unpaced_cost >= RESPONSE_BYTES as u64 {
+                    self.pace(purpose, std::mem::take(&mut unpaced_cost)).await;
                 }
 
                 // An empty response means that the next entry is missing. A sweep may have deleted
@@ -332,7 +347,7 @@ impl Integrity {
                 }
             }
         }
-        self.pace(purpose, cost).await;
+        self.pace(purpose, unpaced_cost).await;
         Ok(bytes)
     }
 
@@ -347,15 +362,17 @@ impl Integrity {
             last: span.first,
             ..span
         };
+        // A page is the way to select a journal by its number. If that journal is gone, the page
+        // has the next one, which `includes` rejects.
         let select = Select::Page {
             first: entry.journal,
             limit: 1,
             prefix: "".into(),
         };
-        let includes = |span: Span| {
-            (span.journal, span.kind) == (entry.journal, entry.kind)
-                && span.position.is_none_or(|at| Some(at) == entry.position)
-                && (span.first..=span.last).contains(&entry.first)
+        let includes = |needed: Span| {
+            (needed.journal, needed.kind) == (entry.journal, entry.kind)
+                && needed.position.is_none_or(|at| Some(at) == entry.position)
+                && (needed.first..=needed.last).contains(&entry.first)
         };
 
         // The head is read again, because the caller's may be older than a deletion.

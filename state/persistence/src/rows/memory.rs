@@ -19,6 +19,7 @@ const DELETED_MAX: usize = 64;
 /// The same for a search by position.
 const SEARCHED_MAX: usize = 64;
 
+/// The journal, the kind, the sequence number and the position of an entry.
 type Key = (u64, EntryKind, u64, u64);
 
 /// Executes the operations of a [`RowBackend`](super::RowBackend). The caller adds the claim, the
@@ -114,12 +115,16 @@ impl MemoryRows {
     ///
     /// Panics where PostgreSQL would report a duplicate key.
     pub fn write(&mut self, commit: Commit, options: RowOptions) -> Result<(), StorageError> {
+        // The version counts the commits. This rejects a writer that has missed one, as `rows.sql`
+        // does.
         if commit.version != self.version + 1 {
             return Err(StorageError::new(
                 StorageErrorKind::Failed,
                 "commit out of order",
             ));
         }
+        // The key identifies a store's rows. This type has the rows of only one key, so the key may
+        // change only while there are none.
         assert!(
             commit.key == self.key || self.count() == 0,
             "rows would be left behind"
@@ -135,6 +140,7 @@ impl MemoryRows {
         for new in commit.journals {
             let with_part = || (new.clone(), (options.placement)(&new.name));
             let (row, _) = self.journals.entry(new.number).or_insert_with(with_part);
+            // A commit changes nothing else in an existing journal, and never undoes an erasure.
             row.erased = new.erased.or(row.erased);
             if row.erased.is_none() {
                 assert_eq!(
@@ -167,7 +173,8 @@ impl MemoryRows {
     pub fn peek(&self, mut query: Query) -> Found {
         let mut found = Found::default();
 
-        // A backend bounds the entries that it visits, but always finishes a position.
+        // A backend bounds the entries that it visits, but always finishes a position. `reached`
+        // tells the caller where to continue.
         if let Request::Changes { positions, .. } | Request::Heads(Select::Changed(positions), _) =
             &mut query.0
         {
@@ -192,6 +199,7 @@ impl MemoryRows {
                     found.entries = self.head_with_data(number, bytes);
                 }
             }
+            // There are only the rows of one key here, so the requested key is ignored.
             Request::Size(_, positions) => {
                 found.size = self.at(positions).map(|entry| entry.size() as u64).sum()
             }
@@ -273,10 +281,12 @@ impl MemoryRows {
         }
     }
 
-    /// Deletes some of the garbage, and returns how many of its items are now gone.
+    /// Deletes some of the garbage, and returns how many of its items are now gone. The caller
+    /// repeats the call with the remaining items.
     pub fn delete(&mut self, garbage: Garbage) -> usize {
         // Garbage without spans is one item, which stands for all journals and entries.
         let Some(spans) = garbage.spans else {
+            // The rows of any other key are gone already.
             if garbage.key == self.key {
                 self.journals.clear();
                 self.names.clear();
@@ -289,7 +299,10 @@ impl MemoryRows {
         let mut left = DELETED_MAX;
         for (done, span) in spans.iter().enumerate() {
             let entries: Vec<_> = match span.kind {
+                // A span of this kind stands for the whole journal. Its `Erased` entry sorts last,
+                // so an interrupted sweep finds the journal again.
                 Erased => self.of(span.journal).take(left).collect(),
+                // In a deletion, the span's position is an exclusive upper bound.
                 _ => self
                     .within(*span)
                     .filter(|entry| Some(entry.position) < span.position)

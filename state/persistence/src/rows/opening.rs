@@ -1,4 +1,7 @@
 //! Opens a store that has rows, or creates one. It reads the header and the resident journals.
+//!
+//! The *marker* is an empty file that shows that a store has rows instead of a log. *Resident*
+//! journals are the internal ones that always stay in memory.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -37,6 +40,9 @@ fn incomplete(table: &str) -> OpenError {
 
 impl RowWriter {
     /// Returns whether the store has rows, or is new and should get them. It needs no claim.
+    ///
+    /// `listed` is an earlier listing of the files, and may be empty. A stale `token` is refused
+    /// here, because the claim that follows would fence the current writer.
     pub(crate) async fn is_chosen(
         storage: &mut dyn Storage,
         backend: &dyn RowBackend,
@@ -49,6 +55,7 @@ impl RowWriter {
             return Ok(true);
         }
 
+        // Without the marker, the listing may be outdated or absent. A new store has no files yet.
         let files = match storage.io().list().await {
             Err(error) if error.kind == NotFound => Vec::new(),
             files => files?,
@@ -57,7 +64,10 @@ impl RowWriter {
         if has_marker(&files) {
             return Ok(true);
         }
+
+        // A backup or an unfinished restore must not be taken for a new store.
         check(&files)?;
+        // An existing log gets rows only through a conversion.
         if !backend.options().is_default || files.iter().any(is_of_log) {
             return Ok(false);
         }
@@ -67,6 +77,8 @@ impl RowWriter {
         if storage.io().recorded_end().await?.is_some() {
             return Ok(has_marker(&storage.io().list().await?));
         }
+
+        // The inner error means that an operator must act first. The store works with a log too.
         let created = backend.create_tables().await?;
         if let Err(reason) = &created {
             crate::log_limited!(warn, reason, "a new store gets a log instead of rows");
@@ -85,6 +97,9 @@ impl RowWriter {
         let epoch = claim_unless(cancellation, &mut *storage, epoch_floor(token)).await?;
         let (files, stored) = both(storage.io().list(), Header::read(&*backend)).await;
         let files = files?;
+
+        // `is_chosen` has checked the token and the files before the claim. Another process may
+        // have opened the store since, so both checks are repeated.
         token.map_or(Ok(()), |token| token::check(&files, token))?;
         let is_new = !has_marker(&files);
         if is_new && files.iter().any(is_of_log) {
@@ -104,17 +119,19 @@ impl RowWriter {
         recorded?;
         let mut heads = heads?;
 
+        // The opening commit starts a new history if the store is a copy. The read of the settings
+        // beside it only saves later queries, so the retry below omits it.
         let is_copy = storage.is_copy();
         let opening = record_opening(&*backend, &mut header, is_new, is_copy);
-        let (recorded, ()) = both(opening, heads.fetch_settings(&*backend)).await;
-        match recorded {
+        let (committed, ()) = both(opening, heads.fetch_settings(&*backend)).await;
+        match committed {
             // The previous owner had begun a commit before the claim. It can make no other one.
             Err(OpenError::Storage(error)) if error.kind == InUse => {
                 header = header_to_open(Header::read(&*backend).await?, is_new)?;
                 heads = resident(&*backend, &header).await?;
                 record_opening(&*backend, &mut header, is_new, is_copy).await?;
             }
-            recorded => recorded?,
+            committed => committed?,
         }
         if is_new {
             // A release that ignores the marker then reports a lost log instead of starting one.
@@ -123,6 +140,9 @@ impl RowWriter {
                 .record_end(&DurableEnd::new(file_of(1), 1))
                 .await?;
         }
+
+        // This makes the storage stop reporting a copy, so it must follow the commit of the new
+        // history.
         storage.io().settle().await?;
 
         let table = Arc::new(Table {
@@ -137,8 +157,9 @@ impl RowWriter {
         });
         let shared = new_state(&header, storage.reader(), table.clone());
 
-        // The conversion has verified the rows before it created the marker. A small log goes at
-        // once.
+        // The files of a converted log are obsolete, because the conversion has verified the rows
+        // before it created the marker. A small log is removed here. The writer later removes the
+        // rest of a large one, and the fencing tokens of earlier owners.
         let tokens = token.map_or_else(Vec::new, |token| token::below(&files, token));
         let log = files.into_iter().filter(is_of_log).collect();
         let mut old_log = OldLog::new(storage, log, tokens);

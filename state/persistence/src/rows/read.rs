@@ -155,7 +155,9 @@ impl ReadAhead {
         Ok(entries)
     }
 
-    /// Returns consecutive entries from the start of `span`, without verifying their checksums.
+    /// Returns consecutive entries from the start of `span`, without verifying their checksums. The
+    /// result is empty if the first entry is missing. A query fetches about `bytes`, and may
+    /// include upcoming spans.
     pub(crate) async fn read_unverified(
         &mut self,
         backend: &dyn RowBackend,
@@ -167,6 +169,8 @@ impl ReadAhead {
             .iter()
             .position(|fetched| fetched.starts(&span))
         {
+            // An earlier query has fetched the entry. The caller reads in order, so it has skipped
+            // those before it.
             self.fetched.drain(..skipped);
         } else {
             let query = Query(Request::Entries(self.spans_from(span), bytes));
@@ -279,7 +283,8 @@ impl Table {
         }
     }
 
-    /// Returns the newest state or snapshot up to a sequence number of each loaded journal.
+    /// Returns the newest state or snapshot up to a sequence number of each loaded journal. The
+    /// results have the order of `names`, with `None` for a journal that has no such value.
     pub(crate) async fn values(
         &self,
         shared: &dyn StoreState,
@@ -296,9 +301,9 @@ impl Table {
         let mut ahead = ReadAhead::new(spans.iter().flatten().copied());
 
         let mut values = Vec::new();
-        for (name, mut next) in names.iter().zip(spans) {
+        for (name, mut located) in names.iter().zip(spans) {
             values.push(loop {
-                let Some(span) = next else { break None };
+                let Some(span) = located else { break None };
                 let failed = |error| SnapshotError {
                     sequence: span.first,
                     error,
@@ -308,10 +313,12 @@ impl Table {
                     break Some(entry.into_snapshot());
                 }
 
-                // It may have been replaced and swept in the meantime.
-                next = locate(name);
-                if next == Some(span) {
-                    // `confirm` records the entry as unreadable if its journal still needs it.
+                // The entry is missing. It may have been replaced and swept in the meantime, so it
+                // is lost only if the current head still names it.
+                located = locate(name);
+                if located == Some(span) {
+                    // `confirm` records the entry as unreadable if its journal still needs it. Its
+                    // own failure must not hide the missing entry from the caller.
                     drop(self.integrity.confirm(&*self.backend, span).await);
                     return Err(failed(missing(name, span.first)));
                 }

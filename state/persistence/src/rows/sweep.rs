@@ -107,12 +107,16 @@ pub(crate) async fn retire(
         })
 }
 
-/// Deletes the rows that no reader needs from the position `floor` on.
+/// Deletes the rows that no reader needs from the position `floor` on. The *floor* is the first
+/// position of the oldest retained segment.
 async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
     let mut start = table.swept.load(Relaxed);
     while start < floor {
+        // Only a journal that has changed since the last sweep can have new garbage. Its head is
+        // read as of the floor, because a reader may still need what later entries have replaced.
         let changed = Request::Heads(Select::Changed(start..floor), floor);
         let found = table.backend.read(Query(changed)).await?;
+        // The backend visits a limited number of entries, so it may stop before the floor.
         let end = found.reached;
         let page = heads_in(found, floor);
 
@@ -134,19 +138,22 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
             }
         }
 
+        // One call deletes a limited number of rows, and returns how many spans are completely
+        // gone. That can be 0 for a long span, which is then sent again.
         while !spans.is_empty() {
-            let some = spans.iter().take(shortcuts::sized(PAGE)).copied().collect();
+            let batch = spans.iter().take(shortcuts::sized(PAGE)).copied().collect();
             let done = table
                 .backend
                 .delete(Garbage {
                     key: table.key,
-                    spans: Some(some),
+                    spans: Some(batch),
                 })
                 .await?;
             let mut deleted = table.deleted.locked();
             spans.drain(..done).for_each(|span| deleted.add(span));
         }
 
+        // The next commit saves this progress. If it is lost, the deletions are only repeated.
         table.swept.store(end, Relaxed);
         start = end;
     }

@@ -256,6 +256,8 @@ impl Drop for Fetched {
 #[cfg(feature = "actors")]
 impl Table {
     /// Loads the journal of an actor together with its data. A new journal normally needs no query.
+    ///
+    /// Returns a guard that keeps the data in memory, or `None` if no data was read.
     pub(crate) async fn load_for_recovery(
         self: &Arc<Self>,
         shared: &dyn StoreState,
@@ -268,6 +270,7 @@ impl Table {
             return Ok(None);
         }
 
+        // `names` is a Bloom filter. If it lacks the name, the journal certainly does not exist.
         let is_new = self.heads.locked().names.lacks(&binding.name);
         let found = if is_new {
             Found::default()
@@ -277,7 +280,9 @@ impl Table {
             self.query(request).await?
         };
 
-        // The keys of a head have no name. The next query reports a damaged entry.
+        // The response also has the entries that form the head, as keys without a name or a
+        // payload. Those are not data. A damaged entry is left out too, so that the recovery
+        // queries it and reports the damage.
         let is_whole = |entry: &&Entry| !entry.name.is_empty() && entry.is_intact();
         let entries: Vec<_> = found.entries.iter().filter(is_whole).cloned().collect();
         self.set_loaded(&[binding], found);

@@ -3,6 +3,10 @@
 //!
 //! After each response, the files form a log that can take over, with all data that the replica has
 //! ever had. Nothing is therefore truncated or removed before its replacement is durable here.
+//!
+//! A *segment* is one file of the log, and a *frame* is one commit in it. A finished segment ends
+//! with a *table*, which indexes its entries. A *gap* consists of segments that the source has
+//! deleted before the replica had them.
 
 use std::fmt;
 use std::time::Duration;
@@ -104,25 +108,30 @@ impl StoreReplica {
     /// Fails if the storage fails, is in use, or holds something else, such as a backup.
     pub fn open(storage: impl Storage) -> Result<Self, StandbyError> {
         let mut storage: Box<dyn Storage> = Box::new(storage);
+        // The check precedes the claim, so that a backup is left unchanged. The listing fails for a
+        // new replica, whose directory the claim creates.
         if let Ok(files) = storage.list() {
             files::check(&files)?;
         }
+        // The frames keep the epochs of their source, so this claim needs no minimum epoch.
         claim(&mut *storage, Epoch(0))?;
 
         // A crash may have interrupted a batch of frames, or left a gap open.
         block_on(batch::settle(&mut *storage))?;
+        // `Incomplete` means that neither side of the gap is a complete log.
         let (files, is_incomplete) = match block_on(gap::settle(&mut *storage)) {
             Err(OpenError::Incomplete { .. }) => (storage.list()?, true),
             files => (files?, false),
         };
 
+        // The marker identifies the files as a replica that has not taken over.
         let marker = marker();
         if !files.iter().any(|file| file.name == marker) {
             storage.create(&marker)?;
             // `create` may have preallocated space, which the marker does not need.
             storage.truncate(&marker, 0)?;
         }
-        // A replica does not update them, so they would keep the names of purged journals.
+        // A replica does not update index files, so they would keep the names of purged journals.
         for file in files.iter().filter(|file| file.name.is_index()) {
             storage.remove(&file.name)?;
         }
@@ -139,6 +148,8 @@ impl StoreReplica {
             segments: segments.collect(),
             had: is_incomplete.then_some(0),
             epoch: members.headers.last().map_or(0, |last| last.epoch),
+            // No log precedes this gap, and no segment can close it. The first header from the
+            // source replaces it with the real gap.
             gap: is_incomplete.then_some(Gap {
                 behind: 0,
                 missing: u64::MAX,
@@ -169,20 +180,24 @@ impl StoreReplica {
         let end = block_on(survey.scan(&header, start_of(&header), None, |_| {}));
         let end = end.map_err(|_| damaged(header.segment, 0))?;
         let expected = end.expected;
-        let behind = block_on(frame_at(place, &mut source, expected.offset))?;
-        let is_finished = behind.is_some_and(|frame| frame.head.holds == Holds::Table);
+
+        // A table after the last frame means that the segment is complete, and needs no repair.
+        let next_frame = block_on(frame_at(place, &mut source, expected.offset))?;
+        let is_finished = next_frame.is_some_and(|frame| frame.head.holds == Holds::Table);
 
         if !is_finished {
-            // A frame that the mark covers is durable, and a crash while rewriting it would lose
-            // it.
+            // The *mark* is the recorded durable end of the log. A frame that the mark covers is
+            // durable, and a crash while rewriting it would lose it.
             let marked = self.mark.as_ref().filter(|mark| mark.file == file);
             let synced = marked.map_or(0, |mark| mark.length);
             // The last frame with entries is unproven if no later frame shows that it was durable.
-            let last = end.unproven.as_ref().filter(|_| synced != expected.offset);
-            let from = last.map_or(expected.offset, |last| last.offset);
+            let rewritten = end.unproven.as_ref().filter(|_| synced != expected.offset);
+            let from = rewritten.map_or(expected.offset, |frame| frame.offset);
+            // This also removes a torn frame after the end.
             self.storage.truncate(&file, from)?;
-            if let Some(last) = last {
-                let mut bytes = last.bytes.clone();
+            if let Some(frame) = rewritten {
+                let mut bytes = frame.bytes.clone();
+                // The zeros restore the frame's padding.
                 bytes.resize((expected.offset - from) as usize, 0);
                 self.storage.append(&file, from, &bytes)?;
             }
@@ -359,9 +374,11 @@ impl StoreReplica {
         // `missing` is 0 if the segment has no predecessor. `behind` is the first segment after a
         // gap, or 0 if the replica has no log before the gap.
         let missing = header.previous;
-        let first = self.gap.map_or(0, |gap| gap.behind);
-        let has_previous = missing >= first && self.segments.contains(&missing);
+        let first_after_gap = self.gap.map_or(0, |gap| gap.behind);
+        let has_previous = missing >= first_after_gap && self.segments.contains(&missing);
         let is_first = missing == 0 && self.gap.is_none();
+        // Having the predecessor is not enough, because the source may have retired it before the
+        // replica had fetched all of its entries.
         if is_first || has_previous && self.fetched() >= header.position {
             return Ok(());
         }
@@ -370,6 +387,8 @@ impl StoreReplica {
             // The segments that were fetched after the previous gap can never become a complete
             // log.
             Some(Gap { behind, .. }) => {
+                // `remove` spares the current segment, so there must be none. The marker of the
+                // previous gap stays valid.
                 self.at = None;
                 self.remove(|segment| segment >= behind)?;
                 self.storage.sync()?;
@@ -421,7 +440,8 @@ impl StoreReplica {
     }
 
     /// Verifies and appends frames. If the current segment has a frame, returns the oldest segment
-    /// that the log is known to need.
+    /// that the log is known to need. If `is_end` is set, the source has no further frames for the
+    /// segment, and `bytes` may end with its table.
     fn append_frames(&mut self, bytes: &[u8], is_end: bool) -> Result<Option<u64>, StandbyError> {
         let Some(at) = &mut self.at else {
             return Err(StandbyError::NotUnderstood);
@@ -429,9 +449,9 @@ impl StoreReplica {
 
         let from = at.expected.offset;
         let mut oldest = at.header.oldest;
-        let mut ends = Vec::new();
+        let mut frame_ends = Vec::new();
         let end = check(at, bytes, |mut body, end| {
-            ends.push(end);
+            frame_ends.push(end);
             // A gap closes with the entry that retires the missing segments.
             while self.gap.is_some()
                 && let Some((entry, _)) = Entry::take(&mut body)
@@ -444,9 +464,9 @@ impl StoreReplica {
         let end = end.ok_or_else(|| damaged(at.header.segment, from))?;
 
         let (frames, table) = bytes.split_at((end.offset - from) as usize);
-        // A frame proves all earlier frames, and so does a table. Neither may reach the disk before
-        // the frames that it proves.
-        match ends[..] {
+        // A frame *proves* that all earlier frames were durable, and so does a table. Neither may
+        // reach the disk before the frames that it proves. The caller syncs after the last frame.
+        match frame_ends[..] {
             [] => {}
             [_] => self.storage.append(&at.file, from, frames)?,
             [middle, _] => {
@@ -455,6 +475,8 @@ impl StoreReplica {
                 self.storage.sync()?;
                 self.storage.append(&at.file, middle, second)?;
             }
+            // A sync for each frame would be slow. `batch` first writes a durable note, with which
+            // an open can tell a partial write from damage.
             _ => batch::write(&mut *self.storage, at.header.segment, from, frames)?,
         }
         if is_end {

@@ -1,4 +1,7 @@
 //! Serves the next part of a log to its standby replicas.
+//!
+//! A *segment* is one file of the log, and a *frame* is one commit in it. A finished segment ends
+//! with a *table*, which indexes its entries.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -183,6 +186,7 @@ impl Log<'_> {
     /// Returns the next response for a replica that is at `at`, or that has no segment yet.
     fn next(&self, at: Option<&At>) -> Result<Next, StandbyError> {
         let Some(at) = at else {
+            // A new replica starts with the oldest segment that still exists.
             return self.begin(0);
         };
         if let Some(position) = self.diverged_at(at) {
@@ -208,12 +212,14 @@ impl Log<'_> {
         if let Some(position) = bound.filter(|bound| *bound < at.expected.position) {
             return Ok(Next::Void { position });
         }
+        // This follows the check above, because a finished segment can have void entries too.
         if at.is_finished {
             return self.begin(segment + 1);
         }
 
         let (bytes, has_table) = self.frames(&header, at.expected, bound)?;
         match (bytes.is_empty(), bound) {
+            // The replica is up to date.
             (true, None) => Ok(Next::Nothing),
             // The next segment has started, so this one gets no more entries.
             (true, Some(_)) => Ok(Next::Frames {
@@ -278,7 +284,8 @@ impl Log<'_> {
         })
     }
 
-    /// Returns the raw bytes of the next frames, and whether they include the table.
+    /// Returns the raw bytes of the next frames, and whether they include the table. `bound` is the
+    /// first position of the next segment, if there is one. No entries from there on are returned.
     fn frames(
         &self,
         header: &Header,
@@ -293,9 +300,13 @@ impl Log<'_> {
 
         while bytes.len() < BYTES {
             let found = block_on(frame_at(place, &mut source, expected.offset))?;
+            // `is_before` checks that the frame has the expected position and predecessor. The log
+            // ends at the first frame that is missing or does not continue it.
             let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
                 break;
             };
+            // The next segment has replaced the entries from `bound` on. A frame without entries is
+            // still valid there.
             let is_void = bound == Some(expected.position) && found.head.count > 0;
             if is_void {
                 break;
@@ -306,6 +317,7 @@ impl Log<'_> {
             expected = expected.behind(&found.head);
             bytes.resize((expected.offset - from.offset) as usize, 0);
             if found.head.holds == Holds::Table {
+                // A trailer follows the table, and lets a reader find it from the end of the file.
                 bytes.extend_from_slice(block_on(source.at(expected.offset, table::TRAILER))?);
                 return Ok((bytes, true));
             }

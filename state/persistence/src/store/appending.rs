@@ -52,9 +52,13 @@ struct Waiting {
 }
 
 impl Appending {
+    /// Queues a transaction at once if the store's queue has capacity, and otherwise when the
+    /// future is polled and capacity is free.
     pub(crate) fn new(store: &Store, transaction: Transaction) -> Self {
         let queue = &store.inner.queue;
+        // `wait` blocks its thread, so it must first move the writer off the runtime.
         let writer = store.writer_on_runtime();
+        // The queue's capacity is measured in bytes, and not in requests.
         let weight = queue.weight(&transaction);
         let (answer, outcome) = oneshot::channel();
         let request = Request {

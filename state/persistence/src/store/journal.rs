@@ -403,13 +403,16 @@ impl Journal {
             .await
     }
 
+    /// Like [`load_snapshot`](Self::load_snapshot), but uses the bytes in `prefetched` if it has
+    /// the snapshot. A store with rows ignores `prefetched`.
     pub(super) async fn load_snapshot_with(
         &self,
         prefetched: &Prefetched,
         sequence: u64,
     ) -> Result<Option<Snapshot>, SnapshotError> {
         if let Err(error) = self.load_here().await {
-            // No older snapshot can be read either.
+            // A caller falls back to the error's `sequence` minus one. No older snapshot can be
+            // read either, so this leaves it none to try.
             let sequence = 1;
             let error = error.into();
             return Err(SnapshotError { sequence, error });
@@ -422,8 +425,9 @@ impl Journal {
             return Ok(values.pop().flatten());
         }
 
-        // Compaction can move the snapshot between the lookup and the read, so both may repeat.
-        let mut missing = None;
+        // Compaction can move the snapshot between the lookup and the read, so both may repeat. The
+        // snapshot is lost only if the index names the same missing segment twice.
+        let mut missing_segment = None;
         while let Some(located) = self.locate_snapshot(sequence) {
             let sequence = located.sequence;
             match read_snapshot_with(shared, prefetched, located).await {
@@ -435,7 +439,7 @@ impl Journal {
                         payload,
                     }));
                 }
-                Err(error) if may_have_moved(&error, located.segment, &mut missing) => {}
+                Err(error) if may_have_moved(&error, located.segment, &mut missing_segment) => {}
                 Err(error) => return Err(SnapshotError { sequence, error }),
             }
         }

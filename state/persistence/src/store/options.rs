@@ -268,6 +268,8 @@ impl StoreOptions {
         Box::pin(async move { self.start(&cancellation, storage, runtime).await })
     }
 
+    /// Opens the store with the engine that its storage needs, which is a log of files or rows in a
+    /// database, and starts its writer.
     async fn start(
         self,
         cancellation: &Cancellation,
@@ -275,6 +277,7 @@ impl StoreOptions {
         runtime: Option<Handle>,
     ) -> Result<Store, OpenError> {
         if self.is_inline {
+            // An inline store runs on its caller's thread, so the asynchronous methods are hidden.
             storage = Box::new(BlockingOnly(storage));
         }
         let is_async = storage.as_async().is_some();
@@ -287,7 +290,8 @@ impl StoreOptions {
             }
             None => false,
         };
-        let (log, shared, scanned) = match backend.clone().filter(|_| has_rows) {
+        // `scanned` is the number of log files that had to be read as a whole. Rows have none.
+        let (engine, shared, scanned) = match backend.clone().filter(|_| has_rows) {
             Some(backend) => {
                 let (rows, shared) =
                     RowWriter::open(cancellation, storage, backend, self.token, Shared::of_rows)
@@ -302,9 +306,9 @@ impl StoreOptions {
             }
         };
 
-        let epoch = log.epoch();
+        let epoch = engine.epoch();
         let store = &shared.store;
-        let position = log.position();
+        let position = engine.position();
         // A node opens hundreds of stores with fencing tokens, one for each of its ranges.
         if self.is_internal || self.token.is_some() {
             tracing::debug!(%store, position, scanned, "opened a store");
@@ -321,8 +325,10 @@ impl StoreOptions {
                 .map_or(0, |disk| disk.was_rebuilt.into()),
             ..Counters::default()
         });
-        let (durable, watching) = watch::channel(log.position());
-        let written = watch::Sender::new(log.position());
+        // `written` is the position that is durable here. `durable` is the acknowledged one, which
+        // can also wait for a standby. `copies` tracks that wait.
+        let (durable, watching) = watch::channel(engine.position());
+        let written = watch::Sender::new(engine.position());
         let copies = Arc::new(Copies::new(self.copies, queue.clone(), durable.clone()));
         let fence = Arc::new(OnceLock::new());
 
@@ -342,10 +348,11 @@ impl StoreOptions {
             }
         });
 
+        // The budget limits the garbage in log files, and compacts in a background task.
         let budget = self.budget.clone().filter(|_| !self.is_inline && !has_rows);
         let writer = Writer {
             budget: budget.clone(),
-            log,
+            log: engine,
             shared: shared.clone(),
             tidier,
             counters: counters.clone(),
@@ -411,6 +418,8 @@ impl StoreOptions {
         }
     }
 
+    /// Starts the writer's task, on `runtime` if there is one and the storage is asynchronous, and
+    /// otherwise on the shared pool.
     fn spawn_writer(
         &self,
         writer: Writer,
@@ -433,7 +442,9 @@ impl StoreOptions {
         } else {
             SEAL_AFTER
         });
+        // A blocking storage would block the runtime's threads.
         let runtime = runtime.filter(|_| is_async);
+        // `gather` is how the writer lets the callers of one commit join the next one.
         let gather = match runtime {
             Some(_) => Gather::Yield,
             // Simulated time stands still during a spin.
@@ -463,6 +474,8 @@ impl StoreOptions {
         Mode::Task {
             began_on_runtime: runtime.is_some(),
             writer: match runtime {
+                // The writers of many stores with rows share one statement. One task polls them in
+                // a round, so that the committer of that statement is woken only once.
                 Some(runtime) if has_rows && !env::is_simulated() => {
                     Task::spawn_in_rounds(&runtime, lane, write)
                 }

@@ -32,12 +32,17 @@ impl Journal {
     }
 
     /// Visits the events in order, and continues after damaged ones while `visit` returns `true`.
+    ///
+    /// Each unreadable event is passed to `visit` as an error. Only an error that is not damage
+    /// fails the call.
     pub async fn replay_past_damage(
         &self,
         sequences: RangeInclusive<u64>,
         visit: &mut (dyn FnMut(Piece<'_>) -> bool + Send),
     ) -> Result<(), ReadError> {
         let (mut next, last) = sequences.into_inner();
+        // The window is the number of events that one replay covers. Only with a window of 1 does
+        // an error identify the damaged event.
         let mut window = u64::MAX;
         while next <= last {
             let end = last.min(next.saturating_add(window - 1));

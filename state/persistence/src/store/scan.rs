@@ -85,6 +85,7 @@ impl Store {
 }
 
 impl Store {
+    /// Implements [`states`](Self::states) for a store with a log.
     async fn read_states(&self, names: Vec<Arc<str>>) -> Result<Vec<Option<Snapshot>>, ReadError> {
         let shared = &self.inner.shared;
         // All states are located first, so that one prefetch can cover several of them.
@@ -98,13 +99,13 @@ impl Store {
 
         let mut states = Vec::new();
         let mut prefetched = Prefetched::default();
-        let mut covered = 0;
+        let mut prefetched_until = 0;
         for (at, name) in names.into_iter().enumerate() {
-            if at == covered {
+            if at == prefetched_until {
                 // `usize::MAX` is a budget in bytes, which `Prefetch` lowers to its own maximum.
                 // One prefetch may therefore cover only some of the remaining states.
                 let prefetch = Prefetch::new(shared, &upcoming[at..], usize::MAX).await?;
-                covered += prefetch.covered;
+                prefetched_until += prefetch.covered;
                 prefetched = prefetch.run(shared).await?;
             }
 
@@ -119,7 +120,9 @@ impl Store {
                     version,
                     payload,
                 }),
-                // A handle follows a state that compaction has moved.
+                // A handle follows a state that compaction has moved. It also decides whether the
+                // state is lost, so no missing segment is remembered here. `u64::MAX` selects the
+                // newest state.
                 Err(error) if may_have_moved(&error, located.segment, &mut None) => {
                     let moved = self.journal(name).load_snapshot(u64::MAX).await;
                     moved.map_err(|failure| failure.error)?

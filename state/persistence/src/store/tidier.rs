@@ -75,7 +75,8 @@ pub(super) async fn until_due(notified: &mut watch::Receiver<()>, failures: u32)
     .await
 }
 
-/// Compacts the log. A failure is recorded and logged once, and does not stop the store.
+/// Compacts the log, or deletes the obsolete rows of a store that has rows. A failure is recorded
+/// and does not stop the store. Only the first of consecutive failures is logged.
 pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
     let had_failed = shared.compaction_error.locked().is_some();
     let tidied = match &shared.rows {
@@ -86,7 +87,8 @@ pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
     };
 
     let error = match tidied {
-        // A reader's hold and a closed store are normal, and must not degrade the health.
+        // A *hold* keeps old log files for a reader. A reader's hold and a closed store are normal,
+        // and must not degrade the health.
         Ok(()) | Err(Stopped::Held | Stopped::Append(AppendError::Closed)) => None,
         Err(Stopped::Append(error)) => {
             if !had_failed {
@@ -94,6 +96,7 @@ pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
             }
             Some(error.to_string())
         }
+        // The journal has live data in the old file that this compaction has not copied.
         Err(Stopped::Needed(journal)) => {
             if !had_failed {
                 tracing::warn!(%journal, "compaction is postponed, because a journal still needs the old log files");

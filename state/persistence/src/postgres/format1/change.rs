@@ -1,4 +1,7 @@
 //! The SQL that changes a store.
+//!
+//! In table format 1, each file has its own table. The *stamp* in the table `store` is a random
+//! number that only the current writer knows, so a statement that requires it is fenced.
 
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
@@ -51,7 +54,8 @@ impl Writer<'_> {
         let rows: Vec<&[u8]> = bytes.chunks(ROW).collect();
         let schema = self.schema;
         let table = table(self.schema, file);
-        // The row of the store stays locked until the commit, so a claimant waits for it.
+        // The row of the store stays locked until the commit, so a claimant waits for it. `DURABLY`
+        // is always true, and keeps `synchronous_commit` from being off.
         let insert = format!(
             "INSERT INTO {table} (at, bytes) \
              SELECT $2 + (nth - 1) * {ROW}, part FROM unnest($3) WITH ORDINALITY AS parts (part, nth) \
@@ -75,10 +79,16 @@ impl Writer<'_> {
         }
 
         // This attempt has inserted nothing. Either the stamp has changed, an earlier attempt has
-        // committed, or the file does not end where it should.
+        // committed, or the file does not end where it should. The check also waits until such an
+        // earlier attempt is durable.
         self.check(self.right.stamp).await?;
-        let end = format!("SELECT {}", end_of(&table));
-        let end: i64 = self.client.query_typed_one(&end, &[]).await?.try_get(0)?;
+        let select_end = format!("SELECT {}", end_of(&table));
+        let end: i64 = self
+            .client
+            .query_typed_one(&select_end, &[])
+            .await?
+            .try_get(0)?;
+        // The writer is not fenced, so only its own earlier attempt can have added these bytes.
         if self.is_again && end == offset + bytes.len() as i64 {
             Ok(())
         } else {

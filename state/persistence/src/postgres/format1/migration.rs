@@ -27,11 +27,14 @@ pub(in crate::postgres) async fn migrate(
 /// Replaces the tables of format 1 with those of format 2. Returns `false` if the schema does not
 /// have format 1.
 async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
-    // An append locks its file's table before the store, so this order avoids a deadlock with it.
+    // Each file has its own table, and the condition `true` selects all of them. An append locks
+    // its file's table before the store, so this order avoids a deadlock with it.
     let ids = table_ids(client, schema, "true").await?;
     let tables: String = ids.iter().map(|id| table(schema, *id) + ", ").collect();
     let lock = format!("LOCK TABLE {tables} {schema}.store, {schema}.file");
     client.batch_execute(&lock).await?;
+
+    // The caller has checked the format without the locks, so the check is repeated.
     if schema.format(client).await? != Some(Format::One) {
         return Ok(false);
     }
@@ -44,18 +47,24 @@ async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     let store = client.query_typed_one(&store, &[]).await?;
     let epoch: i64 = store.try_get(0)?;
     let home: &str = store.try_get(1)?;
+
+    // The *mark* records the durable end of the log, and the *home* is the server on which the
+    // store was last opened. Both must be read before their tables are dropped.
     let mark = end::read(client, schema).await?;
     let mark = mark.as_ref().map(DurableEnd::encode).map(Vec::from);
     let files = format!("SELECT name, number FROM {schema}.file");
     let files = client.query_typed(&files, &[]).await?;
 
+    // Format 2 reuses the names `store` and `file`. The tables of the files stay until their bytes
+    // have been copied.
     let replace = format!(
         "DROP TABLE {schema}.store, {schema}.file, {schema}.bytes; \
          SET LOCAL search_path = {schema}; {TABLES}"
     );
     client.batch_execute(&replace).await?;
 
-    // The schema's only store gets the empty name.
+    // The schema's only store gets the empty name. The stamp 0 belongs to no writer, so the store
+    // must be claimed again before it can change.
     let insert = "INSERT INTO log (name, epoch, stamp, home, mark) VALUES ('', $1, 0, $2, $3)";
     let parameters = [
         (&epoch as _, Type::INT8),
@@ -75,6 +84,9 @@ async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
         let parameters = [(&name as _, Type::TEXT), (&id as _, Type::INT8)];
         client.execute_typed(&copy, &parameters).await?;
     }
+
+    // The tables are listed again, because `ids` predates the locks. Unlike `files`, the list
+    // includes the tables of removed files that were not dropped yet.
     for id in table_ids(client, schema, "true").await? {
         let drop = format!("DROP TABLE {}", table(schema, id));
         client.batch_execute(&drop).await?;

@@ -29,6 +29,9 @@ fn numbers_of(span: &Span) -> [i64; 5] {
 
 /// Returns the arguments of the SQL function `rows_read`, and the estimated size of its response in
 /// bytes. `rows.sql` defines the numbers that each action takes.
+///
+/// The read fails if the store's epoch is not that of `right`, or if the store has fewer than
+/// `commits` commits.
 pub(super) fn read(
     store: &Arc<str>,
     (right, commits): (Right, i64),
@@ -36,6 +39,8 @@ pub(super) fn read(
 ) -> (Vec<Argument>, usize) {
     let mut names = Vec::<Arc<[u8]>>::new();
     let mut spans = Vec::new();
+    // A journal's *head* consists of its highest entries below the position `before`. `rows` is the
+    // estimated number of rows in the response.
     let (action, numbers, rows) = match request {
         Request::Header => ("header", vec![], 1),
         Request::Heads(Select::Resident, before) => ("resident", vec![before], 1),
@@ -44,6 +49,8 @@ pub(super) fn read(
             ("named", vec![before], names.len())
         }
         Request::Journal(name, bytes) => {
+            // `END` exceeds all positions, so it selects the current head. The second number also
+            // requests up to this many bytes of the journal's data.
             names.push(name.into());
             ("named", vec![END, bytes as u64], 2)
         }
@@ -71,7 +78,7 @@ pub(super) fn read(
         ),
         Request::Size(..) => unreachable!("it has a dedicated query"),
         Request::Names(scan) => {
-            // No UTF-8 text has this byte.
+            // No UTF-8 text has this byte, so it sorts after all names.
             let end = scan.end.as_ref().map_or(&[0xff][..], String::as_bytes);
             names.extend([scan.start.as_bytes(), end].map(Arc::from));
             let action = if scan.is_backward {
@@ -79,6 +86,7 @@ pub(super) fn read(
             } else {
                 "forward"
             };
+            // These rows have only a name, so eight of them count as one.
             (action, vec![scan.limit as u64], scan.limit / 8)
         }
         Request::Entries(wanted, bytes) => {
@@ -111,6 +119,7 @@ pub(super) fn read(
         .map(signed)
         .chain(spans.iter().flat_map(numbers_of))
         .collect();
+    // A batch concatenates the lists of all its calls, so each list follows its length.
     let arguments = vec![
         Text(store.clone()),
         Number(right.epoch),
@@ -121,18 +130,21 @@ pub(super) fn read(
         Number(names.len() as i64),
         ByteStrings(names),
     ];
-    // Reads always join a batch, which keeps them from taking the connections of commits.
+    // `RESPONSE_BYTES` does not exceed the size above which a call gets its own statement. Reads
+    // therefore join a batch, which keeps them from taking the connections of commits.
     (
         arguments,
         rows.saturating_mul(ROW_BYTES).min(RESPONSE_BYTES),
     )
 }
 
-/// Also returns the number of commits of the store if the rows have it, or 0.
+/// Decodes the result of `rows_read`. Also returns the store's number of commits if the result has
+/// the header, and otherwise 0.
 pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure> {
     let mut found = Found::default();
     let mut commits = 0;
     for row in rows {
+        // Each kind of row leaves the columns that it does not use null.
         let long = |column: usize| {
             row.try_get(column)
                 .map(|value: Option<i64>| value.map(i64::cast_unsigned))
@@ -142,6 +154,7 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
                 .map(|value: Option<i32>| value.unwrap_or(0).cast_unsigned())
         };
         let bytes = |column: usize| row.try_get(column).map(Option::<&[u8]>::unwrap_or_default);
+        // Column 0 has the number of the request, and column 1 the kind.
         let journal = long(2)?.unwrap_or(0);
         let sequence = long(3)?;
         let position = long(4)?.unwrap_or(0);
@@ -156,7 +169,9 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
                 let text = "the store's rows in store_journal are missing; restore a backup";
                 return Err(Failure::found(Failed, text));
             }
+            // A search by position visits a limited number of entries, and has stopped here.
             -3 => found.reached = position,
+            // `sequence` has the store's epoch, and is null if the store is missing.
             -2 => return Err(right.superseded(sequence.map_or(0, signed))),
             -1 => {
                 found.header = Some(bytes(6)?.into());
@@ -168,6 +183,7 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
                 created: position,
                 erased: sequence,
             }),
+            // The stored numbers of `EntryKind` start at 1.
             kind => found.entries.push(Entry {
                 journal,
                 kind: *EntryKind::ALL

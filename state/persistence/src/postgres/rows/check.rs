@@ -40,6 +40,9 @@ impl Postgres {
 }
 
 /// Checks the rows of a store in one snapshot. Returns `None` if the store does not use rows.
+///
+/// The outer error is for the caller's retry loop, and the inner one is final. Damage is part of
+/// `Checked`, and not an error. The caller must end the transaction.
 async fn check(
     client: &Client,
     link: &Link,
@@ -57,8 +60,9 @@ async fn check(
         .query_typed_one(&select, &[(&&*link.store, Type::TEXT)])
         .await?;
 
-    // A store that uses rows has an epoch, the marker file and a live head.
-    let table = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
+    // A store that uses rows has an epoch, the marker file and a live head. The marker is created
+    // and the head becomes live in the same commit, so one without the other is damage.
+    let damaged_table = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
         (_, false, false) => return Ok(Ok(None)),
         (Some(epoch), true, true) => {
             // Reads do not check the stamp.
@@ -75,8 +79,9 @@ async fn check(
         (_, false, _) => "file",
         (.., false) => "store_head",
     };
-    let what = format!("the store's row in the table {table} is missing; restore a backup");
+    let what = format!("the store's row in the table {damaged_table} is missing; restore a backup");
     Ok(Ok(Some(Checked {
+        // The damage concerns the whole store, so its position is 0.
         damages: vec![damage(0, &what)],
         ..Checked::default()
     })))
@@ -89,8 +94,10 @@ struct Snapshot<'a> {
 }
 
 impl Snapshot<'_> {
+    /// Runs a query on this connection. A batch would run on another one, outside the snapshot.
     async fn query(&self, request: Request) -> Result<Found, Failure> {
         let Link { schema, store, .. } = self.link;
+        // `rows_read` has no action for this request.
         if let Request::Size(key, positions) = request {
             return tables::size(self.client, schema, key, positions).await;
         }

@@ -55,7 +55,8 @@ impl PostgresRows {
         Box::pin(async move { work.await.map_err(describe) })
     }
 
-    /// Makes an idempotent call, and repeats it while the server is unavailable.
+    /// Makes an idempotent call, and repeats it while the server is unavailable. `bytes` is the
+    /// estimated size of the call, which decides whether it can join a batch.
     async fn call<T: Send + 'static>(
         &self,
         function: Function,
@@ -65,13 +66,15 @@ impl PostgresRows {
         let call = Call {
             function,
             schema: self.link.schema.clone(),
+            // The link adds the current guard to each attempt.
             guard: None,
             arguments: arguments.into(),
             bytes,
         };
 
-        // The first attempt nearly always succeeds, and needs no task.
-        let mut first = match self
+        // The first attempt nearly always succeeds, and needs no task. It is not made here if the
+        // call needs its own statement, or if the link has no guard for it.
+        let mut first_failure = match self
             .link
             .call_if_batched(call.clone())
             .await
@@ -86,9 +89,9 @@ impl PostgresRows {
         // thus decides whether to retry, and reports the failure to the service.
         let repeating = self.link.request(move |Attempt { link, .. }| {
             let call = call.clone();
-            let first = first.take();
+            let first_failure = first_failure.take();
             async move {
-                match first {
+                match first_failure {
                     Some(failure) => Err(failure),
                     None => decode(link.call(call).await?),
                 }
@@ -120,6 +123,7 @@ impl RowBackend for PostgresRows {
 
     fn read(&self, query: Query) -> StorageFuture<'_, Found> {
         self.run("read rows", async move {
+            // `rows_read` has no action for this request, which need not check the claim.
             if let Request::Size(key, positions) = query.0 {
                 let measuring = self.link.request(move |Attempt { link, .. }| {
                     let positions = positions.clone();
@@ -133,8 +137,8 @@ impl RowBackend for PostgresRows {
                 return measuring.await;
             }
 
-            // The read fails if the store has another epoch, or fewer than `known` commits.
-            let (right, known) = self.member().acknowledged();
+            // The read fails if the store has another epoch, or fewer commits than are known.
+            let (right, known_commits) = self.member().acknowledged();
             // `SearchRows` calls the same SQL function as `ReadRows`. It gives long reads a
             // separate queue, so that activations do not wait for them.
             let function = match query.0 {
@@ -145,11 +149,12 @@ impl RowBackend for PostgresRows {
                 ) => Function::SearchRows,
                 _ => Function::ReadRows,
             };
-            let arguments = calls::read(&self.link.store, (right, known), query.0);
+            let arguments = calls::read(&self.link.store, (right, known_commits), query.0);
             let (found, commits) = self
                 .call(function, arguments, move |rows| calls::found(&rows, right))
                 .await?;
-            // This raises the number of commits that later reads require.
+            // This raises the number of commits that later reads require. Only a read of the header
+            // returns a number above 0.
             self.member().record_commits(commits);
             Ok(found)
         })

@@ -179,8 +179,8 @@ fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
         Array::Numbers((1..).take(drafts().len()).collect()),
         Array::Texts(drafts().map(|draft| &*draft.store).collect()),
         of_drafts(|draft| draft.right.epoch),
-        // A conversion commits beside a running log, which changes the stamp. With -1, `rows_write`
-        // accepts any stamp that is not revoked.
+        // A conversion of a log to rows commits beside the running log, which changes the stamp.
+        // With -1, `rows_write` accepts any stamp that is not revoked.
         of_drafts(|draft| {
             if draft.commit.is_beside_log {
                 -1
@@ -190,6 +190,7 @@ fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
         }),
         of_drafts(|draft| signed(draft.commit.key)),
         of_drafts(|draft| signed(draft.commit.version)),
+        // The tag lets a repeated commit recognize that its earlier attempt has succeeded.
         of_drafts(|draft| draft.tag),
         Array::Bytes(drafts().map(|draft| &*draft.commit.header).collect()),
         of_drafts(|draft| draft.commit.creates_marker.into()),
@@ -200,6 +201,8 @@ fn arrays(drafts: &[Arc<Draft>]) -> Vec<Array<'_>> {
         of_entries(|entry| signed(entry.position)),
         of_entries(|entry| signed(entry.written_ms)),
         of_entries(|entry| entry.ordinal.into()),
+        // These two columns are signed 32-bit integers, so the values are reinterpreted before they
+        // are widened.
         of_entries(|entry| entry.version.cast_signed().into()),
         of_entries(|entry| entry.checksum.cast_signed().into()),
         of_entries(|entry| entry.kind as i64),

@@ -121,6 +121,7 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
     let client = link.server.pool.get().await?;
     if client.watch(exist(&client, schema)).await? {
         match client.watch(update_functions(&client, schema)).await {
+            // The existing function still works, so a permanent rejection is only logged.
             Err(failure) if failure.is_rejection() && !failure.may_pass() => {
                 let error = failure.text();
                 crate::log_limited!(info, %error, "failed to replace the function rows_read; activations and failovers can be slower");
@@ -130,6 +131,8 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
         return Ok(Ok(()));
     }
 
+    // Several stores and processes can get here at once. The advisory lock and the second check let
+    // only the first of them create the tables.
     let creating = transaction(&client, async {
         let lock = format!(
             "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.store_head', 0)), {DURABLY}"
@@ -142,6 +145,9 @@ pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failur
         }
         Ok(())
     });
+
+    // A permanent rejection, such as a missing privilege, needs an operator. Other failures are
+    // left to the caller's retry loop.
     match client.watch(creating).await {
         Err(failure) if failure.is_rejection() && !failure.may_pass() => Ok(Err(format!(
             "failed to create the tables for rows: {}; apply the output of `treewarden store schema \

@@ -33,6 +33,7 @@ impl PostgresService {
     }
 }
 
+/// Makes one attempt of [`PostgresService::register_boots`]. It is safe to repeat.
 async fn register(link: &Link, boots: &[(String, u64)]) -> Result<Vec<(String, u64)>, Failure> {
     // Only format 2 has the column `log`, which separates the boots from the files of stores.
     if link.layout.current(link).await? != Some(Format::Two) {
@@ -44,7 +45,8 @@ async fn register(link: &Link, boots: &[(String, u64)]) -> Result<Vec<(String, u
     let registering = async {
         for (name, boot) in boots {
             // The row '$' is not a node's boot. It tells starting nodes that their peers must be
-            // registered here, so it is never pruned.
+            // registered here, so it is never pruned. The column `id` has the boot. The row `$1` is
+            // not pruned either, because one statement must not both delete and update a row.
             let upsert = format!(
                 "WITH pruned AS (
                      DELETE FROM {schema}.file WHERE log = '{BOOTS}' AND name IN (

@@ -82,6 +82,9 @@ impl PostgresService {
 }
 
 impl Service {
+    /// Makes one attempt to execute the requests on a connection of `server`, and returns the
+    /// entries of each. New revisions exceed `highest`. It fails if the database has not been
+    /// verified.
     pub(super) async fn exchange(
         &self,
         server: &Server,
@@ -97,6 +100,7 @@ impl Service {
             // failure, this batch and all later ones run in a `READ COMMITTED` transaction.
             if !self.needs_isolation.load(Relaxed) {
                 match alone().await {
+                    // The statement was rolled back, so it can be repeated below.
                     Err(failure) if failure.is(&SqlState::T_R_SERIALIZATION_FAILURE) => {}
                     result => return result,
                 }
@@ -109,6 +113,7 @@ impl Service {
                 client.batch_execute("COMMIT"),
             )
             .await;
+            // The errors are checked in the order of the statements, so the first one is reported.
             begun?;
             let replies = replies?;
             committed?;
@@ -136,6 +141,8 @@ fn changed() -> Failure {
     Failure::Unverified("the database was restarted or replaced".into())
 }
 
+/// Calls `cluster_exchange`, and returns the entries of each request. It has no effect unless the
+/// server instance and the timeline are those of `guard`.
 async fn call(
     client: &Client,
     schema: &Schema,
@@ -143,6 +150,7 @@ async fn call(
     requests: &[Request],
     highest: u64,
 ) -> Result<Vec<Vec<Entry>>, Failure> {
+    // Only the guard for tables of format 1 has no condition.
     let Some(instance) = &guard.instance else {
         return Err(Failure::found(
             Failed,
@@ -160,8 +168,9 @@ async fn call(
     let each = || requests.iter();
     let verbs: Vec<_> = each()
         .map(|request| match request.verb {
-            // The functions of earlier releases ignore a release without a revision. For an unknown
-            // verb, they would fail the batch or give the lease away.
+            // An eviction is sent as a release without a revision, which the functions of earlier
+            // releases ignore. For an unknown verb, they would fail the batch or give the lease
+            // away.
             Verb::Evict => "Release".into(),
             verb => format!("{verb:?}"),
         })
@@ -171,6 +180,7 @@ async fn call(
     let revisions: Vec<_> = each()
         .map(|request| request.revision.map(u64::cast_signed))
         .collect();
+    // Rounding up keeps a lease from ending earlier than its holder expects.
     let millis: Vec<_> = each()
         .map(|request| request.ttl.as_micros().div_ceil(1000) as i64)
         .collect();
@@ -215,6 +225,8 @@ async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
         && has_all(client, schema, &["cluster_entry", "cluster_renewal"]).await?)
 }
 
+/// Creates or updates the tables and the function of `cluster.sql`. If the server permanently
+/// rejects an update, the existing ones are used.
 async fn create(link: &Link) -> Result<(), Failure> {
     let schema = &link.schema;
     let client = link.server.pool.get().await?;

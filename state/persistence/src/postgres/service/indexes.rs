@@ -83,6 +83,7 @@ pub(super) async fn first_missing(
     schema: &Schema,
 ) -> Result<Option<String>, Failure> {
     let mut missing: Vec<&Index> = OF_LOGS.iter().collect();
+    // The tables for rows are optional, so their absence is not a missing index.
     if tables::exist(client, schema).await? {
         missing.extend(OF_ROWS);
     }
@@ -94,6 +95,7 @@ pub(super) async fn first_missing(
         let name: &str = row.try_get(0)?;
         let is_unique: bool = row.try_get(1)?;
         let definition: &str = row.try_get(2)?;
+        // `EXISTING` omits invalid indexes, so those remain missing.
         missing.retain(|index| {
             let is_equivalent = index.definition == definition && index.is_unique == is_unique;
             index.name != name && !is_equivalent

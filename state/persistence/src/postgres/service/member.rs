@@ -1,4 +1,7 @@
 //! [`Member`]: connects the requests of one storage with its service.
+//!
+//! A *claim* makes this process the writer of a store. It is valid for one *timeline*, which ends
+//! when the database fails over or loses commits.
 
 use std::sync::{Arc, OnceLock};
 
@@ -109,7 +112,8 @@ impl Member {
         Ok(())
     }
 
-    /// Records a claim that was sent after `guard` was current.
+    /// Records a claim that was sent after `guard` was current. Fails if the timeline has changed
+    /// since, so that the caller claims again.
     pub(in super::super) fn claimed(
         &self,
         store: &Arc<str>,
@@ -118,7 +122,8 @@ impl Member {
     ) -> Result<(), Failure> {
         let mut state = self.service.0.state.locked();
         // The store of a single process has the empty name. `check_not_replaced` compares this
-        // claim with the store's row before the next one.
+        // claim with the store's row before the next one. It is recorded even if the timeline has
+        // changed, because the server may have it.
         if store.is_empty() {
             state.own_claim = Some(right);
         }
@@ -126,6 +131,7 @@ impl Member {
             return Err(unverified());
         }
 
+        // A storage that claims again keeps its entry, and only resets what was acknowledged.
         let claim = self.claim.get_or_init(|| {
             Arc::new(Tracked {
                 // A schema of format 1 has one store, so each opening can be its own timeline.

@@ -254,6 +254,7 @@ impl<'a> Tables<'a> {
     }
 
     /// Records that these stores have all their commits in `place`. The record must be locked.
+    /// Returns the counts for all ranges, including those that other nodes have confirmed.
     pub(super) async fn confirm(
         &self,
         place: &Place,
@@ -268,6 +269,7 @@ impl<'a> Tables<'a> {
         );
         let row = self.client.query_typed_one(&select, &[]).await?;
         let mark = String::from_utf8_lossy(row.try_get(0)?);
+        // A confirmation for another instance predates the latest restart, so it does not count.
         let recorded: BTreeSet<_> = mark
             .lines()
             .filter_map(|line| line.split_once(' '))
@@ -363,7 +365,8 @@ impl<'a> Tables<'a> {
         Ok(rights)
     }
 
-    /// Returns what the server has of each store, in the same order.
+    /// Returns the server's epoch and stamp of each store, and the length of the file of its last
+    /// acknowledged append. The results have the order of `stores`.
     pub(super) async fn find(
         &self,
         stores: &[(&str, Acknowledged)],

@@ -37,6 +37,9 @@ pub(super) struct Batch {
 }
 
 impl Batch {
+    /// Sends the batch on the dedicated connection, and also on a connection of the stores if the
+    /// first attempt is slow or cannot connect. If both fail, the first attempt's error is
+    /// returned.
     pub(super) async fn execute(self: Arc<Self>, dedicated: &Arc<Server>) -> Outcome {
         let connections = &dedicated.pool.connections;
         let is_blocked = connections.is_busy() || connections.has_waiters();
@@ -50,17 +53,22 @@ impl Batch {
 
         let begun = Instant::now();
         let mut first = pin!(self.send(dedicated));
+        // This future sends nothing until it is polled. Its timeout includes the wait for a
+        // connection, which the stores may all be using.
         let second = pin!(async {
             let sent = timeout(STATEMENT_TIMEOUT, self.send(&self.service.link.server)).await;
             sent.ok()?.ok()
         });
         let replies = match timeout(delay, &mut first).await {
-            // The dead connection may still occupy the last slot of the server.
+            // The dead connection may still occupy the last slot of the server. The first attempt
+            // was never sent, so the replies of the second one are not ambiguous.
             Ok(Err(refusal @ Failure::Connect(_))) => second.await.ok_or(refusal)?,
             Ok(outcome) => outcome?,
             Err(_) => self.unless_ambiguous(match select(first, second).await {
                 Either::Left((outcome, _)) => outcome?,
                 Either::Right((Some(replies), _)) => {
+                    // Dropping the first attempt cancels its statement, or its attempt to connect.
+                    // A connection that was blocked is still in use or being opened.
                     if !is_blocked {
                         reconnect(dedicated);
                     }
@@ -70,6 +78,7 @@ impl Batch {
             })?,
         };
 
+        // The next batch derives its delay from this time.
         *self.service.exchange_time.locked() = begun.elapsed();
         Ok(replies)
     }

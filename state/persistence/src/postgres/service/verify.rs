@@ -1,4 +1,7 @@
 //! Compares the database with what this process knows, and starts a new timeline if they differ.
+//!
+//! A *timeline* is a random number in the schema's record that changes when the database fails
+//! over, loses commits or gets a new owner. A store's claim is valid only in its own timeline.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -76,6 +79,7 @@ impl Service {
     /// Compares the database with what this process knows, and returns the SQL conditions under
     /// which its statements may run.
     async fn verify(&self) -> Result<Arc<Guard>, Failure> {
+        // The record names the schema's owner, so nothing can be verified without the identity.
         let Ok(identity) = timeout(IDENTITY_TIMEOUT, self.identity.wait()).await else {
             let text = "the cluster's ID is not known yet; check the Raft store";
             return Err(Failure::found(Failed, text));
@@ -94,10 +98,10 @@ impl Service {
 
         // After an error the wait starts again, because the owner may have been cut off too.
         let challenge = verifier.challenge.take();
-        let expired = challenge.filter(|(_, since)| since.elapsed() >= SILENCE);
+        let expired_challenge = challenge.filter(|(_, since)| since.elapsed() >= SILENCE);
         let unconfirmed_since = verifier.unconfirmed_since.take();
         let expired = Expired {
-            challenge: expired.map(|(number, _)| number),
+            challenge: expired_challenge.map(|(number, _)| number),
             confirmations: unconfirmed_since.is_some_and(|at| at.elapsed() >= CONFIRMATION_TIMEOUT),
         };
 
@@ -106,7 +110,8 @@ impl Service {
         let verdict = self.inspect(identity, expired).await;
         let result = verdict.and_then(|verdict| match verdict {
             Verdict::Usable(verified) => Ok(self.enter(verified)),
-            // Tables of format 1 have no record that a guard could check.
+            // Tables of format 1 have no record that a guard could check. Each store detects a loss
+            // itself, at its next append.
             Verdict::Unguarded => {
                 let mut state = self.state.locked();
                 state.is_doubted = false;
@@ -116,11 +121,14 @@ impl Service {
             // `refuse` also revokes the claims of all stores of this process.
             Verdict::Refused(reason) => Err(self.refuse(reason)),
             Verdict::Unconfirmed => {
+                // The caller retries this failure. Unlike a refusal, it keeps the claims, because
+                // the timeline continues if all stores are confirmed in time.
                 verifier.unconfirmed_since = unconfirmed_since.or(Some(Instant::now()));
                 let text = "the server has restarted, and other nodes are checking their commits";
                 Err(Failure::Unverified(text.into()))
             }
             Verdict::Contested(number) => {
+                // Another number means that the owner has answered, so the wait starts again.
                 let same = challenge.filter(|(earlier, _)| *earlier == number);
                 verifier.challenge = same.or(Some((number, Instant::now())));
                 Err(self.refuse(format!(
@@ -159,14 +167,17 @@ impl Service {
         }
     }
 
-    /// Brings the record up to date, in a transaction.
+    /// Brings the record up to date, in a transaction. It starts a new timeline if the recorded one
+    /// cannot continue. `expired` has the waits of earlier verifications that have timed out.
     async fn reconcile(
         &self,
         tables: &Tables<'_>,
         identity: &Owner,
         expired: Expired,
     ) -> Result<Verdict, Failure> {
+        // `known` has the timeline and the place that this process has used last, if any.
         let known = self.state.locked().known.clone();
+        // The restore of a dump creates the indexes last, so the tables may still be incomplete.
         if let Some(missing) = tables.missing_index().await? {
             return Ok(Verdict::Refused(missing));
         }
@@ -174,15 +185,20 @@ impl Service {
         // A *place* identifies a copy of the tables, and the server instance that has it.
         let place = tables.place().await?;
         let earlier = known.as_ref().map_or(&place, |(_, place)| place);
+        // This process has used the record, so empty tables cannot be those of a new schema.
         if known.is_some() && tables.are_empty().await? {
             return Ok(Verdict::Refused(GONE.into()));
         }
+        // Unlike a refusal, this failure is retried and revokes no claims, because the next
+        // connection may reach the new primary.
         if earlier.succeeds(&place) {
             let text = "the server is the former primary, which lacks the commits since the \
                         failover; stop it, or restart the service to continue with its data";
             return Err(Failure::Unverified(text.into()));
         }
 
+        // This has no effect if the record exists. A missing one gets the earlier place, so that
+        // the comparisons below still detect a change of the place.
         tables.create_record(identity, earlier).await?;
         let record = tables.lock_record().await?;
         let is_inherited = match record.owner.relation_to(identity) {
@@ -198,7 +214,10 @@ impl Service {
             },
         };
 
+        // `has_left` returns whether this process has last used another timeline than the given
+        // one.
         let has_left = |timeline| known.as_ref().is_some_and(|known| known.0 != timeline);
+        // A store may already have reported a loss in one of its requests.
         let mut lost = usize::from(self.state.locked().loss_in == Some(record.timeline));
         // In both cases no store can write, so the comparison does not race with its changes.
         if has_left(record.timeline) || place.instance != earlier.instance {
@@ -220,6 +239,7 @@ impl Service {
                 if !expired.confirmations {
                     return Ok(Verdict::Unconfirmed);
                 }
+                // A store without a confirmation may have lost commits, so the timeline ends.
                 is_unconfirmed = true;
                 // It is no cause for an alert if all nodes have restarted too.
                 is_replaced = known.is_some() || confirmations.given > 0;
@@ -234,7 +254,8 @@ impl Service {
             (true, false) => tables.start_timeline(Cause::Replaced).await?,
         };
 
-        // The last process to start has the newest keys.
+        // The last process to start has the newest keys. It therefore replaces the recorded owner
+        // at its first verification, and later only if the record has another ID.
         let is_newer = known.is_none() || record.owner.id != identity.id;
         let owner = if is_newer { identity } else { &record.owner };
         if (owner, &place) != (&record.owner, &record.place) {
@@ -288,7 +309,8 @@ impl Service {
         Ok(lost)
     }
 
-    /// Continues in a verified timeline, and revokes the claims of any other one.
+    /// Continues in a verified timeline, and revokes the claims of any other one. Returns the guard
+    /// for the statements of that timeline.
     fn enter(&self, verified: Verified) -> Arc<Guard> {
         let Verified {
             timeline,
@@ -320,6 +342,8 @@ impl Service {
         let is_replaced =
             verified.is_replaced || previous.is_some_and(|previous| previous != timeline);
         state.guard = Some(guard.clone());
+        // A doubt concerns the replaced guard. If the new one is outdated too, its SQL condition or
+        // the next poll raises the doubt again.
         state.is_doubted = false;
         let status = &mut state.status;
         status.timeline = Some(timeline.cast_unsigned());
@@ -402,11 +426,14 @@ impl Service {
         self.verified().await.map(drop)
     }
 
+    /// Returns whether `guard` still matches the database. If so, it also answers a challenge, and
+    /// revokes the claims on stores that were fenced or have gone back.
     async fn is_current(
         &self,
         client: &tokio_postgres::Client,
         guard: &Guard,
     ) -> Result<bool, Failure> {
+        // The guard for format 1 has no condition, so only a change of the format invalidates it.
         let Some(condition) = &guard.instance else {
             return Ok(self.link.schema.format(client).await? == Some(Format::One));
         };
@@ -418,6 +445,7 @@ impl Service {
         let tables = Tables::of(client, &self.link);
         let rights = tables.rights(condition).await?;
 
+        // The record's stamp is the timeline. If the condition is false, there are no rows at all.
         let record = rights.get(RECORD);
         let Some(record) = record.filter(|right| right.stamp == guard.timeline) else {
             return Ok(false);
@@ -428,7 +456,7 @@ impl Service {
             tables.answer_challenge().await?;
         }
 
-        for ((name, claim), before) in claims.iter().zip(epochs) {
+        for ((name, claim), epoch_before_query) in claims.iter().zip(epochs) {
             // A single process exits when it is fenced. If it did so while idle, its restart would
             // fence its successor during a deployment.
             if name.is_empty() {
@@ -436,10 +464,13 @@ impl Service {
             }
 
             // The owner of a revoked store opens it again, which compares it with the catalog.
-            let found = rights.get(&**name).map(|right| right.epoch);
-            if found > Some(epoch_of(claim)) {
+            let stored_epoch = rights.get(&**name).map(|right| right.epoch);
+            // This process can claim again during the query. Fencing is therefore judged by its
+            // latest epoch, and a loss by the one from before the query. A missing store is `None`,
+            // which is below every epoch.
+            if stored_epoch > Some(epoch_of(claim)) {
                 self.revoke(claim, Fenced, FENCED);
-            } else if found < Some(before) {
+            } else if stored_epoch < Some(epoch_before_query) {
                 self.revoke(claim, Failed, REVERTED);
             }
         }

@@ -235,6 +235,7 @@ impl Work {
             .map_or_else(|| create(&self.path, self.mode), |begun| Ok(begun.file));
         let grown = grown.and_then(|file| {
             write_zeros(&file, written, piece_end)?;
+            // The finished file must be durable with all its metadata before it is used.
             if piece_end == length {
                 file.sync_all()?;
             } else {
@@ -263,6 +264,7 @@ impl Work {
         let mut order = self.order.locked();
         order.length = 0;
         order.made = Some(made);
+        // The next call finds nothing to do, and clears `has_task`.
         true
     }
 }

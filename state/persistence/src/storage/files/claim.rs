@@ -89,7 +89,9 @@ impl Claim {
         Self::from_epoch(lock, directory, first, mode)
     }
 
-    /// Takes the first free epoch from `first` on, and fences every writer but the newest.
+    /// Takes the first free epoch from `first` on, and fences every writer but the newest. Fails
+    /// with `InUse` if a concurrent claim has taken a higher epoch. This claim has then removed its
+    /// own file too.
     fn from_epoch(
         lock: Lock,
         directory: &Path,
@@ -110,6 +112,7 @@ impl Claim {
         // Removing the file of an earlier writer fences that writer.
         for (_, older) in fenced {
             match fs::remove_file(&older) {
+                // A concurrent claim may have removed the file already.
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     let attempt = format!("remove {}", older.display());
                     return Err(StorageError::io(attempt, error));
@@ -117,6 +120,7 @@ impl Claim {
                 _ => {}
             }
         }
+        // A fenced writer's file must not return after a power cut.
         sync_directory(directory)?;
 
         if newest != Some(epoch) {

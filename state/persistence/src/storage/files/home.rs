@@ -77,8 +77,10 @@ pub(super) struct Home {
 }
 
 impl Home {
-    /// Checks whether a claimed directory is a copy.
+    /// Checks whether a claimed directory is a copy. Fails with `InUse` if it is a copy of a store
+    /// that is running.
     pub(super) fn find(directory: &Path) -> Result<Self, StorageError> {
+        // An unreadable record counts as a missing one, so the directory counts as the original.
         let record = fs::read_to_string(directory.join(HOME))
             .ok()
             .and_then(|text| parse(&text));
@@ -92,7 +94,7 @@ impl Home {
         // A renamed directory is still the original, but its record needs the new path. Otherwise a
         // later copy could not find it.
         let is_stale = match (&record, fs::canonicalize(directory)) {
-            (Some(record), Ok(here)) => record.directory != here,
+            (Some(record), Ok(path)) => record.directory != path,
             _ => true,
         };
 
@@ -106,6 +108,7 @@ impl Home {
                 );
                 Err(StorageError::new(StorageErrorKind::InUse, attempt))
             }
+            // The record describes the original, so it is stale even if the path is the same.
             (Residence::Copy, _) => Ok(Self {
                 is_copy: true,
                 is_stale: true,

@@ -285,6 +285,8 @@ impl Storage for Files {
         // The preallocated file is for the log, which is synced far more often.
         let Some(ahead) = self.ahead.as_mut().filter(|_| !file.is_index()) else {
             self.create_empty(file, &path)?;
+            // Nothing is preallocated, so the configured length tells the caller when the file is
+            // full.
             return Ok(self.length);
         };
 
@@ -293,6 +295,7 @@ impl Storage for Files {
             Err(error) if error.kind == StorageErrorKind::Full => None,
             made => made?,
         };
+        // If the background task has not finished a file, a short one avoids a long wait for zeros.
         let made = match made {
             Some(made) => made,
             None => ahead.make_now(self.length, FIRST_LENGTH)?,
@@ -307,6 +310,7 @@ impl Storage for Files {
         // Sync the rename before any write. Otherwise a power cut could leave data in the file
         // under its temporary name.
         if let Err(error) = sync_directory(&self.directory) {
+            // A later sync could report success without making the rename durable.
             self.has_failed = true;
             return Err(error);
         }
