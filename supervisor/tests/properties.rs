@@ -286,6 +286,13 @@ impl World {
     }
 
     fn execute(&mut self, command: Command<(), Outcome>) {
+        if let Command::Report { child, report } = &command {
+            assert!(
+                self.machine.handle_mut(*child).is_some(),
+                "the key of a report is still valid: {report:?}"
+            );
+        }
+
         match command {
             Command::Start { child, generation } => {
                 assert!(

@@ -8,7 +8,7 @@ use crate::common::{Log, Order, actor, puppet, settle, system};
 use treewarden_runtime::host::Life;
 use treewarden_runtime::{AddressState, Dispatcher, ExitReason, Failure, System};
 use treewarden_supervisor::{
-    AutoShutdown, Backoff, Child, ChildContext, ChildKind, Restart, Shutdown, StartError,
+    AutoShutdown, Backoff, Child, ChildContext, ChildKind, Report, Restart, Shutdown, StartError,
     Supervisor,
 };
 
@@ -436,6 +436,34 @@ async fn significant_children_end_the_tree() {
     actor(&tree, "b").tell(Order::Stop).await.expect("b runs");
     assert!(matches!(tree.wait().await, ExitReason::Shutdown));
     assert_eq!(log.take(), "+a +b -b -a");
+}
+
+#[tokio::test(start_paused = true)]
+async fn auto_shutdown_is_reported_for_a_child_that_is_removed() {
+    for (supervisor, restart) in [
+        (Supervisor::one_for_one("app"), Restart::Temporary),
+        (Supervisor::dynamic("app"), Restart::Transient),
+    ] {
+        let tree = supervisor
+            .auto_shutdown(AutoShutdown::AnySignificant)
+            .start(&system())
+            .await
+            .expect("the tree starts");
+        let mut events = tree.events();
+        let child = puppet("a", &Log::default())
+            .restart(restart)
+            .significant(true);
+        let child = tree.start_child(child).await.expect("a starts");
+        let child = child.actor().expect("a is an actor");
+        child.tell(Order::Stop).await.expect("a runs");
+        tree.wait().await;
+
+        let mut events = std::iter::from_fn(|| events.try_recv().ok());
+        assert!(
+            events.any(|event| matches!(event.report, Report::AutoShutdown { .. })),
+            "no report for a {restart:?} child"
+        );
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -52,38 +52,43 @@ impl<H, R: Reason> Machine<H, R> {
             },
         );
 
-        match decision {
-            RestartDecision::Restart => {
-                self.note_failure_after_running(key, now);
-                self.children.set_status(key, Status::Restarting);
-                self.command(Command::Mark {
-                    child: key,
-                    mark: Mark::Restarting,
-                });
-                self.discard_queue_if(key, |spec| spec.queue_on_own_restart);
-                self.restart_when_possible(key, now);
-                return;
-            }
-            // `forgets` is true for a dynamic child and for one that `Tree::spawn` has added. Those
-            // are removed, even if their restart type would keep them.
-            RestartDecision::Keep if !self.forgets(key) => {
-                self.children.set_status(key, Status::Stopped);
-                self.command(Command::Mark {
-                    child: key,
-                    mark: Mark::Stopped,
-                });
-            }
-            RestartDecision::Keep | RestartDecision::Remove => self.remove_child(key),
+        if decision == RestartDecision::Restart {
+            self.note_failure_after_running(key, now);
+            self.children.set_status(key, Status::Restarting);
+            self.command(Command::Mark {
+                child: key,
+                mark: Mark::Restarting,
+            });
+            self.discard_queue_if(key, |spec| spec.queue_on_own_restart);
+            return self.restart_when_possible(key, now);
+        }
+
+        // `forgets` is true for a dynamic child and for one that `Tree::spawn` has added. Those are
+        // removed, even if their restart type would keep them.
+        let is_kept = decision == RestartDecision::Keep && !self.forgets(key);
+        self.children.set_status(key, Status::Stopped);
+        if is_kept {
+            self.command(Command::Mark {
+                child: key,
+                mark: Mark::Stopped,
+            });
         }
 
         // The child is not restarted. If it was significant, the supervisor may end with it.
         let significant_left = self.children.significant_present();
-        if self
+        let shuts_down = self
             .flags
             .auto_shutdown
-            .ends_with(significant, significant_left)
-        {
+            .ends_with(significant, significant_left);
+
+        // The report precedes the removal, which invalidates the child's key.
+        if shuts_down {
             self.report(key, Report::AutoShutdown { id: id.clone() });
+        }
+        if !is_kept {
+            self.remove_child(key);
+        }
+        if shuts_down {
             self.begin_shutdown(ExitCause::AutoShutdown { id }, now);
         }
     }
