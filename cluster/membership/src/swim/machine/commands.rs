@@ -344,6 +344,33 @@ mod tests {
     }
 
     #[test]
+    fn leave_completes_even_if_a_successor_takes_the_name() {
+        let mut machine = machine();
+        let record = machine.record.clone();
+        let alive = |name, boot| Update {
+            name: NodeName::new(name).unwrap(),
+            boot: BootUid(boot),
+            incarnation: 0,
+            claim: Claim::Alive,
+            record: Some(record.clone()),
+            unknown: [].into(),
+        };
+        // The leave lingers only if there is another member.
+        machine.merge(&alive("b", 1));
+        machine.leave(Duration::ZERO).unwrap();
+        while machine.poll_event().is_some() {}
+
+        machine.merge(&alive("a", 2));
+        let linger = machine.config.leave_linger;
+        while let Some(due) = machine.poll_timeout().filter(|due| *due <= linger) {
+            machine.handle_timeout(due);
+        }
+
+        let events: Vec<_> = std::iter::from_fn(|| machine.poll_event()).collect();
+        assert!(matches!(events[..], [Event::LeaveComplete]), "{events:?}");
+    }
+
+    #[test]
     fn candidacies_follow_the_epoch_and_are_omitted_if_too_many() {
         let published = |machine: &Machine| Candidacy::all_of(machine.record()).map(Vec::from_iter);
         let candidacy = Candidacy {

@@ -447,8 +447,11 @@ impl Machine {
     }
 
     /// Ends this boot. The member stays in contact only to learn when it can rejoin.
+    ///
+    /// This has no effect on a leaving member. Its boot has already ended, and the driver waits for
+    /// [`Event::LeaveComplete`].
     pub(super) fn go_down(&mut self, reason: DownReason, decider: NodeName) {
-        if matches!(self.life, Life::Downed(_) | Life::Left) {
+        if !matches!(self.life, Life::Up) {
             return;
         }
         let electorate = self.live_count() + self.unreachable_count();

@@ -78,7 +78,7 @@ impl Machine {
         // The updates were merged first, because they may have introduced the sender.
         let sender = self.recognise(from, &packet.header, &packet.body);
 
-        // `recognise` takes this member down if the sender is a greater boot with its name.
+        // If the sender is a greater boot with this name, `recognise` may take this member down.
         if !self.takes_part() {
             return;
         }

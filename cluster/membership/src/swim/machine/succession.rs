@@ -12,6 +12,8 @@
 //!   a boot above it, because two processes cannot listen on one address.
 //! - If the greater boot is reachable elsewhere, a new process stays out until that boot is gone.
 //!
+//! A leaving process ignores the greater boot, and completes its leave.
+//!
 //! A replaced process does not return. Its successor is the intended one, and may only be paused.
 
 use std::net::SocketAddr;
