@@ -176,6 +176,55 @@ async fn missed_ticks_are_skipped_burst_or_delayed() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn missed_ticks_follow_their_policy_after_a_runtime_stall() {
+    let table = [
+        (MissedTicks::Skip, "t@4.7 t@5.0 t@6.0"),
+        (MissedTicks::Burst, "t@4.7 t@4.7 t@4.7 t@4.7 t@5.0 t@6.0"),
+        (MissedTicks::Delay, "t@4.7 t@5.7 t@6.7"),
+    ];
+    for (missed, expected) in table {
+        let system = System::new("test");
+        let (clock, mut told) = clock(&system);
+        let every = set(move |cx| cx.send_every(SECOND, missed, || Msg::Tick("t")));
+        clock.tell(every).await.unwrap();
+        assert_eq!(told.within(SECOND / 2).await, "");
+
+        // No task runs from 0.5 to 4.7, not even the timer wheel.
+        tokio::time::advance(Duration::from_millis(4200)).await;
+        let ticks = told.within(Duration::from_millis(2050)).await;
+        assert_eq!(ticks, expected, "{missed:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interval_keeps_its_phase_while_its_actor_is_busy() {
+    // The wheel has a resolution of a millisecond, so it is late for most ticks of this period.
+    let period = Duration::from_micros(1250);
+    for missed in [MissedTicks::Skip, MissedTicks::Burst] {
+        let system = System::new("test");
+        let (clock, _told) = clock(&system);
+        let began = Instant::now();
+        let (made, times) = std::sync::mpsc::channel();
+        let tick = move || {
+            let _ = made.send(began.elapsed().as_millis()); // the test may have ended
+            Msg::Tick("t")
+        };
+        let every = set(move |cx| cx.send_every(period, missed, tick));
+        clock.tell(every).await.unwrap();
+        let busy = Msg::Busy(Duration::from_millis(21));
+        clock.tell(busy).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(31)).await;
+
+        let times: Vec<u128> = times.try_iter().collect();
+        let after_busy: Vec<u128> = times.iter().copied().filter(|ms| *ms > 21).collect();
+        assert_eq!(after_busy, [22, 23, 24, 25, 27, 28, 29, 30], "{missed:?}");
+        if missed == MissedTicks::Burst {
+            assert_eq!(times.len(), 24, "one tick for each period in 30 ms");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_idle_timeout_counts_from_the_last_handler_and_comes_again() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);

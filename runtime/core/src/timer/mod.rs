@@ -319,8 +319,9 @@ impl<M: Send + 'static> ArmedTimer<M> {
                 (MissedTicks::Delay, true) => Next::WaitForRelease,
                 (MissedTicks::Skip, true) => Next::WaitUntil(after(due, *period, now)),
                 (MissedTicks::Burst, true) => {
-                    *owed += 1;
-                    Next::WaitUntil(due + *period)
+                    // If the wheel is late, several ticks are due.
+                    *owed += u64::from(ticks_due(due, *period, now));
+                    Next::WaitUntil(after(due, *period, now))
                 }
                 // The function is taken out so that it runs unlocked. `Self::make` puts it back.
                 (_, false) => make.take().map_or(Next::End, Next::Make),
@@ -410,11 +411,15 @@ fn later(delay: Duration) -> Instant {
     Instant::now() + delay.min(CENTURY)
 }
 
+/// Returns the number of ticks from `due` to `now`, including both ends.
+fn ticks_due(due: Instant, period: Duration, now: Instant) -> u32 {
+    let missed = now.saturating_duration_since(due).as_nanos() / period.as_nanos();
+    u32::try_from(missed + 1).unwrap_or(u32::MAX)
+}
+
 /// The first multiple of the period, counted from `due`, that is later than `now`.
 fn after(due: Instant, period: Duration, now: Instant) -> Instant {
-    let missed = now.saturating_duration_since(due).as_nanos() / period.as_nanos();
-    let missed = u32::try_from(missed).unwrap_or(u32::MAX - 1);
-    due + period * (missed + 1)
+    due + period * ticks_due(due, period, now)
 }
 
 impl<M: Send + 'static> Due for ArmedTimer<M> {
@@ -465,7 +470,11 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
                 drop(state);
                 self.make(&cell, make);
             }
-            Next::WaitUntil(due) => self.arm(&mut state, due.max(now + STEP)),
+            Next::WaitUntil(due) => {
+                self.arm(&mut state, due.max(now + STEP));
+                // Only the check is postponed. An interval counts its further ticks from `due`.
+                state.due = due;
+            }
             // `release` arms the timer again when its message leaves the mailbox.
             Next::WaitForRelease => {}
             Next::End => {
