@@ -231,6 +231,16 @@ impl Rate {
         // The word uses a virtual time, which runs at the speed of the pace. `own_length` converts
         // a real duration to that time, and `length` converts it back.
         let now_ns = self.ns(now);
+
+        // A weight of 0 needs no permit, so it does not wait for those that others have reserved.
+        if weight == 0 {
+            return Ok(Taken {
+                weight_ns: 0,
+                full_at_ns: self.full_at_ns.load(Ordering::Relaxed),
+                wait_ns: 0,
+            });
+        }
+
         let wait_max_ns = self.pace().own_length(saturating_ns(wait_max));
         // The builder limits this to a million hours, which is a fifth of `u64::MAX` nanoseconds.
         let burst_ns = self.permit_ns * u64::from(burst);

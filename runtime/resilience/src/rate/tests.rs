@@ -65,6 +65,17 @@ fn zero_weight_is_admitted_and_excess_weight_is_rejected() {
 }
 
 #[test]
+fn zero_weight_is_admitted_while_permits_are_reserved() {
+    let rate = rate();
+    let now = Instant::now();
+    assert_eq!(rate.try_acquire(3, now), Ok(()));
+    assert_eq!(rate.reserve(1, secs(1), now), Ok(ms(100)));
+    assert_eq!(rate.try_acquire(0, now), Ok(()));
+    assert_eq!(rate.reserve(0, secs(1), now), Ok(Duration::ZERO));
+    assert_eq!(rate.reserve(1, secs(1), now), Ok(ms(200)));
+}
+
+#[test]
 fn reservation_queues_in_order_up_to_wait_max() {
     let rate = rate();
     let now = Instant::now();
