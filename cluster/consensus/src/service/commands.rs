@@ -89,6 +89,16 @@ fn shows_change(status: &Status, old: Option<&str>, new: Option<VoterId>) -> boo
         && !status.voters.iter().any(is_old)
 }
 
+/// Returns advice for the operator if the store has two or four voters.
+fn even_count_problem(status: &Status) -> Option<String> {
+    // During a change, the status has both the old and the new voters.
+    let count = status.voters.len();
+    (!status.is_changing && matches!(count, 2 | 4)).then(|| {
+        let fewer = count - 1;
+        format!("{count} voters tolerate no more failures than {fewer}; add or remove one")
+    })
+}
+
 impl Voter {
     /// Returns the voter ID and the name of a node that is to be added. The node must be running,
     /// and must be empty or already a learner. The error is a message for the operator.
@@ -227,13 +237,7 @@ impl Voter {
             );
         }
         problems.extend(status.disk.clone());
-        if status.voters.len() == 2 || status.voters.len() == 4 {
-            problems.push(format!(
-                "{} voters tolerate no more failures than {}; add or remove one",
-                status.voters.len(),
-                status.voters.len() - 1
-            ));
-        }
+        problems.extend(even_count_problem(&status));
 
         let mut voters: Vec<VoterReport> = status.voters.iter().map(voter).collect();
         voters.sort_by(|a, b| a.node.cmp(&b.node));
@@ -302,5 +306,40 @@ impl Voter {
         } else {
             follows(status.applied)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::Role;
+
+    fn status(voters: u64, is_changing: bool) -> Status {
+        let voters = (1..=voters).map(|id| (VoterId(id), format!("n{id}")));
+        Status {
+            me: VoterId(1),
+            role: Role::Leader,
+            leader: Some(VoterId(1)),
+            term: 1,
+            voters: voters.collect(),
+            learners: BTreeMap::new(),
+            is_changing,
+            applied: 0,
+            no_majority: None,
+            disk: None,
+        }
+    }
+
+    #[test]
+    fn even_voter_count_is_not_a_problem_during_a_change() {
+        let problem = |voters, is_changing| even_count_problem(&status(voters, is_changing));
+        assert_eq!(problem(4, true), None);
+        assert_eq!(problem(2, true), None);
+        assert_eq!(problem(3, false), None);
+        assert!(problem(2, false).is_some());
+        assert_eq!(
+            problem(4, false).as_deref(),
+            Some("4 voters tolerate no more failures than 3; add or remove one")
+        );
     }
 }
