@@ -239,11 +239,9 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
             });
         }
 
-        let now = began.elapsed();
-
-        // The planner can return a time in the past, which would make this loop spin.
-        let due = planner.poll_timeout().filter(|due| *due > now);
-        let pause = due.map_or(LOOK_AT_LEAST, |due| (due - now).min(LOOK_AT_LEAST));
+        // A deadline that has passed since the observation starts the next pass at once.
+        let due = planner.poll_timeout().unwrap_or(Duration::MAX);
+        let pause = due.saturating_sub(began.elapsed()).min(LOOK_AT_LEAST);
         tokio::select! {
             change = changes.next() => if change.is_none() {
                 return;

@@ -119,6 +119,8 @@ pub struct Planner {
     items: Vec<Wanted>,
     pace: Pace,
     began: Option<Duration>,
+    /// The time of the last observation, which has handled all deadlines up to then.
+    observed: Option<Duration>,
     /// The starts whose effect is not visible yet, with the time until which they count.
     starting: BTreeMap<Assignment, Duration>,
     stopping: BTreeMap<Assignment, Duration>,
@@ -134,6 +136,7 @@ impl Planner {
             items,
             pace,
             began: None,
+            observed: None,
             starting: BTreeMap::new(),
             stopping: BTreeMap::new(),
             failed: BTreeMap::new(),
@@ -169,7 +172,8 @@ impl Planner {
         }
     }
 
-    /// Returns when to observe again if nothing changes. The time may be in the past.
+    /// Returns when to observe again if nothing changes. The time is later than the last
+    /// observation, but may have passed since.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Duration> {
         let settled = self
@@ -177,7 +181,12 @@ impl Planner {
             .map(|began| began.saturating_add(self.pace.settling));
         let pending = self.starting.values().chain(self.stopping.values());
         let retries = self.failed.values().map(|(_, at)| at);
-        pending.chain(retries).copied().chain(settled).min()
+        let deadlines = pending.chain(retries).copied().chain(settled);
+        // The end of settling and the retry times are kept after they have passed, and must not
+        // hide later deadlines.
+        deadlines
+            .filter(|due| self.observed.is_none_or(|observed| *due > observed))
+            .min()
     }
 
     /// Returns the commands for the current placements. `sites` has all sites that are not down.
@@ -188,6 +197,7 @@ impl Planner {
         placed: &BTreeSet<Assignment>,
     ) -> Vec<Command> {
         let began = *self.began.get_or_insert(now);
+        self.observed = Some(now);
 
         // A command is pending until its result is visible, its time is over, or its node is gone.
         let is_site = |node: &NodeId| sites.iter().any(|site| site.node == *node);

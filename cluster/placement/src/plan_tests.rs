@@ -203,6 +203,39 @@ fn no_command_is_issued_during_the_settling_period() {
     );
 }
 
+#[test]
+fn poll_timeout_skips_deadlines_that_were_already_observed() {
+    let wanted = Wanted {
+        name: "x".into(),
+        replicas: 1,
+    };
+    let retry_after = SECOND / 10;
+    let pace = Pace {
+        retry_after,
+        ..Pace::default()
+    };
+    let mut planner = Planner::new(vec![wanted], pace.clone());
+    let sites = [site("a1")];
+    let nothing = BTreeSet::new();
+    planner.observe(Duration::ZERO, &sites, &nothing);
+
+    // The end of settling does not hide the retry.
+    let start = planner.observe(pace.settling, &sites, &nothing).remove(0);
+    planner.ended(3 * SECOND, &start, false);
+    assert_eq!(planner.observe(3 * SECOND, &sites, &nothing), []);
+    let retry_at = 3 * SECOND + retry_after;
+    assert_eq!(planner.poll_timeout(), Some(retry_at));
+
+    // The retry does not hide the expiry of the second start.
+    assert_eq!(planner.observe(retry_at, &sites, &nothing), [start]);
+    let expiry = retry_at + pace.started_within + pace.visible_within;
+    assert_eq!(planner.poll_timeout(), Some(expiry));
+
+    let placed = BTreeSet::from([("x".to_owned(), id("a1"))]);
+    assert_eq!(planner.observe(4 * SECOND, &sites, &placed), []);
+    assert_eq!(planner.poll_timeout(), None);
+}
+
 /// Simulated nodes that execute commands slowly and unreliably, and a planner with a delayed view.
 struct World {
     rng: Rng,
