@@ -223,6 +223,37 @@ fn subtree_level_changes_at_run_time_and_expires() {
     assert!(written().is_empty());
 }
 
+/// A pipe that accepts one write for each message from the test.
+struct Paced(mpsc::Receiver<()>);
+
+impl Write for Paced {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.recv().map_err(io::Error::other)?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[test]
+fn level_change_expires_while_the_queue_is_never_empty() {
+    let (accept, accepted) = mpsc::sync_channel(0);
+    let logs = Logs::builder("shop").to(Paced(accepted)).start().unwrap();
+    let _guard = treewarden_testkit::subscribe(tracing_subscriber::registry().with(logs.layer()));
+    // The writer stays this one line behind.
+    info!("busy");
+    let scope = Scope::Target("shop".into());
+    let lasts = Duration::from_millis(100);
+    logs.change(scope, LevelFilter::DEBUG, lasts).unwrap();
+    until_blocking("the change has expired", || {
+        info!("busy");
+        accept.send(()).unwrap();
+        logs.changes().is_empty()
+    });
+}
+
 #[test]
 fn module_level_changes_and_invalid_settings_are_rejected() {
     let lines = Lines::default();

@@ -116,6 +116,9 @@ impl Shared {
         loop {
             let command = match next_expiry {
                 None => commands.recv().map_err(|_| RecvTimeoutError::Disconnected),
+                // `recv_deadline` returns a queued command even after the deadline, so it never
+                // times out during a flood of lines.
+                Some(at) if at <= Instant::now() => Err(RecvTimeoutError::Timeout),
                 Some(at) => commands.recv_deadline(at),
             };
 
