@@ -8,10 +8,12 @@ use treewarden_base::lease::Token;
 use treewarden_entities::internal::{
     Envelope, OpenShardError, RemoteShards, Shards, Telling, Undelivered,
 };
-use treewarden_entities::{ShardChange, ShardId};
-use treewarden_runtime::{AskError, TellError};
+use treewarden_entities::{Entities, Kind, ShardChange, ShardId};
+use treewarden_runtime::{AskError, Reply, System, TellError};
+use treewarden_supervisor::{Supervisor, Tree};
 
-use crate::common::{Log, Msg, Puppets, SECOND, kind, start};
+use crate::common::{Log, Msg, Puppets, SECOND, kind, metric, start};
+use crate::sleep::Slow;
 
 /// Collects the messages for shards that are not open in this process.
 pub(crate) struct Others<M = Msg>(Arc<Mutex<Vec<Envelope<u32, M>>>>);
@@ -253,4 +255,77 @@ async fn an_earlier_failure_does_not_keep_a_shard_open_until_the_deadline() {
         finish.notify_one();
     });
     assert!(Instant::now() < deadline);
+}
+
+#[tokio::test(start_paused = true)]
+async fn cut_off_entity_leaves_no_counts_and_no_backpressure() {
+    let log = Log::default();
+    let others = Arc::new(Others::default());
+    let (entities, child) = kind(&log, 0).queue(1).child_with(others);
+    let puppets = start(log, entities, child).await;
+    let shards = puppets.entities.shards();
+    let shard = ShardId::of(&1u32);
+    shards.open(shard, TOKEN).await.unwrap();
+    // The timer fills the entity's queue while the shard is closing.
+    let timer = Msg::SendAfter(SECOND, 0);
+    puppets.entities.tell(&1, timer).await.unwrap();
+    let _release = puppets.hold(1).await;
+    let closed = shards.close(shard, Instant::now() + 2 * SECOND).await;
+    assert_eq!(closed.cut_off, 1);
+
+    let counts = ["entities_waiting", "entities_queued_messages"].map(|name| puppets.figure(name));
+    shards.open(shard, TOKEN).await.unwrap();
+    let is_accepted = puppets.entities.try_tell(&1, Msg::Note(1)).is_ok();
+    assert_eq!((counts, is_accepted), ([0.0, 0.0], true));
+}
+
+/// Starts entities that take 10 seconds to stop on one host, and opens the shards of keys 1 to 4.
+async fn slow_to_stop(
+    limit: impl FnOnce(Kind<Slow>) -> Kind<Slow>,
+) -> (Entities<u32, Reply<u32>>, System, Tree) {
+    let kind = limit(Kind::new("slow", |_: &u32| Slow(0)).hosts(1));
+    let (entities, child) = kind.child_with(Arc::new(Others::default()));
+    let system = System::new("test");
+    let tree = Supervisor::one_for_one("app").child(child);
+    let tree = tree.start(&system).await.unwrap();
+    let shards = entities.shards();
+    for key in 1..=4u32 {
+        shards.open(ShardId::of(&key), TOKEN).await.unwrap();
+    }
+    (entities, system, tree)
+}
+
+#[tokio::test(start_paused = true)]
+async fn memory_limit_is_enforced_after_an_eviction_is_cut_off() {
+    let (entities, system, _tree) = slow_to_stop(|kind| kind.memory_max(1000)).await;
+    // The second activation evicts the first entity.
+    for key in [1, 2] {
+        entities.ask(&key, |reply| reply).await.unwrap();
+    }
+    let shards = entities.shards();
+    let closing = shards.close(ShardId::of(&1u32), Instant::now() + SECOND);
+    assert_eq!(closing.await.cut_off, 1);
+
+    entities.ask(&3, |reply| reply).await.unwrap();
+    tokio::time::sleep(20 * SECOND).await;
+    assert_eq!(metric(&system, "entities_memory_bytes"), 1000.0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn other_stop_during_an_eviction_causes_no_extra_eviction() {
+    let (entities, system, _tree) = slow_to_stop(|kind| kind.active_max(2)).await;
+    entities.ask(&1, |reply| reply).await.unwrap();
+    let shards = entities.shards();
+    let closing = shards.close(ShardId::of(&1u32), Instant::now() + 20 * SECOND);
+    // Entity 1 stops at second 10, in the middle of an eviction that starts at second 5.
+    tokio::join!(closing, async {
+        tokio::time::sleep(5 * SECOND).await;
+        for key in [2, 3] {
+            entities.ask(&key, |reply| reply).await.unwrap();
+        }
+    });
+
+    entities.ask(&4, |reply| reply).await.unwrap();
+    tokio::time::sleep(20 * SECOND).await;
+    assert_eq!(metric(&system, "entities_awake"), 2.0);
 }

@@ -39,7 +39,7 @@ async fn entity_that_waits_or_has_a_timer_is_not_passivated() {
 }
 
 /// An entity that takes a while to store its state when it stops.
-struct Slow(u32);
+pub(crate) struct Slow(pub(crate) u32);
 
 impl Entity for Slow {
     type Key = u32;
@@ -58,6 +58,10 @@ impl Entity for Slow {
 
     async fn stopped(&mut self, _: &EndReason, _: &mut EntityContext<Self>) {
         sleep(10 * SECOND).await;
+    }
+
+    fn memory(&self) -> usize {
+        1000
     }
 }
 

@@ -132,7 +132,7 @@ fn report_failure(
     let (phase, label) = match work {
         Work::Starting => ("while it started", None),
         Work::Handling(label) | Work::Reminding(label) => ("in a handler", Some(label)),
-        Work::Ending => ("while it stopped", None),
+        Work::Ending | Work::Evicting => ("while it stopped", None),
     };
     let consequence = match recovery {
         Recovery::Restart => "its next message restarts it".into(),

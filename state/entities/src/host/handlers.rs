@@ -54,6 +54,7 @@ impl<M> Task<M> {
             Self::Handle(message) => Work::Handling(label(message)),
             Self::Remind(message) => Work::Reminding(label(message)),
             Self::Repair(_) => Work::Handling("restart"),
+            Self::End(EndReason::Displaced) => Work::Evicting,
             Self::End(_) => Work::Ending,
         }
     }
@@ -201,7 +202,10 @@ pub(super) enum Work {
     Handling(&'static str),
     /// A reminder with this label.
     Reminding(&'static str),
+    /// A stop for any reason other than eviction.
     Ending,
+    /// A stop that `Lifecycle::leaving` counts while it waits.
+    Evicting,
 }
 
 /// A suspended handler.

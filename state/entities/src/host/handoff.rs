@@ -151,6 +151,7 @@ where
         let cut_off = self.lifecycle.handlers.cut_off(id);
         closing.so_far.cut_off = cut_off.len();
         for handler in cut_off {
+            self.lifecycle.note_wait_ended(handler.work);
             let found = self.shards.find(handler.hash, &handler.key);
             if let Some((resident, _)) = found
                 && handler.work != Work::Starting
@@ -159,6 +160,11 @@ where
             }
         }
         for resident in self.shards.get_mut(id).table.drain() {
+            // The entity's timers may have queued messages since `close` emptied its queue.
+            if let Some(extra) = &resident.extra {
+                self.lifecycle.note_dequeued(extra.queued());
+                self.lifecycle.gates().open(resident.hash);
+            }
             self.lifecycle.abandon(resident);
         }
         self.finish_closing(id);

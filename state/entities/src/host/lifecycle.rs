@@ -514,6 +514,15 @@ where
         }
     }
 
+    /// Updates the counters after a suspended handler has completed or was cancelled.
+    #[inline]
+    pub(super) fn note_wait_ended(&mut self, work: Work) {
+        self.metrics().waiting.set(self.handlers.waiting() as u64);
+        if work == Work::Evicting {
+            self.leaving = self.leaving.saturating_sub(1);
+        }
+    }
+
     /// Applies the result of a task.
     #[inline]
     pub(super) fn settle(

@@ -451,16 +451,7 @@ where
 
     /// Applies the result of a suspended handler that has completed.
     fn resume(&mut self, handler: HandlerId<E::Key>, done: Result<Done<E>, Panic>) {
-        let metrics = self.lifecycle.metrics();
-        metrics
-            .waiting
-            .set(self.lifecycle.handlers.waiting() as u64);
-
-        // `leaving` counts the entities that are still stopping, which the limit on active entities
-        // ignores.
-        if handler.work == Work::Ending {
-            self.lifecycle.leaving = self.lifecycle.leaving.saturating_sub(1);
-        }
+        self.lifecycle.note_wait_ended(handler.work);
 
         let is_closing = self.shards.of(handler.hash).closing.is_some();
         let found = self.shards.find(handler.hash, &handler.key);
