@@ -89,3 +89,29 @@ async fn reload_action_previews_and_applies_changes() {
     assert!(reload.act(ActionOrder::by("eve")).await.is_err());
     assert_eq!(node.agent().metadata().roles, ["mail"]);
 }
+
+#[cfg(feature = "file")]
+#[tokio::test]
+async fn failed_reload_applies_its_changes_when_it_is_retried() {
+    let folder = temp_dir();
+    let file = folder.path().join("node.toml");
+    let text = "cluster = 'test'\nnode = 'a'\nlisten = '127.0.0.1:0'\npreset = 'local'\nplaintext_links_on_loopback = true\n";
+    std::fs::write(&file, text).unwrap();
+    let config = NodeConfig::from_file(&file).unwrap().key(crate::key());
+    let node = test_node::start_with("a", config).await;
+    let agent = node.agent();
+
+    // The program's zone and the file's role fit into a member record only one at a time.
+    let long = "x".repeat(255);
+    let filled = agent.change_metadata(|metadata| metadata.zone = long.as_str().into());
+    filled.await.unwrap();
+    std::fs::write(&file, format!("{text}[metadata]\nroles = ['{long}']\n")).unwrap();
+    let actions = offered(&node, "node");
+    let reload = actions.iter().find(|action| action.verb == "reload");
+    assert!(reload.unwrap().act(ActionOrder::by("eve")).await.is_err());
+
+    let cleared = agent.change_metadata(|metadata| metadata.zone = Default::default());
+    cleared.await.unwrap();
+    act(&node, "node", "reload").await;
+    assert_eq!(agent.metadata().roles, [long]);
+}

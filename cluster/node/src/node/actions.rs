@@ -119,13 +119,18 @@ fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
             let Some(file) = &node.file else {
                 return Err(Failure::msg("the node was not started from a file"));
             };
+            // A concurrent reload would compare the file with a version that is being replaced.
+            let _turn = node.reload_turn.lock().await;
             let version = file.look()?;
             let changed = match &version.at_once[..] {
                 [] => "nothing changes before the next start".into(),
                 lines => lines.join("; "),
             };
-            let change = file.adopt(version);
+
+            // The version is adopted only on success, so that a retry finds the same changes.
+            let change = |metadata: &mut _| file.apply(&version, metadata);
             node.agent.change_metadata(change).await?;
+            file.adopt(version);
             Ok(changed)
         })
     })

@@ -139,6 +139,9 @@ struct Inner {
     /// The configuration file, if the node was started from one.
     #[cfg(feature = "file")]
     file: Option<file::Kept>,
+    /// Held while the file is reloaded.
+    #[cfg(feature = "file")]
+    reload_turn: tokio::sync::Mutex<()>,
 }
 
 impl Node {
@@ -291,6 +294,8 @@ impl Node {
             credentials,
             #[cfg(feature = "file")]
             file,
+            #[cfg(feature = "file")]
+            reload_turn: tokio::sync::Mutex::default(),
         });
 
         // The tasks hold weak references, so that dropping the node ends them.

@@ -90,18 +90,21 @@ impl Kept {
         })
     }
 
-    /// Adopts the fields of this version that apply without a restart. Returns a function that
-    /// updates the node's metadata accordingly, and preserves the values that the program has set.
-    pub(in crate::node) fn adopt(&self, version: Version) -> impl FnOnce(&mut Metadata) + use<> {
+    /// Updates the node's metadata to this version, and preserves the values that the program has
+    /// set.
+    pub(in crate::node) fn apply(&self, version: &Version, metadata: &mut Metadata) {
+        change(metadata, &self.holds.locked().1, version.metadata.clone());
+    }
+
+    /// Records that the fields of this version that apply without a restart are in effect.
+    pub(in crate::node) fn adopt(&self, version: Version) {
         let mut holds = self.holds.locked();
         holds.0.retain(|name, _| !name.starts_with(LIVE));
         let fields = version.table.into_iter();
         holds
             .0
             .extend(fields.filter(|(name, _)| name.starts_with(LIVE)));
-        let after = version.metadata;
-        let before = std::mem::replace(&mut holds.1, after.clone());
-        move |metadata| change(metadata, &before, after)
+        holds.1 = version.metadata;
     }
 }
 
