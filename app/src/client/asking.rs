@@ -254,8 +254,8 @@ async fn ask(
     headers: Bytes,
     context: &MessageContext,
 ) -> Result<Response, AskError> {
-    // A node that is draining its commands sends requests only while handlers still run, because
-    // those may be waiting for them.
+    // A node that is draining its commands sends requests only while handlers still run, because a
+    // handler may be waiting for the reply.
     if !shared.get::<Supervision>().admits_request() {
         return Err(AskError::Dead);
     }

@@ -225,9 +225,9 @@ impl Attempt {
         // Only a call that has run to its end shows that it does not kill the process.
         match attempted {
             Attempted::Delivered | Attempted::Failed(..) => trial.survived(),
-            // The record makes a next owner that is already running wait, because a rolling restart
-            // may stop it next. If the range is leaving, its handover reports the cancellation
-            // instead.
+            // If the next owner is already running, this record makes it wait before it repeats the
+            // call, because a rolling restart may stop that node next. If the range is leaving, its
+            // handover reports the cancellation instead.
             Attempted::Cancelled
                 if self.shared.profile.records_cancelled_calls && !self.departure.has_started() =>
             {

@@ -174,8 +174,9 @@ impl Dispatcher<'_> {
         let mut timer = Box::pin(sleep_until(Instant::now()));
         let mut upgraded = Box::pin(self.shared.formats.upgraded());
         loop {
-            // This precedes the handover, so that the next owner gets the latest retries. The
-            // worker drops the dispatcher of any other queue when the range leaves.
+            // The changes are applied before the handover, so that the next owner gets the latest
+            // retries. Only an external queue is handed over. The worker drops the dispatchers of
+            // the other queues when the range leaves.
             if is_external {
                 self.apply_changes();
             }

@@ -110,8 +110,8 @@ impl Worker {
             })
         };
 
-        // These three maintain the journals of idempotency keys, message receipts and call IDs. The
-        // first two return only after an error.
+        // These three maintain the journals of idempotency keys, message receipts and call IDs.
+        // They return only after an error.
         let expire = || {
             maintenance::expire(state, shared.get::<Messaging>())
                 .map(Err)

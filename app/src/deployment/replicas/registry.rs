@@ -217,7 +217,8 @@ impl Replica {
                     self.node.agent().contact(addresses).await;
                 }
 
-                // The listed row of this replica is older than its contact with the listed peers.
+                // This replica wrote its row before it read this listing, so the listed copy can
+                // lack peers that it does not reach.
                 rows.insert(name.clone(), own);
 
                 // Before `complete_at`, a missing row does not prove that its replica is gone.

@@ -72,7 +72,8 @@ async fn read(
     let has_content = query.has_content;
     let entity_type = shared.get::<Supervision>().types.get(&*query.entity_type);
 
-    // This is whether the entity is in memory. It is unrelated to the activities that it starts.
+    // `activity` describes whether the entity is in memory. It is unrelated to the activities that
+    // the entity starts.
     let activity = async {
         let entity_type =
             entity_type.ok_or_else(|| Failure::msg("its owner does not have this type"))?;

@@ -226,8 +226,7 @@ fn delivery_problems(subject: &str, listing: &Listing) -> Vec<String> {
         problems.push(format!("{subject} cannot run in this release."));
     }
 
-    // Only an activity can be running and have an error. Any other delivery has one only while it
-    // is failing.
+    // An activity keeps the error of its previous attempt while it runs again.
     let mut running = listed.iter().filter(|entry| entry.stage == Stage::Running);
     if let Some((name, error)) =
         running.find_map(|entry| Some((&entry.name, entry.error.as_ref()?)))

@@ -46,7 +46,8 @@ impl Export {
         // is never stored, so the rows beyond the end of the journal are deleted.
         let is_stored = (journal.first_sequence().max(1)..=sequence).contains(event);
 
-        // An entity without events does not exist, and a deletion after 0 removes all its rows.
+        // The sequence number 0 means that the entity does not exist. The deletion then removes all
+        // its rows.
         if sequence == 0 || self.table.has_events && !is_stored {
             return Ok(Row::delete_after(key, sequence));
         }

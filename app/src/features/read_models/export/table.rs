@@ -132,7 +132,8 @@ impl Table {
                 let file = transaction.query_typed_one(&files, &[]).await?;
                 let is_same: Option<bool> = file.try_get(1)?;
 
-                // A missing note shows no replacement, so only an empty table then starts a build.
+                // Without a note, a replaced table cannot be detected, so a build starts only if
+                // the table is empty.
                 if is_same == Some(false) || self.is_empty(transaction).await? {
                     tracing::info!(target: "treewarden::app", table = name, "building an export whose table is empty or was replaced");
                     cursors.restart(transaction, fresh_seed().cast_signed()).await?;
@@ -190,7 +191,8 @@ impl Table {
             return Ok(());
         };
 
-        // It is `None` if the table has no mark, and `false` if it has that of another export.
+        // `has_own_mark` is `None` if the table has no mark, and `false` if it has that of another
+        // export.
         let has_own_mark: Option<bool> = found.try_get(0)?;
         let has_columns: bool = found.try_get(1)?;
         let has_cursors: bool = found.try_get(2)?;
