@@ -191,9 +191,9 @@ impl Backlog {
             (relays.is_none() || blocks).then_some(distance)
         });
 
-        // Without any capacity left, a command that is not a message is refused even if it has no
-        // full account, as for a new receiver. A message is then still admitted, so that the
-        // backlog can drain.
+        // Without any capacity left, the new message is refused even if none of its accounts exists
+        // yet. That does not apply if the sending command is itself a message, so that the backlog
+        // can drain.
         let Some(distance) = full.min().or((left == 0 && relays.is_none()).then_some(1)) else {
             return Ok(());
         };

@@ -127,8 +127,8 @@ impl Pending {
             }
         }
 
-        // Only calls to outside systems have these entries. Senders are stored by the tag of a
-        // record, which is derived from its key, instead of its ID.
+        // Only calls to outside systems have these entries. A sender is stored under the record's
+        // tag, which is the lower half of its key.
         if self.terms.is_external {
             self.senders.remove(self.records.tag(id));
             self.shares.remove(id);

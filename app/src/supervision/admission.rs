@@ -162,7 +162,7 @@ impl Admission {
     fn end_epoch(&self, is_saturated: bool) -> bool {
         let arrivals = self.arrivals.swap(0, Ordering::Relaxed);
 
-        // No limit is below `LIMIT_MIN`, so none would hold back fewer arrivals than that. Without
+        // A limit is at least `LIMIT_MIN`, so it has no effect unless more requests arrive. Without
         // a limiter no peak was measured, so the arrivals stand in for it, and are halved below.
         if is_saturated && arrivals > LIMIT_MIN && !self.is_limited() {
             self.set(Some(Limiter {

@@ -97,7 +97,7 @@ fn divide_memory(shared: &Shared) {
 
 /// Returns the metrics of the calls and handlers of each entity type, and of the node's limits.
 fn metrics(shared: &Shared) -> Vec<MetricFamily> {
-    // The state exists only once the app has become a child of a supervisor.
+    // This function is registered before the state is provided, so it can run without it.
     let Some(supervision) = shared.try_get::<Supervision>() else {
         return Vec::new();
     };
@@ -180,7 +180,7 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
 ///
 /// None of the problems makes the node unready, because other nodes would have them too.
 fn problems(shared: &Shared) -> Vec<HealthProblem> {
-    // The state exists only once the app has become a child of a supervisor.
+    // This function is registered before the state is provided, so it can run without it.
     let Some(supervision) = shared.try_get::<Supervision>() else {
         return Vec::new();
     };

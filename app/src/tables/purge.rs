@@ -18,8 +18,7 @@ impl Messaging {
     /// Deletes all records of a store's ranges that are finished now.
     ///
     /// Each queue is compacted by its dispatcher, the task that delivers its records. This function
-    /// fails if the workers of `ranges` have not started, or have not finished that, within
-    /// `limit`.
+    /// fails if the workers of `ranges` do not start and finish their compactions within `limit`.
     pub(crate) async fn purge(
         &self,
         store: &Store,

@@ -72,8 +72,8 @@ impl<T: Send + 'static> TestCluster<T> {
         self.ready().await;
     }
 
-    /// Repairs one fault or starts another one. `nodes` are those that ran at the start of the
-    /// test's faults, including those that are down by now.
+    /// Repairs one fault or starts another one. `nodes` are those that were running before the
+    /// first fault, even if they are down now.
     async fn harsh_step(&mut self, nodes: &[usize]) {
         // Liveness is only checked with a majority, so repairs are more likely without one.
         let repairs_in_four = match self.majority(nodes) {

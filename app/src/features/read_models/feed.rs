@@ -151,8 +151,8 @@ impl<E: DurableEntity> Target for FeedTarget<E> {
 }
 
 impl<E: DurableEntity> FeedProjection<E> {
-    /// Gives each change a rising version, and passes the changes to the handler, unless there is
-    /// none.
+    /// Gives each change a rising version, and passes the changes to the handler. An empty batch
+    /// does not reach the handler.
     async fn deliver(&mut self, events: Vec<Followed<Change<E::Event>>>) -> Result<(), Failure> {
         let count = events.len() as u64;
 

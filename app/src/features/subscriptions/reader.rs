@@ -174,7 +174,8 @@ impl Drop for Reader {
 /// Repeats a request until an owner returns a page, or a permanent reason why none follows. An
 /// interrupted read is repeated too.
 ///
-/// While the failures or the wait for a permit last, the subscriber counts in the gauge `retrying`.
+/// The subscriber counts in the gauge `retrying` once its failures amount to an outage, or it has
+/// waited [`QUEUED_MAX`] for a permit.
 async fn fetch(
     hub: Arc<Hub>,
     entity_type: &str,

@@ -145,8 +145,7 @@ pub(crate) fn is_repeated(
                     // An ignored field accepts a `u128`. An untagged enum fails on it, where any
                     // other wrong type could make it fall back to another variant.
                     _ if !keeps_type => Value::Tag(BIG_INTEGER, Box::new(hash.clone().into())),
-                    // The first byte of a hash is the type of its data. The substitutes avoid the
-                    // usual defaults, which are empty or zero.
+                    // The first byte of a hash is the type of its data.
                     (_, Some(&TEXT)) => Value::Text("1".into()),
                     (_, Some(&FLOAT)) => Value::Float(1.0),
                     (_, Some(&BYTES)) => Value::Bytes(vec![1; 16]),

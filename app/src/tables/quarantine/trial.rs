@@ -158,8 +158,8 @@ impl Holds {
             (before, running, has_waited)
         });
         // A request and its handler both ask for admission, and share one trial. So do identical
-        // messages, and one of those can ask before the record is durable. If that write fails, the
-        // caller that began the trial gets the error.
+        // messages, and one of those can ask before the record is durable. It therefore waits for
+        // the write, but runs even if the write fails.
         if let Some(running) = running {
             let trial = Trial(running.upgrade());
             let _ = self.save().await;

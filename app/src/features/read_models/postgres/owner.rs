@@ -260,7 +260,7 @@ impl ClaimDriver {
         let journal = store.journal(Range(0).journal(&ownership.name));
         let mut own = match journal.snapshot(u64::MAX).await? {
             Some(saved) => Owner::decode(str::from_utf8(&saved.payload)?),
-            // A store without a record is a new service. The text has only its ID, and no
+            // A store without a record is a new service. It starts with a random ID and no
             // heartbeat.
             None => Owner::decode(&random_id()),
         };

@@ -72,8 +72,8 @@ pub(crate) async fn keys_in_range(
             }
         }
 
-        // The caller continues after a key, so a page without rows gives it no position, and the
-        // next one is read here. All rows of a page can have been deleted since it was listed.
+        // All rows of a page can have been deleted since it was listed. Such a page gives the
+        // caller no key to continue after, so the next page is read here.
         if next.is_none() || !rows.is_empty() {
             return Ok((keys, next.and(rows.last()).map(|row| row.key().into())));
         }
