@@ -104,8 +104,9 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, ChaosErro
     }
 }
 
-/// Runs a parsed subcommand. An experiment that does not hold results in `WithProblems`, and the
-/// later ones still run. An experiment that cannot start is an error, which ends the command.
+/// Runs a parsed subcommand. If the hypothesis of an experiment does not hold, the result is
+/// `WithProblems`, and the later experiments still run. An experiment that cannot start is an
+/// error, which ends the command.
 pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosError> {
     // All files are validated before the first experiment runs.
     let experiments = read(args)?;

@@ -23,8 +23,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
     let kinds = act::subjects(addr, "entities/", "inspect")?;
     if !kinds.iter().any(|known| known == kind) {
-        // Without any entity type, the service is either an app that has none, or no app of a
-        // release that supports this command.
+        // An empty list has two causes: the app has no entity types, or the service does not
+        // support this command.
         let known = if !kinds.is_empty() {
             escape::line(&kinds.join(", "))
         } else if !pending::apps(addr)?.is_empty() {

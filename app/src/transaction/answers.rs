@@ -57,8 +57,8 @@ enum Taken {
 /// Applies one answer to the timer that awaits it, and returns the new progress or the outcome.
 ///
 /// `part` is the place of the answer: the only one of a request (`Whole`), one of a request to many
-/// entities (`Item`), or one of a bulk operation (`Bulk`). The last kind is only counted, and never
-/// produces an outcome.
+/// entities (`Item`), or one of a bulk operation (`Bulk`). An answer to a bulk operation is only
+/// counted, and never produces an outcome.
 fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
     let failed = |error| {
         (

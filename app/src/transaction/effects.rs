@@ -101,7 +101,8 @@ impl Writing for Arc<AtomicU64> {
 ///
 /// The backlog counts the pending messages and outside calls of this node. A lineage travels with a
 /// chain of messages, and lists the last flows in that chain whose handlers have sent several
-/// messages. A flow that does so a second time is a loop that multiplies.
+/// messages. If a flow does so again among its own descendants, the messages form a loop that
+/// multiplies.
 pub(super) fn admit_effects(
     messaging: &Messaging,
     entity: &str,

@@ -345,7 +345,8 @@ impl Recorder {
                         cause: causes.next(&flow.to_be_bytes(), &receiver),
                     }
                     .queued_with(lineage.key(flow), &receiver, now_ms);
-                    // Only the marks of timers have content, so this one is `None`.
+                    // The mark is `None`, because among the queues only that of the timers needs
+                    // content in its marks.
                     writes.add(&state.messages, writer, None, QUEUED, queued);
                 }
                 Effect::Deliver(outbox, mut queued) => {

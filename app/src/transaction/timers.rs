@@ -181,8 +181,8 @@ impl Recorder {
         let Some((parsed, mut timer)) =
             ActivityTimer::parse(name).zip(self.timer(entity, name).await?)
         else {
-            // An operator must learn that the result was not accepted. Any other report is late or
-            // repeated, and is only acknowledged.
+            // `Completed` comes from an operator, who must learn that the result was not accepted.
+            // Any other report is late or repeated, and is only acknowledged.
             return match report {
                 Report::Completed { .. } => Err(Refusal::rejected("it has already ended".into())),
                 _ => Ok(Admission::Repeated(NO_REPLY)),

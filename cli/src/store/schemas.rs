@@ -57,7 +57,7 @@ pub(super) fn migrate(
         vec![place.clone()]
     };
 
-    // The JSON output has one object for each schema, and so stays empty.
+    // The JSON output has one object for each schema, so it is empty if there is none.
     if places.is_empty() && !json {
         writeln!(out, "no schema that this role can write to has format 1")?;
     }

@@ -191,7 +191,7 @@ impl<R: AsyncRuntime> Core<R> {
     }
 
     /// Bootstraps a Raft store with these voters and the ID `store`, which must not be 0. Its
-    /// fencing tokens start at `token_base`. Returns once the first log entry is durable on this
+    /// fencing tokens are above `token_base`. Returns once the first log entry is durable on this
     /// voter.
     pub(crate) async fn initialize(
         &self,

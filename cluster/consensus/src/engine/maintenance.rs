@@ -71,7 +71,7 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
         let super::applied::Inner { state, timers, .. } = &mut *inner;
 
         // Unless they already belong to this term or a later one, this restarts all timers with
-        // their full TTL, because renewals in earlier terms were not logged.
+        // their full TTL, because most renewals in earlier terms were not logged.
         timers.begin((term, node_id), now, state, parts.timing());
         if timers.leader_term() != (term, node_id) {
             return BUSY;

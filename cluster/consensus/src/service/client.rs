@@ -81,8 +81,9 @@ impl Client {
     /// Tries voters until one serves the call, the search gives up, or `within` has passed.
     ///
     /// A call that is not safe to repeat is never sent again after an attempt with an unknown
-    /// outcome. If the call runs out of attempts after such a write, it fails with
-    /// [`ConsensusError::Unknown`].
+    /// outcome. It fails with [`ConsensusError::Unknown`] at once. A write that is safe to repeat
+    /// fails with that error if an attempt had an unknown outcome and the later ones reach no
+    /// leader.
     pub(crate) async fn call(
         &self,
         consensus: &Consensus,

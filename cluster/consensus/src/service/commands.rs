@@ -282,7 +282,8 @@ impl Voter {
             // The ID belongs to a data directory, so another ID is another voter on the same node.
             if greeting.id != id.0 {
                 // A node that replaces its damaged voter reports a store without voters until it
-                // has joined. It is then a member itself. Neither case needs an operator.
+                // has joined. After that, its new ID is among the members. Neither case needs an
+                // operator.
                 let is_damaged = greeting.store.is_some() && greeting.known_store().is_none();
                 if is_damaged || members(status).contains_key(&greeting.id) {
                     return missing("a new voter on its node is replacing it".into());

@@ -25,8 +25,9 @@ pub(super) fn register(consensus: &Consensus) {
         let is_recovering = voter.as_ref().is_some_and(|voter| voter.is_recovering());
         let was_damaged = recovered_at.is_some_and(|at| at.elapsed() < DAMAGE_REPORTED_FOR);
 
-        // A voter keeps its role for a while after it has lost its majority or its disk has failed.
-        // The role counts only while the voter works, so that the gauges show such an outage.
+        // A voter keeps its role for a while after it has lost its majority or its disk has
+        // stalled. The role counts only while the voter works, so that the gauges show such an
+        // outage.
         let status = voter.map(|voter| voter.engine.status());
         let working = status.filter(|status| {
             status.leader.is_some() && status.no_majority.is_none() && status.disk.is_none()

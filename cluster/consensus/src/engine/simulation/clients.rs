@@ -158,8 +158,8 @@ impl Client {
                         history.locked().leases.extend(holding.take());
                     }
 
-                    // A new token has ended the previous period above. A grant that arrives after
-                    // its TTL starts no period.
+                    // A grant with the same token extends the period. Any other grant starts a new
+                    // period, unless it arrives after its TTL.
                     match &mut holding {
                         Some(holding) => holding.until = holding.until.max(until),
                         None if until > now => {

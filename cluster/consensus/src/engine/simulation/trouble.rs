@@ -32,7 +32,7 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
             2 => {
                 let mut inner = world.lock();
 
-                // One in this many messages is lost. With 0, none is.
+                // With a `lost_in` of 0, no message is lost.
                 inner.lost_in = [0, 3, 10][inner.random.below(3)];
                 inner.delay = Duration::from_millis([5, 50, 700][inner.random.below(3)]);
                 let lost_in = inner.lost_in;
