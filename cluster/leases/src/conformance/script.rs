@@ -91,8 +91,8 @@ async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
                 }
                 bench.run_out().await;
 
-                // `last` has the holder and the latest grant of each lease. `acquire` would take a
-                // grant that has expired for a sign that the test is too slow.
+                // `last` has the holder and the latest grant of each lease. If an expired grant
+                // stayed there, `acquire` would report that the test is too slow.
                 expected.last.clear();
                 tested.last.clear();
             }

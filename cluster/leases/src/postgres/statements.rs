@@ -135,7 +135,7 @@ $$;
         };
 
         // A renewal time in the future shows that the server's clock was set back. This part of
-        // `take` moves the end back by as much, so that a dead owner's lease does not last longer.
+        // `take` moves the end back by as much, so that the clock change does not extend the lease.
         let correct = format!(
             "corrected AS (UPDATE {schema}.lease SET ends = {CORRECTED}{RENEW} \
              WHERE name = $1 AND owner IS NOT NULL AND clock_timestamp() < least(renewed, ends)),"

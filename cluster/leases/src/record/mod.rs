@@ -36,7 +36,7 @@ use crate::provider::{Ask, Exchange, Failure, give_back};
 /// Acquires or renews a lease. `tokens_from` is added to the server's revisions.
 ///
 /// `sightings` remembers when this process first saw the version of each record. It outlives the
-/// call, because a record expires only over several attempts.
+/// call, because detecting that a record has expired takes several attempts.
 pub(crate) async fn acquire<V, E>(
     server: &E,
     sightings: &Mutex<Sightings<V>>,

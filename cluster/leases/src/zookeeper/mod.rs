@@ -225,7 +225,7 @@ impl Nodes {
         let mut to_create = Vec::new();
         loop {
             match self.call(create(path, data), time).await? {
-                // Another client's node is as good, because the caller reads the node next.
+                // It does not matter which client created the node, because it is read next.
                 Ok(_) | Err(Refusal::NODE_EXISTS) => return Ok(()),
                 Err(Refusal::NO_NODE) if to_create.is_empty() => {
                     to_create = std::mem::take(&mut ancestors)
@@ -238,7 +238,8 @@ impl Nodes {
                 match self.call(create(path, b""), time).await? {
                     Ok(_) | Err(Refusal::NODE_EXISTS) => {}
 
-                    // Every other parent has just been created or found, so the chroot is missing.
+                    // Each parent below the chroot was just created or found, so the missing one is
+                    // the chroot.
                     Err(Refusal::NO_NODE) if !chroot.is_empty() => {
                         return Err(Failure::Lasting(format!(
                             "the chroot {chroot} does not exist; correct the address, or run \

@@ -169,7 +169,7 @@ fn secrets(
         })?;
     }
 
-    // `field` is the field that an error of the link security is reported for.
+    // An error in the link security is reported under the name in `field`.
     let mut field = "plaintext_links_on_loopback";
     let mut is_plaintext = false;
     set(&mut is_plaintext, switch(whole, field)?);
@@ -475,8 +475,8 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         .word("policy", &policies)?
         .unwrap_or(Policy::KeepMajority);
 
-    // Every policy waits until the view has been stable for `stable_after`. `restless` selects what
-    // it does if the view never becomes stable.
+    // Every policy waits for a stable view, for a time that is derived from `stable_after`.
+    // `restless` selects what it does if the view never becomes stable.
     let mut window = StabilityWindow::new(config.preset.stable_after());
     set(
         &mut window.stable_after,

@@ -96,7 +96,7 @@ impl<T: DatagramTransport> Driver<T> {
                 let _ = answer.send(self.machine.is_silent(now, &id, within));
             }
 
-            // The member's host has refused a connection, which shows that its process is gone.
+            // The member's host has refused a connection, so its process has probably exited.
             Command::Refused(id) => self.machine.handle_refused(now, &id),
             Command::Epoch(epoch) => {
                 self.machine.note_epoch(now, epoch);

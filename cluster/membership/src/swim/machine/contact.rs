@@ -193,8 +193,9 @@ impl Machine {
         );
     }
 
-    /// Removes the rows of members that have been down for `tombstone_for`. Until then, a row keeps
-    /// late updates from reviving its member.
+    /// Removes the rows of members that have left or were replaced, and of other down members if
+    /// the table is crowded. A row stays for at least `tombstone_for`, so that late updates cannot
+    /// revive its member.
     fn forget_the_departed(&mut self) {
         let now = self.now;
         let has_expired = |since: Duration| since + self.config.tombstone_for <= now;

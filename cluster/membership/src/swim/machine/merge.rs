@@ -398,7 +398,7 @@ impl Machine {
                 self.refute(update.incarnation, accuser.clone());
             }
 
-            // Other members would prefer this claim to the member's own, until it is overtaken.
+            // Other members keep the greatest incarnation, so this member must overtake the claim.
             Claim::Alive if update.incarnation > self.incarnation => {
                 self.raise_incarnation(update.incarnation)
             }

@@ -158,9 +158,9 @@ impl Machine {
     pub(super) fn receive_while_down(&mut self, from: SocketAddr, packet: &Packet) {
         let sender = &packet.header.from;
 
-        // Only news of another process with this member's name is handled, because a rejoin must
-        // exceed its boot. All other updates are ignored: a rejoin discards the member table
-        // anyway. `true` states that the other process is running, which its packet proves.
+        // A rejoin must exceed the boot of any other process with this member's name, so such boots
+        // are recorded. Updates about other members are ignored, because a rejoin discards the
+        // member table. `true` states that the other process is running, which its packet proves.
         if sender.name == self.id.name {
             if sender.boot > self.id.boot {
                 self.be_replaced(sender, true);

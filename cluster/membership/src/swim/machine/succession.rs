@@ -104,7 +104,7 @@ impl Machine {
     /// starting with `through`.
     ///
     /// `electorate` is the size of the last view. [`is_in_touch`](Self::is_in_touch) requires a
-    /// majority of that size until the table has been rebuilt.
+    /// majority of that size until more than half that many members are known again.
     pub(super) fn begin_boot(
         &mut self,
         boot: BootUid,

@@ -237,7 +237,7 @@ fn read_record(mut part: Reader<'_>) -> Result<Record, PacketError> {
         values,
     };
 
-    // The record ends here if its member reads only the first protocol version.
+    // A record that ends here belongs to a member that reads only the first protocol version.
     let versions = if part.is_empty() {
         Versions::FIRST
     } else {
