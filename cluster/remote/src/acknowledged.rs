@@ -212,7 +212,8 @@ async fn attempt(
     // the wait queue is `Expired`, because the message was certainly not sent.
     let in_flight = InFlight { target, number };
     match target.send(outgoing) {
-        // The message is queued for the link. Otherwise it waits for credit or queue capacity.
+        // `None` means that the message is queued for the link. With `Some`, it waits for credit or
+        // queue capacity.
         Ok(None) => {}
         Ok(Some(place)) => {
             let waiting = Waiting { target, place };
@@ -234,7 +235,6 @@ async fn attempt(
     match outcome {
         Ok(Ok(Ok(_acknowledged))) => Ok(()),
         Ok(Ok(Err(error))) => Err(note.get().cloned().unwrap_or(error.into())),
-        // The sink was dropped without an outcome.
         Ok(Err(_)) => Err(AskError::NoReply.into()),
         Err(_) => Err(AskError::Timeout.into()),
     }

@@ -106,7 +106,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                 .counters
                 .note_refusal(&peer.id, Refused::ByThem(reason));
         }
-        // A boot that is down never returns. After any other error, the peer can dial again.
+        // A boot that is down never returns, so the peer must not dial it again.
         LinkError::NodeDown => peer.end(Unsent::NodeDown),
         _ => {}
     }

@@ -662,8 +662,9 @@ where
 
         let outcome = by(self.deadline, answer).await;
         if in_flight.more.is_empty() && matches!(outcome, Some(Ok(Ok(_)))) {
-            // The ask was already unregistered when its reply arrived. Skipping it saves the peer's
-            // lock. With several replies, it is not known which one has arrived.
+            // The ask was already unregistered when its reply arrived, so the guard need not take
+            // the peer's lock. If the message has several replies, any of them may still be
+            // registered.
             in_flight.first = None;
         }
         drop(in_flight);

@@ -194,10 +194,10 @@ impl Status {
         self.node.strong_count() > 0
     }
 
-    /// Reports the result of one reload. `Ok` has whether the secret has changed.
+    /// Reports the result of one reload. `Ok(true)` means that the secret has changed.
     ///
-    /// A success clears the health problem. It is set after [`FAILURES_MIN`] consecutive failures,
-    /// and then always shows the latest error.
+    /// The health problem is set after [`FAILURES_MIN`] consecutive failures, and shows the latest
+    /// error. A success clears it.
     fn record(&mut self, result: Result<bool, String>) {
         let secret = self.secret;
         let Some(node) = self.node.upgrade() else {

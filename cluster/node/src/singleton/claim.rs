@@ -200,8 +200,8 @@ impl Claim {
             }
             // A request out of turn was granted, so this member stands in for an older one.
             (false, true) if machine.is_free() => machine.stand_in(),
-            // This member may not work, or the lease of a request out of turn has already ended.
-            // The lease is put back because `release` takes it from the state.
+            // This member is not allowed to work, or the lease of a request out of turn has already
+            // ended. The lease is put back because `release` takes it from the state.
             (false, _) => {
                 self.state = State::Granted(held);
                 self.release(active_work);

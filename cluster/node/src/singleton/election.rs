@@ -103,8 +103,8 @@ impl SingletonElection {
             claim,
         };
 
-        // The other members count this node as a candidate from here on, even before the first call
-        // of `next`.
+        // The candidacy is published here, so that the other members learn of it even before the
+        // first call of `next`.
         election.publish();
         election
     }
@@ -390,8 +390,8 @@ impl SingletonElection {
                     .map(|member| member.id.clone())
             })?;
 
-            // If it is the oldest member with the role, it may be running the work, because it does
-            // not publish that.
+            // Such a node does not publish whether it runs the work. If it is the oldest member
+            // with the role, it may be running it, so no vacancy is reported.
             return (oldest != first).then(|| {
                 format!(
                     "{} runs an earlier release, and waits for {}; restart either",
@@ -428,7 +428,8 @@ impl SingletonElection {
         let rests = part == Part::Bystander && !self.machine.is_working();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
 
-        // The part determines what the task that checks the contact monitors.
+        // Depending on the part, a background task monitors the contact with a majority, the
+        // current host, or nothing.
         self.contact.take(part);
 
         // Contact with a majority matters only for the member whose turn it is.

@@ -152,7 +152,7 @@ impl<'t> Cursor<'t> {
         let length = self.text[self.at..].find(&end).ok_or_else(unfinished)?;
         let body = self.advance(length);
 
-        // The `END` line that was found belongs to a later block with the same label.
+        // If another block starts inside the body, this block has no `END` line of its own.
         if body.contains(BEGIN) {
             return Err(unfinished());
         }

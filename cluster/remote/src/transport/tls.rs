@@ -207,9 +207,7 @@ fn connection(
     // The chain is stored so that this node can report when the peer's certificate expires.
     ends.note(&identity, chain);
 
-    // Both ends derive this value, which ties the link's handshake to this TLS session. The
-    // branches differ in the type of the session. The array is the output buffer, and the exporter
-    // of RFC 9266 has no context.
+    // Both ends derive this value, which ties the link's handshake to this TLS session.
     let binding = match &stream {
         TlsStream::Client(end) => {
             let (_, session) = end.get_ref();

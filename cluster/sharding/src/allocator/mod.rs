@@ -115,7 +115,7 @@ impl Allocator {
         let mut moving = 0;
         let mut unowned = Vec::new();
 
-        // The attempts are collected anew, which drops those of finished moves.
+        // The map of attempts is rebuilt in each round, which drops those of finished moves.
         let mut steps = HashMap::default();
         for (range, place) in table.places() {
             // Rule 3 needs the previous owner after the assignment has stopped naming it.
@@ -265,8 +265,7 @@ impl Allocator {
     ) -> Vec<Change> {
         let mut changes = Vec::new();
 
-        // A range can move only after its previous move has finished. Otherwise this returns
-        // `None`.
+        // A range can move only after its previous move has finished. Until then, it has no holder.
         let holder = |range: Range| {
             let place = table.place(range);
             let owner = place.owner.as_ref()?;

@@ -150,7 +150,7 @@ impl Catalog {
         };
 
         match (wish, recorded) {
-            // A node without a setting follows the cluster.
+            // A node that is not set to restore a backup uses the cluster's origin.
             (None, recorded) => Ok(recorded),
             // This fails if the setting names another backup. Otherwise it returns the recorded
             // backup, in the directory that this node's setting names.

@@ -47,8 +47,9 @@ fn describe(refusals: &[(Range, Refusal)]) -> Option<String> {
 /// Accepts the loss of the store of one range, or of all refused ranges that this node owns.
 /// Returns the number of ranges.
 ///
-/// `name` is the entity type. If this node refuses the layout, the record of which types share
-/// their stores, the previous stores of that type are given up for all ranges instead.
+/// `name` is the entity type. The layout records which entity types share their stores. If this
+/// node refuses the layout, this function instead gives up the previous stores of that type for all
+/// ranges.
 pub(crate) async fn accept_store_loss(
     shared: &Shared,
     name: &str,
@@ -67,7 +68,7 @@ pub(crate) async fn accept_store_loss(
         return Ok(range_count());
     }
 
-    // A node also refuses the stores of ranges that it does not own. Those are left out, because
+    // A node can also refuse the stores of ranges that it does not own. Those are left out, because
     // accepting a loss opens the store, which needs the owner's fencing token.
     let refusals = stores.refusals();
     let mut lost = kind.open();

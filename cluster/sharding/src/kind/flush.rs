@@ -60,8 +60,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             result = ask.timeout(ATTEMPT_TIMEOUT).into_future() => result,
         };
 
-        // The listed errors mean that the link, the ingress or its node is gone. The earlier
-        // messages have then arrived or are lost, so another attempt would confirm nothing.
+        // The listed errors mean that the link, the ingress or its node is gone. They end the wait
+        // without a confirmation.
         match result {
             Ok(())
             | Err(

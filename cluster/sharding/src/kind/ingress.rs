@@ -228,8 +228,8 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
         }
     }
 
-    /// Handles one queued message or command. The next one waits for it, so a command takes effect
-    /// only after all messages that have arrived before it.
+    /// Handles one queued message or command. The next one waits for it, so a command runs only
+    /// after each earlier message has been delivered, parked, forwarded or refused.
     ///
     /// `has_parked` is the task's copy of [`Inbox::has_parked`].
     async fn handle(
@@ -248,9 +248,9 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
             }
             // The commands are boxed, because this future is moved for each message.
             Err(Command::Flush { asker, reply }) => {
-                // This node may have forwarded the asker's messages, so it flushes their receiver,
-                // and the empty list exempts no owner. If the reply is dropped, the asker repeats
-                // the command.
+                // This node may have forwarded the asker's messages, so it must in turn flush the
+                // node that has received them. If the reply is dropped, the asker repeats the
+                // command.
                 if Box::pin(kind.flush_range(range, &[], &asker)).await {
                     reply.send(());
                 }

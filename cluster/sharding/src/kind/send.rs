@@ -390,8 +390,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let changes = self.outbound.changes.load(Ordering::Acquire);
         let is_stale = |target: &Arc<Target<K, M>>| target.changes != changes;
         if route.target.as_ref().is_none_or(is_stale) {
-            // The caller is on this node, so any version of the assignment will do, which 0
-            // expresses.
+            // The caller is on this node, so there is no minimum version of the assignment.
             match self.next(range, &mut route.history, 0) {
                 (Next::To(owner), version) => {
                     // The service task asks each new owner.

@@ -311,8 +311,8 @@ impl Search {
         }
 
         // The real rules evict only a silent owner, and neither after a failover nor while an
-        // earlier release runs. Each other alternative is a careless variant that drops one of
-        // these rules.
+        // earlier release runs. The other operands of each `||` model careless variants that drop
+        // one of these rules.
         if state.session > 0
             && (is_silent || state.has_seen_silence || rules == Rules::TrustsRefusedPort)
             && (!state.has_failed_over || rules == Rules::IgnoresTimeline)
