@@ -288,8 +288,6 @@ impl Replica {
                         ahead = end;
                         break;
                     }
-                    // The other log is not from a later primary, so it does not outrank the local
-                    // one.
                     Piece::Nothing | Piece::Diverged(_) => {
                         tracing::warn!(
                             position,

@@ -253,8 +253,8 @@ impl<'n> Nodes<'n> {
                     && !chosen.values().any(|name| *name == node.node)
             });
 
-            // The multiplication scatters the bits of the ID, and the rotation gives each volume
-            // another order of the nodes.
+            // The multiplication scatters the bits of the ID, and the rotation varies the order of
+            // the nodes between volumes.
             let next = free.min_by_key(|node| {
                 let tie_breaker = node
                     .id
@@ -301,7 +301,8 @@ impl<'n> Nodes<'n> {
                 };
                 let crowd = in_zone(&from.zone);
                 for to in &targets {
-                    // The replica never moves to a zone where it would have more neighbors.
+                    // A replica never moves to a zone where it would share the zone with more
+                    // replicas of its volume.
                     let Some(spreads) = crowd.checked_sub(in_zone(&to.zone)) else {
                         continue;
                     };

@@ -103,7 +103,7 @@ pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> 
             Err(Stopped::Disk(error)) if exposed.is_some() => {
                 is_log_new = false;
                 let error = error.to_string();
-                // The health check reports the error. It is logged only if it is a different one.
+                // The health check reports the error. A repeat of the previous error is not logged.
                 if shared.failure.locked().replace(error.clone()).as_ref() != Some(&error) {
                     tracing::error!(error, "the volume replicas have failed; reopening them");
                 }
@@ -340,7 +340,8 @@ async fn follow(
             let mut adjusting = std::pin::pin!(adjust(shared, local));
             tokio::select! {
                 adjusted = &mut adjusting => adjusted?,
-                // The adjustment is finished even then, so that no replica stays half opened.
+                // After a failure, the adjustment still runs to its end, so that no replica stays
+                // half opened.
                 failure = following => return adjusting.await.and(Err(Stopped::Failed(failure))),
             }
 

@@ -232,7 +232,8 @@ impl VolumeStorage {
             let mut bytes = 0;
             while let Some(change) = changes.next_if(|change| {
                 bytes += change.size();
-                // The first change is always taken, because its overhead can exceed the limit.
+                // The first change is always taken, because a full piece of an append exceeds the
+                // limit once its overhead is added.
                 group.is_empty() || bytes <= WRITE_BYTES
             }) {
                 group.push(change);

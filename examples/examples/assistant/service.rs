@@ -28,7 +28,8 @@ pub(crate) struct Service {
 pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     let users = app.entities::<User>()?;
     let office = app.entities::<Office>()?.of("main");
-    // Only users call the entities that reserve their names, so the handle is not kept.
+    // `Name` entities reserve logins and email addresses. Only `User` entities call them, so the
+    // handle is not kept.
     app.entities::<Name>()?;
 
     // Only active users have a row, so the index of logins finds no others.
@@ -37,7 +38,8 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
     })?;
 
     app.activity("model", complete)?;
-    // Unlike the model's, the attempts of a tool have no limit, so that its result becomes known.
+    // A tool call is retried without a limit, unlike a model call, because its result must be
+    // known.
     app.activity_with("tool", ActivityOptions::new().retry_forever(), use_tool)?;
     app.outbox::<Webhook>("webhooks", async |delivery| {
         tracing::info!(text = delivery.message.0, "calling a webhook");

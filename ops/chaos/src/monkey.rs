@@ -169,8 +169,8 @@ impl Monkey {
                         return Ok(());
                     }
                 }
-                // Both conditions pass with time. An experiment can have a narrower window than the
-                // monkey. A skipped one does not count toward the limit.
+                // Both errors are temporary: another fault is active, or the experiment's own
+                // window is closed. A skipped experiment does not count toward the limit.
                 Err(error @ (RunError::Busy { .. } | RunError::Closed { .. })) => {
                     tell(&format!("skipped: {error}"));
                 }

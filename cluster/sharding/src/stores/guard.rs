@@ -167,8 +167,8 @@ impl Stores {
             )
         };
         let reading = async {
-            // The name is unknown until the layout is verified. `update` then reads the entry
-            // below.
+            // The name of the stores is unknown until the layout is verified. In that case, the
+            // call of `update` below reads the entry.
             let slot = (guard.name()?.to_owned(), range);
             Some(catalog.read(&slot).await)
         };
@@ -189,8 +189,8 @@ impl Stores {
         if let Err(error) = self.check_keys(&guard, &catalog, range).await {
             return Err(failed(range, error));
         }
-        // A restore can start only while no range has a store, so that decision precedes the
-        // opening.
+        // A restore can start only while no range has a store, so the cluster decides whether to
+        // restore a backup before this store is opened.
         if let Err(error) = catalog.origin().await {
             return Err(failed(range, format_args!("{error:#}")));
         }

@@ -40,8 +40,9 @@ impl Stores {
         };
         check_key(key_type, &store, key).await?;
 
-        // An entity whose events are under its key alone would start empty under the new name. Only
-        // the first type of the stores, whose name they have, can have been alone in them.
+        // An entity whose journal is named by its key alone would start empty under the new name.
+        // The stores are named after their first entity type, and only that type can have used them
+        // alone.
         if guard.name() == Some(kind)
             && journal.last_sequence() == 0
             && store.journal(&*key.text()).last_sequence() > 0

@@ -80,8 +80,8 @@ impl Stores {
         let gathered = evidence.clone();
         let visit = move |store: &StoreView, range| {
             let marked_keys = Marker::read(store).map_or_else(Vec::new, |marker| marker.keys);
-            // The survey stops when this visitor returns `true`, which needs a result for every
-            // type.
+            // The survey stops when this visitor returns `true`, so it does that only once every
+            // type has enough evidence.
             let mut is_conclusive = true;
             for Inspected {
                 key,

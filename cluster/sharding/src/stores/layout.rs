@@ -63,7 +63,8 @@ impl Layout {
         let mut names = self.names.clone();
         names.retain(|kind, _| !given_up.contains(kind));
 
-        // This has one type for each name of stores that a group has taken so far, for the error.
+        // This maps each name of stores that is taken to one of its types, which the error for a
+        // split reports.
         let mut kind_by_name: BTreeMap<String, &String> = BTreeMap::new();
         for group in groups {
             // The known types of a group must all have used the same stores.

@@ -386,8 +386,8 @@ impl Machine {
             .await;
         record.map_err(io::Error::other)?;
         *self.0.latest.locked() = Some(checkpoint.clone());
-        // The counter is not reset, because batches that were applied in the meantime are not
-        // covered.
+        // The counter is not set to zero, because the checkpoint does not cover the batches that
+        // were applied in the meantime.
         self.0.batched.fetch_sub(batched, Ordering::Relaxed);
         let snapshot = snapshot(checkpoint);
 

@@ -654,8 +654,8 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
             parts.machine.flush::<R>().await;
             flushed_at = now;
 
-            // Removed files are deleted only by a checkpoint. An idle volume may never get one
-            // through the length of its log.
+            // Removed files are deleted only by a checkpoint. The log of an idle volume may never
+            // grow long enough to trigger one.
             let before = std::mem::replace(&mut applied_at_last_flush, replica.applied());
             let is_idle = applied_at_last_flush == before;
             if replica.has_garbage(is_idle).await {

@@ -48,8 +48,8 @@ impl<R: AsyncRuntime> Replica<R> {
             } else if purged < Some(last) {
                 raft.trigger().purge_log(last).await?;
             } else if self.0.log.has_purged(last) && !machine.is_sending() {
-                // The journal has been told of the purge too, and no transfer keeps removed files
-                // on disk.
+                // The purge has reached the journal's queue too, and no transfer keeps removed
+                // files on disk.
                 break;
             }
             R::sleep(CHECK_EVERY).await;

@@ -191,8 +191,8 @@ async fn lose_all_but_the_truncated_replica(kept: usize) {
         .await;
     SimRuntime::sleep(Duration::from_secs(2)).await;
 
-    // The disk is lost too. No other replica runs, so the leader's checksums must survive the
-    // restarts without help.
+    // The second follower loses its disk. No other replica runs, so the leader's checksums must
+    // survive the restarts without help.
     case.world.stop(lost, true);
     for _ in 0..2 {
         case.restart(&[leader]).await;
