@@ -185,7 +185,8 @@ impl Lookout {
             // level is the empty path.
             let slice_parent = slice.path.trim_end_matches('/');
             if slice_parent.is_empty() && below.starts_with("/$") {
-                // A component is not a real parent. The top-level slices have its actors.
+                // A component is only a grouping of top-level actors, so it has no slice of its
+                // own.
                 let is_part = |node: &&NodeReading| component_of(&node.path) == Some(below);
                 for node in slice.nodes.iter().filter(is_part) {
                     table.add(Row::of(node));

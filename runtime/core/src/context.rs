@@ -166,8 +166,8 @@ impl<A: Actor> Context<A> {
                 tracing::error!(path = %owner.core.path(), "the function of a monitor panicked; the monitoring ends");
                 return false;
             };
-            // The reservation travels with the message. The next event is queued only once it has
-            // been released.
+            // The reservation travels with the message. The next event is queued only after the
+            // reservation is released.
             let mut context = MessageContext::new();
             context.reservation = Some(guard);
             let envelope = Envelope::with(message, context);

@@ -28,7 +28,8 @@ impl FromStr for Order {
 impl Order {
     /// Reads and consumes the fields of an order.
     ///
-    /// Unknown fields are left for the caller to reject, because a fault in an experiment has more.
+    /// Unknown fields are left for the caller to reject, because a fault in an experiment has
+    /// additional fields.
     pub(crate) fn read(fields: &mut Fields) -> Result<Self, FieldError> {
         let kinds = KINDS.map(|(kind, _)| kind);
         let bound = format!("one of {}", kinds.join(", "));

@@ -257,7 +257,7 @@ impl<'t> Reader<'t> {
             };
 
             series.labels.push((label.to_owned().into(), values));
-            // The comma is optional, so the result is ignored.
+            // The comma is optional.
             self.takes(",");
         }
         Ok(series)

@@ -144,8 +144,9 @@ pub fn rules() -> Vec<Rule> {
             "BurnFast",
             Page,
             2 * MINUTE,
-            // 2% of the budget of 720 hours in one hour is 14.4 times the allowed 0.1%. The short
-            // range makes the condition end soon after the errors do.
+            // A month has 720 hours, so using 2% of its budget in one hour takes 14.4 times the
+            // allowed error ratio of 0.1%. The short range makes the condition end soon after the
+            // errors do.
             burns(HOUR, 5 * MINUTE, 0.0144),
             "A service used 2% of its monthly error budget (99.9% SLO) in the last hour.",
         )

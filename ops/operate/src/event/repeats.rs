@@ -56,8 +56,8 @@ impl Repeats {
         self.forget(at);
 
         let is_operator_action = occurrence.kind.starts_with("action.");
-        // An empty text makes events match whatever their texts are. The text of an action names
-        // its operator, which keeps the actions of different operators apart.
+        // Below the warning level, the text is left out of the key. Actions are an exception: their
+        // text names the operator, which keeps different operators apart.
         let text = if occurrence.severity >= Severity::Warn || is_operator_action {
             &*occurrence.text
         } else {

@@ -153,7 +153,8 @@ impl Listener for Connections {
             stream: Wire::new(stream, self.acceptor.as_ref()),
             idle: Box::pin(sleep(IDLE_TIMEOUT)),
             slot: Slot(slot),
-            // The port keeps spare file descriptors, and can take this one when it is closed.
+            // Closing the socket frees a file descriptor, so the port can then refill its spare
+            // ones.
             _refill: RefillOnDrop(Arc::downgrade(&self.port)),
         };
         (connection, addr)

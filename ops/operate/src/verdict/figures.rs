@@ -49,7 +49,6 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
         let what = format!("is {} and rejects all calls", protection.state);
         let remedy = "Check the dependency that it protects. Do not force it closed.";
         let mut finding = Finding::new(path, what, remedy);
-        // `protection.since` is a duration, but a finding needs a point in time.
         finding.since = protection.since.and_then(|since| now.checked_sub(since));
         finding
     }));

@@ -144,7 +144,7 @@ fn merged(findings: Vec<Finding>) -> Vec<Finding> {
         // The merged finding starts at the earliest known time.
         first.since = first.since.into_iter().chain(finding.since).min();
         first.drags.extend(finding.drags);
-        // `count` counts paths, and one path can have several similar findings.
+        // One path can have several similar findings. A listed path is not counted again.
         if finding.path != first.path && !first.alike.contains(&finding.path) {
             first.count += 1;
             if first.alike.len() < ALIKE_MAX {

@@ -271,7 +271,8 @@ impl Core {
             (cold, _) => cold,
         };
 
-        // If the box exists, it also gets an orderly exit, because `last_exit` reads the box first.
+        // If the box exists, even an orderly exit is stored there, because `last_exit` reads the
+        // box before the marks.
         let resources = {
             let mut cold = cold.unwrap_or_else(|| self.make_cold());
             cold.last_exit = Some(LastExit {

@@ -203,7 +203,7 @@ where
             Ended::Returned(Ok(Some(reason))) => reason,
             Ended::Returned(Err(Interrupted::Failed(error))) => failed::<A>(error),
             // `Handling` began the interruption, and the guard has settled the dropped replies as a
-            // crash. It ends here, so that it does not apply to `stopped`.
+            // crash. The interruption ends here, so that it does not apply to `stopped`.
             Ended::Returned(Err(Interrupted::Overran(error))) => {
                 scope::end_interruption();
                 ExitReason::Failed(Failure::passed_on(error))

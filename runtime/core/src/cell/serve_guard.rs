@@ -126,7 +126,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             });
         }
 
-        // Monitors get the last exit reason with this event, so it was recorded above.
+        // This event carries the last exit reason, so it must come after `set_last_exit`.
         cell.core.tell_gone();
         cell.core.forget_observer();
     }

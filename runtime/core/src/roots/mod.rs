@@ -190,7 +190,7 @@ impl Roots {
 
         for shard in &self.shards {
             // From now on, new roots are indexed on insertion. Existing roots are asked for their
-            // paths outside the lock, because `found_at` is foreign code.
+            // paths outside the lock, because other crates can implement `found_at`.
             let living: Vec<_> = {
                 let mut table = shard.0.locked();
                 table.index = Some(Box::default());

@@ -229,8 +229,8 @@ impl System {
             .mailbox
             .queue_config(message_of, accessors(self))
             .map_err(SpawnError::WeighsOtherMessages)?;
-        // Unlike `spawn`, this passes no `command::START` (0) and no actor (`None` below). The
-        // factory creates an actor each time the owner of the handle requests a start.
+        // The cell has no initial commands (the `0`), so nothing starts yet. The factory creates an
+        // actor each time the owner of the handle requests a start.
         let cell = self.cell(self.next_id(), Some(spec.path), Queue::new(queue), 0);
         cell.core.set_observer(observer);
 

@@ -495,8 +495,8 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
         !self.state.locked().is_active
     }
 
-    /// The message has left the mailbox. Ends a timer that does not repeat, starts the next period
-    /// for `MissedTicks::Delay`, or sends a tick that `MissedTicks::Burst` still owes.
+    /// Runs when the message has left the mailbox. Ends a timer that does not repeat, starts the
+    /// next period for `MissedTicks::Delay`, or sends a missed tick for `MissedTicks::Burst`.
     fn release(self: Arc<Self>) {
         let mut state = self.state.locked();
         state.is_queued = false;
