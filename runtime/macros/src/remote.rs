@@ -107,7 +107,7 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
             }
         });
     }
-    // These errors come first, because the name may be missing only since it failed to parse.
+    // These errors come first, because a name that failed to parse would be reported as missing.
     errors.finish()?;
 
     // The name is not derived from the type's, because renaming a type must not split a cluster.

@@ -79,8 +79,8 @@ impl DegradationConfig {
         let bounds = Bounds("degradation");
         bounds.within("number of levels", self.levels.len(), 1..=16)?;
 
-        // These are the thresholds of the previous level. `MIN_POSITIVE` excludes an `enter` of 0,
-        // and a `leave` below `enter` keeps the level from flapping.
+        // These are the thresholds of the previous level. `MIN_POSITIVE` excludes an `enter` of 0.
+        // A `leave` above `enter` would make the level flap.
         let mut previous_enter = 0.0;
         let mut previous_leave = 0.0;
         for Level { enter, leave } in &self.levels {

@@ -256,7 +256,8 @@ where
                     self.after(hash);
                 }
             }
-            // The pause or the downtime after a failure has ended.
+            // The pause or the downtime after a failure has ended, or old failures can be
+            // forgotten.
             Control::RestOver(hash, key) => {
                 let key = HeldKey::new(key);
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
@@ -432,9 +433,8 @@ where
             };
         }
 
-        // While handlers compute for long, the run queue waits until all woken handlers are
-        // resumed. A handler that has started cannot be refused, whereas a queued request still
-        // can.
+        // While the handlers are CPU-bound, the run queue waits until all woken handlers are
+        // resumed. A handler that has started cannot be refused, whereas a queued request can.
         if handlers_left > 0 || !(E::FORWARDS && self.pace.is_computing()) {
             self.serve_run_queue();
         }

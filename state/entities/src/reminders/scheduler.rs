@@ -292,8 +292,8 @@ where
         // `Settle` needs.
         self.settle(cx.system());
 
-        // The timer is what ends the wait of a batch, so it must not start another one. Outcomes
-        // free capacity for further deliveries, which are dispatched only after a commit.
+        // `Timer` ends the wait of a batch, so it commits at once. So does `Settle`, because its
+        // outcomes free capacity for further deliveries, which are dispatched only after a commit.
         let may_wait = !matches!(command, Command::Timer | Command::Settle);
         match command {
             Command::Set(record, delay, reply) => {

@@ -271,7 +271,7 @@ impl Lanes {
         let oldest = waiting.front()?;
         let newest = waiting.back()?;
         // The lane of deliveries has no congestion state, so it keeps its order. A congested lane
-        // serves its newest call, which is the most likely to finish before its deadline.
+        // may serve its newest call first, which is the most likely to finish before its deadline.
         let takes_newest = self.congestion.get_mut(lane).is_some_and(|congestion| {
             congestion.observe(now, now - oldest.since, oldest.patience);
             congestion.prefers_newest(now, newest.since, self.served_at, waiting.len())

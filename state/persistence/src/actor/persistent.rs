@@ -199,7 +199,7 @@ impl<A: EventSourced> Persistent<A> {
             // here keeps later reads from being held behind it and failing with it.
             Some(release) if was_full => release.await,
             Some(release) => host.run(release),
-            // The number of held messages is limited, which slows the actor to the store.
+            // The number of held messages is limited, so that the actor cannot outrun the store.
             None => held.room().await,
         }
     }

@@ -153,7 +153,8 @@ impl StoreFiles {
         let reader = self.storage.reader();
         for (at, header) in current.view.headers.iter().enumerate() {
             let file = file_of(header.segment);
-            // The bound is the first position of the next segment. `None` sets no rate limit.
+            // The bound is the first position of the next segment, if there is one. The last
+            // argument is the rate limit, which this check does not have.
             let read = || block_on(verify(&reader, header, current.view.bound(at), None));
             // A frame that is being written can appear damaged, but not in two consecutive reads.
             let verified = read().or_else(|_| read());

@@ -236,8 +236,8 @@ impl Writing<'_> {
             };
             Some(())
         })?;
-        // Such a backup has the Raft log of one node's volumes, which cannot restore the data of
-        // the cluster. The marker stays, so the partial store cannot be opened.
+        // An internal journal is the Raft log of one node's volumes, which cannot restore the data
+        // of the cluster. The marker stays, so the partial store cannot be opened.
         if is_internal {
             return Err(BackupError::Internal);
         }

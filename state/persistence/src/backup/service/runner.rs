@@ -291,8 +291,8 @@ impl Inner {
         let mut measure_at = started;
 
         loop {
-            // A backup that is running in this process holds the lock, and needs no second one
-            // behind it. The refresh comes second, so that it sees a backup that has just finished
+            // No backup is scheduled while one is running in this process and holds the lock. The
+            // refresh follows this check, so that it finds a backup that has just finished
             // elsewhere.
             let is_scheduler = self.source.is_scheduler() && self.taking.try_lock().is_ok();
             self.refresh(config).await;
