@@ -43,7 +43,8 @@ pub struct Follower {
 
 impl Follower {
     /// Creates a follower that starts after `cursor`, and a *bookmark*, which makes the store
-    /// retain the log from there on. It reads nothing yet.
+    /// retain the log from there on, up to the limit of `Follow::keep`. The follower reads nothing
+    /// yet.
     ///
     /// Fails if the cursor belongs to a history that this store does not have.
     pub(super) fn new(store: Store, follow: Follow, cursor: Cursor) -> Result<Self, FollowError> {

@@ -94,7 +94,8 @@ pub(super) async fn read_changes(
             batch.written_ms = entry.written_ms;
         }
     }
-    // This is below `end` if the query has stopped at its size limit.
+    // This is below `end` if the query has stopped at its limit on the size or on the visited
+    // entries.
     Ok(found.reached)
 }
 
@@ -205,7 +206,7 @@ impl ExistingRows {
                 .map_err(ReadError::from)?;
 
             // Journals are numbered in the order of their creation. No further page is needed after
-            // one that was created since the reader began, or after the newest one.
+            // a journal that was created since the reader began, or after the newest journal.
             let next_number = shared.index().next_number;
             let last = page
                 .last()
@@ -243,7 +244,8 @@ impl ExistingRows {
                 }
             }
 
-            // The unlisted numbers are assumed to have as many events each as those of this page.
+            // The estimate assumes that the unlisted journals have as many events on average as
+            // those of this page.
             if let Some((next, _)) = self.unlisted {
                 self.estimate = self.left().saturating_mul(next_number - next) / (next - first);
             }

@@ -296,8 +296,8 @@ impl Log {
         let file = &self.segment.file;
         let end = self.segment.end;
         if let Err(error) = self.storage.io().append(file, end, bytes).await {
-            // A partly written frame must not stay in front of the next frame. Only a full disk is
-            // survivable, and only if the partial frame is removed.
+            // A partly written frame must not stay in front of the next frame. The log continues
+            // only after a full disk, and only if the partial frame is removed.
             let is_cut = error.kind == StorageErrorKind::Full
                 && self.storage.io().truncate(file, end).await.is_ok();
             if !is_cut {

@@ -62,8 +62,8 @@ impl<'l> Composer<'l> {
         let mut committed = Committed::NOTHING;
         let last = transaction.writes().len().saturating_sub(1);
         for (at, write) in transaction.writes().iter().enumerate() {
-            // Every entry but the last is flagged as continued, which is how readers find the end
-            // of a transaction.
+            // Every write but the last is flagged as continued, which is how readers find the end
+            // of a transaction. Compaction copies are never flagged.
             let is_more = at < last;
             match write.target {
                 // This entry belongs to no journal, so its subject is 0.

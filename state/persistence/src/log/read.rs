@@ -440,7 +440,7 @@ impl Cursor {
         let segment = run.segment;
         let place = ChecksumSeed::new(shared.store, segment.into());
         let start = run.offsets[run.at];
-        // The piece may not be used beyond the entry at `last_offset`. Later bytes may have been
+        // The piece must not be used beyond the entry at `last_offset`. Later bytes may have been
         // read before they were durable.
         let (piece, last_offset) = match self.prefetched.at(segment, start) {
             Some(prefetched) => prefetched,

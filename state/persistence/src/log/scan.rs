@@ -139,7 +139,7 @@ pub(crate) async fn scan(
         let found = frame_at(place, source, expected.offset).await?;
         let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
             let remainder = next_frame(place, source, expected.offset).await?;
-            // With a bound, the frames up to it were durable, and the scan has not reached it.
+            // All frames before a bound were durable, so an invalid one there is damage.
             if bound.is_some() || remainder.frame.is_some() {
                 // A later frame or the next segment proves the previous frame.
                 unproven.iter().for_each(&mut visit);

@@ -274,8 +274,8 @@ async fn copy_live_data(
             // The mentions of one journal are adjacent, so no sort is needed.
             journals.dedup();
         }
-        // This runs even without journals, because it also has the segment's type names written
-        // again.
+        // This runs even without journals, because `copy` also schedules the segment's type names
+        // to be written again.
         copy(
             shared,
             std::mem::take(&mut journals),

@@ -348,8 +348,8 @@ where
         if last_needless >= self.deleted + DELETED {
             match self.inner().letters.delete_to(last_needless).await {
                 Ok(_) => self.deleted = last_needless,
-                // Only a fenced store or an unknown outcome is uncertain. A failure that has
-                // written nothing merely delays the freeing of space.
+                // `is_certain` means that nothing was written. Such a failure only delays the
+                // freeing of space.
                 Err(error) if error.is_certain() => {
                     tracing::debug!(%error, "failed to delete delivered messages; it will be retried");
                 }

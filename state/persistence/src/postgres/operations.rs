@@ -264,8 +264,8 @@ async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failur
     let link = &attempt.link;
     let format = match &link.member {
         None => link.supported(link.layout.prepare(link).await?)?,
-        // A *member* is a store of a service, which has created the tables. Creating them again
-        // here would hide their loss.
+        // A *member* is a store of a service, and the service has created the tables. Creating them
+        // again here would hide their loss.
         Some(_) => link
             .format()
             .await?

@@ -145,8 +145,8 @@ impl Survey {
 
         let headers = &members.headers;
         let position = checkpoint.position;
-        // A restored or copied store has the same ID, but may have other entries at these
-        // positions. The history tells them apart.
+        // A copy of a store has the same ID, but may have other entries at these positions. The
+        // history tells them apart.
         let is_same_log = headers.last().is_some_and(|newest| {
             newest.store == checkpoint.store
                 && history_before(&newest.histories, position) == Some(checkpoint.history)
@@ -168,8 +168,8 @@ impl Survey {
 
         self.index.format = headers[0].format;
         self.restore(&checkpoint, index_files).await?;
-        // The first of these segments seems to lack its predecessor, because the earlier ones were
-        // left out. `check_covered` checks them instead.
+        // The first of these segments can seem to lack its predecessor, because the earlier ones
+        // were left out. `check_covered` checks them instead.
         members.missing = None;
         let mut segments = self
             .run_from(files, members, Some((last, end)), Some(spill))

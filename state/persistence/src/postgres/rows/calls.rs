@@ -144,7 +144,7 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
     let mut found = Found::default();
     let mut commits = 0;
     for row in rows {
-        // Each kind of row leaves the columns that it does not use null.
+        // A column that a kind of row does not use can be null, or have an earlier row's value.
         let long = |column: usize| {
             row.try_get(column)
                 .map(|value: Option<i64>| value.map(i64::cast_unsigned))

@@ -73,7 +73,8 @@ impl PostgresRows {
         };
 
         // The first attempt nearly always succeeds, and needs no task. It is not made here if the
-        // call needs its own statement, or if the link has no guard for it.
+        // call needs its own statement, if the service has not verified the database, or if the
+        // claim has been revoked.
         let mut first_failure = match self
             .link
             .call_if_batched(call.clone())
@@ -123,7 +124,7 @@ impl RowBackend for PostgresRows {
 
     fn read(&self, query: Query) -> StorageFuture<'_, Found> {
         self.run("read rows", async move {
-            // `rows_read` has no action for this request, which need not check the claim.
+            // `rows_read` has no action for this request, so it has a dedicated query.
             if let Request::Size(key, positions) = query.0 {
                 let measuring = self.link.request(move |Attempt { link, .. }| {
                     let positions = positions.clone();
