@@ -45,8 +45,7 @@ impl Verb {
 
 /// Returns the available actions for a child, each with a description of its effect.
 fn offers(facts: Facts) -> Vec<(Verb, String)> {
-    // A supervisor removes a dynamic or temporary child when it stops, so such a child cannot be
-    // started again.
+    // A dynamic or temporary child is removed once it has stopped, so it cannot be started again.
     let is_kept = !facts.is_dynamic && facts.restart != Restart::Temporary;
     let with_whom = match facts.role {
         ChildRole::Supervisor => "it and its descendants",

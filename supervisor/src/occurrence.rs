@@ -15,7 +15,7 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
     // An incarnation of 0 means that the report names none.
     let (kind, severity, reason, incarnation) = match &event.report {
         Report::Started { generation, .. } => {
-            // A first start is routine. A later one is shown, like the exit that it follows.
+            // A first start is routine. A later one follows an exit, so it has a higher severity.
             let severity = match generation {
                 1 => Severity::Debug,
                 _ => Severity::Info,

@@ -234,7 +234,7 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
         config.tcp_user_timeout(TCP_USER_TIMEOUT);
     }
 
-    // The defaults form a set: one keepalive parameter in the address turns off all of them.
+    // The defaults form a set: none of them applies if the address has one of these parameters.
     if KEEPALIVE_PARAMETERS.map(|name| parameters.get(name)) == [None; 4] {
         config
             .keepalives_idle(KEEPALIVE_IDLE)

@@ -231,7 +231,7 @@ impl Parameters {
             // This is the reason to ignore the variable, or `None` if it is used.
             let ignored = match name {
                 _ if self.get(name).is_some() => continue,
-                // With an explicit database, the user name cannot change which store is opened.
+                // If the address names the database, the user name does not select it.
                 "user" if names_database => None,
                 "host" | "hostaddr" | "port" | "dbname" | "user" if names_host => {
                     Some("the PostgreSQL address names a host; add the value to the address")

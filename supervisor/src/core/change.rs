@@ -63,7 +63,7 @@ impl Core {
         let abandons_hung = self.machine.flags().abandon_hung;
         cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
 
-        // `change` has validated the list, and has updated the existing children.
+        // `Machine::change` has validated the list, and has updated the existing children.
         for child in &children {
             if let Some(entry) = made.remove(&child.spec.id)
                 && let Ok(key) = self.machine.add(child.spec.clone(), entry)

@@ -106,8 +106,8 @@ impl<H, R: Reason> Machine<H, R> {
             left += 1;
             // The shared deadline does not apply to children with `Shutdown::Infinity`.
             let is_overdue = match child.spec.timeout_together(longest) {
-                // They have not been killed, and so cannot be hung, unless the supervisor itself
-                // was killed.
+                // A child without a timeout has not been killed, and so cannot be hung, unless the
+                // supervisor itself was killed.
                 timeout if is_hung => timeout.is_some() || matches!(cause, ExitCause::Killed),
                 Some(timeout) if timeout > deadline.waited => {
                     next_timeout = Some(next_timeout.map_or(timeout, |next| next.min(timeout)));

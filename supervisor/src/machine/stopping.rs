@@ -213,7 +213,8 @@ impl<H, R: Reason> Machine<H, R> {
                 self.clear_deadline();
                 self.stop_all_from(next, cause, now);
             }
-            // Intake, which brings in new work, is stopped beside the activity; see `draining`.
+            // The drain stops the children that bring in new work without making that the
+            // supervisor's activity, so no activity waits for them; see `draining`.
             _ => {}
         }
     }

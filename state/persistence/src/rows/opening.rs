@@ -98,8 +98,8 @@ impl RowWriter {
         let (files, stored) = both(storage.io().list(), Header::read(&*backend)).await;
         let files = files?;
 
-        // `is_chosen` has checked the token and the files before the claim. Another process may
-        // have opened the store since, so both checks are repeated.
+        // Before the claim, `is_chosen` has checked the token and that there is no log. Another
+        // process may have opened the store since, so both checks are repeated.
         token.map_or(Ok(()), |token| token::check(&files, token))?;
         let is_new = !has_marker(&files);
         if is_new && files.iter().any(is_of_log) {

@@ -131,8 +131,8 @@ impl ExportTable {
 
     /// Returns the script for the table and its index.
     ///
-    /// The script checks the catalog instead of using `IF NOT EXISTS`, so that it needs no
-    /// privilege and locks no table if both exist.
+    /// The script checks the catalog instead of using `IF NOT EXISTS`. If the table and the index
+    /// exist, it therefore needs no privilege to create them, and does not lock the table.
     #[must_use]
     pub fn script(&self, schema: &str) -> String {
         let Self {

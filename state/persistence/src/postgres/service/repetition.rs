@@ -68,7 +68,7 @@ impl Batch {
                 Either::Left((outcome, _)) => outcome?,
                 Either::Right((Some(replies), _)) => {
                     // Dropping the first attempt cancels its statement, or its attempt to connect.
-                    // A connection that was blocked is still in use or being opened.
+                    // A blocked connection is still in use or being opened, so it is not reopened.
                     if !is_blocked {
                         reconnect(dedicated);
                     }

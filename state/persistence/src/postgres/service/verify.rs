@@ -214,8 +214,7 @@ impl Service {
             },
         };
 
-        // `has_left` returns whether this process has last used another timeline than the given
-        // one.
+        // `has_left` returns whether the timeline that this process used last is a different one.
         let has_left = |timeline| known.as_ref().is_some_and(|known| known.0 != timeline);
         // A store may already have reported a loss in one of its requests.
         let mut lost = usize::from(self.state.locked().loss_in == Some(record.timeline));
@@ -427,7 +426,7 @@ impl Service {
     }
 
     /// Returns whether `guard` still matches the database. If so, it also answers a challenge, and
-    /// revokes the claims on stores that were fenced or have gone back.
+    /// revokes the claims on stores that were fenced or rolled back.
     async fn is_current(
         &self,
         client: &tokio_postgres::Client,
