@@ -1,6 +1,7 @@
 //! Opening and closing shards: the internal API on which sharding is built.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use futures_util::FutureExt;
 use tokio::time::Instant;
@@ -8,8 +9,8 @@ use treewarden_base::lease::Token;
 use treewarden_entities::internal::{
     Envelope, OpenShardError, RemoteShards, Shards, Telling, Undelivered,
 };
-use treewarden_entities::{Entities, Kind, ShardChange, ShardId};
-use treewarden_runtime::{AskError, Reply, System, TellError};
+use treewarden_entities::{EndReason, Entities, Entity, EntityContext, Kind, ShardChange, ShardId};
+use treewarden_runtime::{AskError, Failure, Reply, System, TellError};
 use treewarden_supervisor::{Supervisor, Tree};
 
 use crate::common::{Log, Msg, Puppets, SECOND, kind, metric, start};
@@ -328,4 +329,65 @@ async fn other_stop_during_an_eviction_causes_no_extra_eviction() {
     entities.ask(&4, |reply| reply).await.unwrap();
     tokio::time::sleep(20 * SECOND).await;
     assert_eq!(metric(&system, "entities_awake"), 2.0);
+}
+
+/// An entity whose handler returns its message after a second. It takes 10 seconds to stop, unless
+/// it has failed.
+struct Delayed;
+
+impl Entity for Delayed {
+    type Key = u32;
+    type Msg = Result<(), Failure>;
+    type Error = Failure;
+
+    async fn handle(&mut self, result: Self::Msg, _: &mut EntityContext<Self>) -> Self::Msg {
+        tokio::time::sleep(SECOND).await;
+        result
+    }
+
+    async fn stopped(&mut self, reason: &EndReason, _: &mut EntityContext<Self>) {
+        if !matches!(reason, EndReason::Failed(_)) {
+            tokio::time::sleep(10 * SECOND).await;
+        }
+    }
+
+    fn memory(&self) -> usize {
+        1000
+    }
+}
+
+/// Closes the shard of an entity whose handler returns `result` while the host is crowded for 10
+/// seconds. Returns the gauges of active entities, their memory, and entities that are down.
+async fn close_on_crowded_host(result: Result<(), Failure>, timeout: Duration) -> [f64; 3] {
+    let kind = Kind::new("delayed", |_: &u32| Delayed).hosts(1);
+    let kind = kind.waiting_max(1).failures_max(0, 60 * SECOND);
+    let (entities, child) = kind.child_with(Arc::new(Others::default()));
+    let system = System::new("test");
+    let tree = Supervisor::one_for_one("app").child(child);
+    let _tree = tree.start(&system).await.unwrap();
+    let shards = entities.shards();
+    for key in [1u32, 2] {
+        shards.open(ShardId::of(&key), TOKEN).await.unwrap();
+    }
+    entities.tell(&1, Ok(())).await.unwrap();
+    tokio::time::sleep(2 * SECOND).await;
+    entities.tell(&2, result).await.unwrap();
+
+    // The stop of entity 1 crowds the host, which defers the stop of entity 2.
+    tokio::join!(
+        shards.close(ShardId::of(&1u32), Instant::now() + 20 * SECOND),
+        shards.close(ShardId::of(&2u32), Instant::now() + timeout),
+    );
+    ["entities_awake", "entities_memory_bytes", "entities_down"].map(|name| metric(&system, name))
+}
+
+#[tokio::test(start_paused = true)]
+async fn entity_cut_off_before_its_deferred_stop_leaves_no_counts() {
+    assert_eq!(close_on_crowded_host(Ok(()), 5 * SECOND).await, [0.0; 3]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn entity_that_is_down_after_a_deferred_stop_leaves_no_counts() {
+    let failed = Err(Failure::msg("as told"));
+    assert_eq!(close_on_crowded_host(failed, 15 * SECOND).await, [0.0; 3]);
 }

@@ -14,6 +14,7 @@ use treewarden_runtime::{Context, DeadLetterReason, Reply};
 use super::Host;
 use super::handlers::{Done, Task, Work};
 use super::message::{Control, HostMessage};
+use super::resident::Stage;
 use super::shards::Shard;
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
@@ -159,11 +160,18 @@ where
                 self.lifecycle.forget_state(resident);
             }
         }
-        for resident in self.shards.get_mut(id).table.drain() {
+        for mut resident in self.shards.get_mut(id).table.drain() {
             // The entity's timers may have queued messages since `close` emptied its queue.
             if let Some(extra) = &resident.extra {
                 self.lifecycle.note_dequeued(extra.queued());
                 self.lifecycle.gates().open(resident.hash);
+            }
+            // A crowded host defers stops. The entity is then still active, or is down if it had
+            // failed and its deferred stop has run since.
+            match resident.stage {
+                Stage::Idle(_) => self.lifecycle.forget_state(&mut resident),
+                Stage::Down => self.lifecycle.forget_failures(&mut resident),
+                Stage::Passivated | Stage::Waiting | Stage::Retrying => {}
             }
             self.lifecycle.abandon(resident);
         }
