@@ -662,8 +662,12 @@ impl AppConfig {
     /// Returns the first problem of the settings that apply to every deployment.
     fn value_problem(&self) -> Option<&'static str> {
         let settings = &self.settings;
+        // Two arms share this iterator. If the first arm takes an item, that arm matches, so the
+        // second arm misses no item.
         let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
 
+        // A `handler_timeout` of 0 is rejected when an entity type is added, because the type can
+        // override it. The sharding raises a `session` that is too short to its minimum.
         let problem = match settings {
             _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
             _ if settings.index_cache_kib == Some(0) => "index_cache_kib is 0; it must be positive",

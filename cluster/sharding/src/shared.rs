@@ -177,6 +177,7 @@ impl Shared {
 
         // `refused` and `primary` belong to the member, but follow at the end of the message,
         // because earlier releases do not send them.
+        // A refusal by any one store counts, so the refusals need no count like `near`.
         let stores = self.catalog.registry.all();
         let refusals = stores.iter().flat_map(Stores::refusals);
         Status {
@@ -203,6 +204,7 @@ impl Shared {
         test: fn(&dyn Storage) -> bool,
         needed: fn(usize) -> usize,
     ) -> BTreeSet<Range> {
+        // Only one entity type reports a shared store, so each store counts once.
         let of = |kind: &Arc<dyn AnyKind>| Some(kind.reported_stores()?.ranges_where(test));
         let kinds: Vec<_> = self.kinds().iter().filter_map(of).collect();
         let mut counts = [0; RANGES];

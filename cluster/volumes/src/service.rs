@@ -679,9 +679,13 @@ async fn plan(shared: Arc<Shared>) {
                     .iter()
                     .map(|(volume, (known, _))| (*volume, known.clone()));
                 let table = table.collect();
+                // The closure creates the ID of a new Raft group.
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
 
                 // An assignment that is otherwise unchanged is rewritten if its count is outdated.
+                // That happens when the number is configured after the set was created. The count
+                // selects the format of each assignment, and an earlier release rejects the table
+                // as long as any assignment has the format for an unconfigured number.
                 let mut changes = BTreeMap::from_iter(changes);
                 for (volume, (known, _)) in known.iter().filter(|(_, one)| one.0.count != count) {
                     changes.entry(*volume).or_insert_with(|| known.clone());

@@ -168,7 +168,8 @@ impl Replica {
         let mut was_searching = false;
         let mut listed_at = None;
         let mut timeline = None;
-        // From this time on, every running replica has had the time to write its row.
+        // From this time on, every running replica has had the time to write its row. A starting
+        // replica assumes that the others have written theirs already.
         let mut complete_at = started;
         let mut is_urgent = true;
         let mut watchers = Watchers::new(self.clone(), sharding.clone());
@@ -190,7 +191,9 @@ impl Replica {
                 let is_replaced = std::mem::replace(&mut timeline, current) != current;
 
                 // After an outage or a failover, the other replicas need time to write their rows
-                // again. The first listing is exempt, because it always finds a new timeline.
+                // again. The first listing is exempt, because it always finds a new timeline. It is
+                // exempt after an outage too, so this replica may then miss peers and found its own
+                // group. Safety does not depend on the groups.
                 if listed_at.replace(now).is_some() && (is_late || is_replaced) {
                     complete_at = now + self.ttl;
                 }
@@ -202,6 +205,8 @@ impl Replica {
                 }
                 rows = listed;
                 trust.extend(&rows, now + RETENTION);
+                // The watchers skip the row of this replica, and a missing row only stops a
+                // watcher. They therefore need not wait for `complete_at`.
                 watchers.follow(&rows);
 
                 // Gossip gets the addresses of the unreached peers, and one empty list when the
@@ -225,6 +230,8 @@ impl Replica {
                 let has_lost_links = !sharding.unreachable_peers().is_empty();
                 if now >= complete_at {
                     trust.prune(now);
+                    // Lost links rule out a short suspicion by gossip. If all other replicas also
+                    // miss this one, it then stands aside without a delay.
                     partition.update(now, &rows, has_lost_links);
                     let takes_part = partition.group().is_some();
                     self.authority.takes_part.store(takes_part, Relaxed);

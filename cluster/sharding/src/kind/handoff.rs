@@ -133,7 +133,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Asks each previous owner to close the range, until it has done so or lost its session.
     ///
-    /// Returns the summary of each owner that has closed it. A lost owner has no summary.
+    /// Returns the summary of each owner that has closed it. The summary is empty for an owner that
+    /// does not run this entity type. A lost owner has no summary.
     async fn request_handoffs(
         &self,
         range: Range,
@@ -145,6 +146,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         loop {
             // The assignment is read in each round, because it drops the owners that are lost.
             let table = self.state.table();
+            // This node has closed its own earlier holding before this task started, and would only
+            // reply `TooLate` to itself. `from` lists the oldest owner first.
             let must_be_asked =
                 |owner: &&Owner| *owner != me && done.iter().all(|(other, _)| *other != **owner);
             let Some(owner) = table.place(range).from.iter().find(must_be_asked) else {
@@ -170,6 +173,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             };
             let reply = tokio::select! {
                 reply = request => reply,
+                // The assignment no longer lists this owner for the range, so no reply is needed.
                 () = self.state.until_elsewhere(range, owner) => continue,
             };
 

@@ -103,7 +103,8 @@ struct Ingress<K, M> {
 struct Inbox<K, M> {
     queue: VecDeque<(IngressMsg<K, M>, Option<MessageContext>)>,
     has_task: bool,
-    /// If `false` and there is no task, no message of the range is parked.
+    /// A message is *parked* if it is set aside until its entity has capacity or its range opens.
+    /// If this is `false` and there is no task, no message of the range is parked.
     has_parked: bool,
     is_closed: bool,
 }
@@ -130,6 +131,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
         if !inbox.has_task && !inbox.has_parked {
             message = match message.into_envelope() {
                 Err(command) => IngressMsg::Command(command),
+                // `seen` is the version of the assignment by which the sender has routed the
+                // message. Only forwarding needs it.
                 Ok((envelope, seen)) => {
                     match self.exposure.kind.shards().offer_at_once(envelope, context) {
                         Ok(()) => return Offered::Taken,
@@ -147,6 +150,7 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
             };
         }
 
+        // Unlike `clone`, `once_more` keeps the flag for a waiting sender.
         let context = context.map(MessageContext::once_more);
         inbox.queue.push_back((message, context));
         let had_task = std::mem::replace(&mut inbox.has_task, true);

@@ -118,6 +118,8 @@ impl Service<Request> for Tracked {
         let shared = self.shared.clone();
         Box::pin(async move {
             let mut response = handling.await?;
+            // This tells an HTTP/2 stream that its response has started, which ends the timeout of
+            // its upload. The request body of a bidirectional stream may be quiet for any time.
             in_progress.awaits(Wait::Handler);
 
             let status = response.status();
@@ -137,6 +139,8 @@ impl Service<Request> for Tracked {
                 headers
                     .entry("x-accel-buffering")
                     .or_insert(HeaderValue::from_static("no"));
+                // A shutdown closes a connection that has only event streams if its client has
+                // stopped reading, because those streams could not end otherwise.
                 in_progress.is_event_stream = true;
                 in_progress.client.record(Event::Streaming(true));
             }

@@ -401,11 +401,14 @@ impl<'t> Draft<'_, 't> {
     /// Adds all writes of a transaction at one position, or none of them if a check fails. The
     /// outcome holds only if the commit succeeds.
     fn add(&mut self, transaction: &'t Transaction) -> Outcome {
+        // This rejects a transaction that is too large, or whose series has already failed.
         transaction.check()?;
         match transaction.writes() {
             [] => return Ok(Committed::NOTHING),
             // Retiring segments deletes no rows. It raises the floor, below which a later sweep
-            // deletes the garbage.
+            // deletes the garbage. The sequence 0 comes from `Transaction::new_segment`, and
+            // retires nothing. That write takes a position below, so that the header changes and
+            // the commit can end the segment.
             [
                 Write {
                     kind: Kind::Retired,
@@ -433,7 +436,9 @@ impl<'t> Draft<'_, 't> {
             // write that replaces this one, and has the payloads of all of them.
             let joined = match self.header.gathered.take(&*self.writer.shared, write) {
                 Taken::Unchanged => None,
-                // The event waits in the header, and gets no row yet.
+                // The event waits in the header, and gets no row yet. Only events with the name
+                // `GATHERED` wait here. They share the sequence number of the joined write, so the
+                // head does not advance.
                 Taken::Kept => continue,
                 Taken::Joined(joined) => Some(joined),
             };

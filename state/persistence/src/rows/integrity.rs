@@ -339,8 +339,8 @@ impl Integrity {
                     self.pace(purpose, std::mem::take(&mut unpaced_cost)).await;
                 }
 
-                // An empty response means that the next entry is missing. A sweep may have deleted
-                // it since the head was read, so it needs a confirmation.
+                // The next entry is corrupt, or it is missing if the response is empty. A sweep may
+                // have deleted it since the head was read, so it needs a confirmation.
                 if intact < entries.len().max(1) {
                     self.confirm(backend, span).await?;
                     break;

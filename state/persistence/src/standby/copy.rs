@@ -376,6 +376,8 @@ impl StoreReplica {
         let missing = header.previous;
         let first_after_gap = self.gap.map_or(0, |gap| gap.behind);
         let has_previous = missing >= first_after_gap && self.segments.contains(&missing);
+        // Only the first segment of a log has no predecessor. The source sends a replica only
+        // segments after its current one, so this replica has no earlier segment.
         let is_first = missing == 0 && self.gap.is_none();
         // Having the predecessor is not enough, because the source may have retired it before the
         // replica had fetched all of its entries.

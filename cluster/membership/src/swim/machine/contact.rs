@@ -226,7 +226,9 @@ impl Machine {
                 });
             }
 
-            // The table reuses the slot for another member, so no queue may still refer to it.
+            // The table reuses the slot for another member, so no queue may still refer to it. The
+            // suspicion timer was removed when the member went down. The relays and the
+            // anti-entropy state contain no slots.
             self.table.forget(slot);
             self.probes.remove(slot);
             self.broadcasts

@@ -581,6 +581,8 @@ fn run(seed: u64, prints: bool) -> [u64; 3] {
         for writer in writers {
             writer.await.unwrap();
         }
+        // `is_whole` does not wait for the followers to catch up. This pause gives them time,
+        // because `records` fails after 2 seconds and is not retried.
         SimRuntime::sleep(Duration::from_secs(3)).await;
 
         // Every replica must have all records, and not only the leader.
