@@ -634,7 +634,8 @@ impl AppConfig {
                  \"postgres\", or remove it"
             }
             _ if settings.database_connections.is_some() && !has_database => {
-                "database_connections is set, but database_url is not; set both, or neither"
+                "database_connections is set, but database_url is not; set database_url, or \
+                 remove database_connections"
             }
             _ if !(1..=1000).contains(&self.connections()) => {
                 "database_connections must be from 1 to 1000"
@@ -652,7 +653,8 @@ impl AppConfig {
             Some(_) if has_database => "replicas has no effect with database_url; remove one",
             Some(0) => "replicas is 0; it must be at least 1",
             _ if settings.database_schema.is_some() && !has_database => {
-                "database_schema is set, but database_url is not; set both, or neither"
+                "database_schema is set, but database_url is not; set database_url, or remove \
+                 database_schema"
             }
             _ => return None,
         };
@@ -692,7 +694,7 @@ impl AppConfig {
                 "backup_every or backup_keep is 0; both must be positive"
             }
             _ if settings.restore_id.is_some() && settings.restore_from.is_none() => {
-                "restore_id is set, but restore_from is not; set both, or neither"
+                "restore_id is set, but restore_from is not; set restore_from, or remove restore_id"
             }
             _ if settings.http_header_timeout.is_zero() || settings.http_idle_timeout.is_zero() => {
                 "http_header_timeout or http_idle_timeout is 0; both must be positive"
