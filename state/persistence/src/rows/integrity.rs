@@ -215,7 +215,12 @@ impl Integrity {
             findings.error = None;
         });
         // Earlier findings may have been repaired or deleted since.
-        self.recheck(backend).await?;
+        for journal in self.recheck(backend).await? {
+            // The pass may have stopped at that finding, without reading the entries after it.
+            if let Some(current) = current_head(backend, journal).await? {
+                bytes += self.read_entries(backend, &[current], &mut purpose).await?;
+            }
+        }
         Ok(bytes)
     }
 
@@ -342,8 +347,13 @@ impl Integrity {
                 // The next entry is corrupt, or it is missing if the response is empty. A sweep may
                 // have deleted it since the head was read, so it needs a confirmation.
                 if intact < entries.len().max(1) {
-                    self.confirm(backend, span).await?;
-                    break;
+                    if self.confirm(backend, span).await? {
+                        break;
+                    }
+                    let Some(rest) = needed_rest(backend, span).await? else {
+                        break;
+                    };
+                    span = rest;
                 }
             }
         }
@@ -362,24 +372,15 @@ impl Integrity {
             last: span.first,
             ..span
         };
-        // A page is the way to select a journal by its number. If that journal is gone, the page
-        // has the next one, which `includes` rejects.
-        let select = Select::Page {
-            first: entry.journal,
-            limit: 1,
-            prefix: "".into(),
-        };
         let includes = |needed: Span| {
-            (needed.journal, needed.kind) == (entry.journal, entry.kind)
+            needed.kind == entry.kind
                 && needed.position.is_none_or(|at| Some(at) == entry.position)
                 && (needed.first..=needed.last).contains(&entry.first)
         };
 
         // The head is read again, because the caller's may be older than a deletion.
-        let current = heads(backend, select, END - 1).await?.pop();
-        let current =
-            current.filter(|(row, head)| row.erased.is_none() && needed(head).any(includes));
-        let Some((row, _)) = current else {
+        let current = current_head(backend, entry.journal).await?;
+        let Some((row, _)) = current.filter(|(_, head)| needed(head).any(includes)) else {
             return Ok(false);
         };
 
@@ -391,8 +392,9 @@ impl Integrity {
         Ok(true)
     }
 
-    /// Forgets the unreadable entries that have been restored, replaced or deleted.
-    pub(crate) async fn recheck(&self, backend: &dyn RowBackend) -> Result<(), StorageError> {
+    /// Forgets the unreadable entries that have been restored, replaced or deleted. Returns the
+    /// numbers of their journals.
+    pub(crate) async fn recheck(&self, backend: &dyn RowBackend) -> Result<Vec<u64>, StorageError> {
         let known: Vec<_> = self
             .findings
             .borrow()
@@ -400,6 +402,7 @@ impl Integrity {
             .values()
             .map(|unreadable| unreadable.entry)
             .collect();
+        let mut forgotten = Vec::new();
         for entry in known {
             let read = ReadAhead::default()
                 .read_unverified(backend, entry, 1)
@@ -407,10 +410,41 @@ impl Integrity {
             if read.iter().any(Entry::is_intact) || !self.confirm(backend, entry).await? {
                 self.findings
                     .send_modify(|findings| drop(findings.unreadable.remove(&entry.journal)));
+                forgotten.push(entry.journal);
             }
         }
-        Ok(())
+        Ok(forgotten)
     }
+}
+
+/// Returns a journal with its current head, unless it is erased or gone.
+async fn current_head(
+    backend: &dyn RowBackend,
+    journal: u64,
+) -> Result<Option<(JournalRow, Head)>, StorageError> {
+    // A page is the way to select a journal by its number. If that journal is gone, the page has
+    // the next one.
+    let select = Select::Page {
+        first: journal,
+        limit: 1,
+        prefix: "".into(),
+    };
+    let found = heads(backend, select, END - 1).await?.pop();
+    Ok(found.filter(|(row, _)| row.number == journal && row.erased.is_none()))
+}
+
+/// Returns the part of a span after its first entry that the journal still needs. It can be empty.
+async fn needed_rest(backend: &dyn RowBackend, span: Span) -> Result<Option<Span>, StorageError> {
+    // Only a span of events has more than one entry.
+    if span.first == span.last {
+        return Ok(None);
+    }
+    let current = current_head(backend, span.journal).await?;
+    Ok(current.map(|(_, head)| Span {
+        first: span.first.max(head.deleted()) + 1,
+        last: span.last.min(head.last_event),
+        ..span
+    }))
 }
 
 /// Returns the entries that a journal must have. A journal without any lacks its first event.

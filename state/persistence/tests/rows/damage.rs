@@ -1,8 +1,10 @@
 //! Rows that are lost or damaged.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
+use futures_util::FutureExt;
 use treewarden_persistence::rows::MemoryRows;
 use treewarden_test_support::{temp_dir, until};
 
@@ -127,6 +129,53 @@ async fn unreadable_journal_is_named_until_it_is_deleted() {
             (None, Ok(()))
         );
     }
+}
+
+/// Damages some of 100 events, and checks that a pass reports the journal if the first 80 events
+/// are deleted and swept before any one of its queries.
+async fn check_pass_beside_a_trim(damaged: &[u64]) {
+    for polls in 1..12 {
+        let database = Database::default();
+        let options = StoreOptions::new().scrub_rate(0);
+        let store = options.open(database.storage(true)).await.unwrap();
+        let journal = store.journal("cart/12");
+        let events = [NewEvent::new("added", 1, b"text"); 100];
+        journal.append(Expected::Any, &events).await.unwrap();
+        for &event in damaged {
+            database.contents().rows.flip("cart/12", event..=event);
+        }
+
+        database.contents().yields = true;
+        let mut pass = pin!(store.check_rows());
+        if (0..polls).any(|_| pass.as_mut().now_or_never().is_some()) {
+            continue;
+        }
+        journal.delete_to(80).await.unwrap();
+        store.purge(Duration::ZERO).await.unwrap();
+
+        database.contents().queries = 0;
+        match pass.await {
+            // The sweep has overtaken the query for the heads.
+            Err(error) => assert_eq!(error.kind, StorageErrorKind::InUse),
+            Ok(found) => assert!(
+                found.as_ref().is_some_and(|text| text.contains("cart/12")),
+                "after {polls} polls: {found:?}"
+            ),
+        }
+        let queries = database.contents().queries;
+        assert!(queries < 20, "{queries} queries after {polls} polls");
+    }
+}
+
+#[tokio::test]
+async fn pass_reads_the_events_that_remain_after_a_concurrent_trim() {
+    check_pass_beside_a_trim(&[81]).await;
+    check_pass_beside_a_trim(&[100]).await;
+}
+
+#[tokio::test]
+async fn pass_finds_later_damage_if_its_first_finding_is_trimmed() {
+    check_pass_beside_a_trim(&[2, 90]).await;
 }
 
 #[tokio::test]
