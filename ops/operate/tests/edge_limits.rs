@@ -206,3 +206,23 @@ async fn event_stream_whose_client_does_not_read_does_not_delay_a_shutdown() {
             .is_clean()
     );
 }
+
+#[tokio::test]
+async fn shutdown_cleanly_ends_an_event_stream_that_is_always_ready() {
+    let server = Server::start(|edge| edge.drain_timeout(Duration::ZERO)).await;
+    let mut client = server.get("/flood").await;
+    // Only the end is kept, because the stream has no limit.
+    let reading = async {
+        let mut tail = Vec::new();
+        let mut buffer = vec![0; 1 << 16];
+        while let Ok(read @ 1..) = client.read(&mut buffer).await {
+            tail.extend_from_slice(&buffer[..read]);
+            tail.drain(..tail.len().saturating_sub(LAST_CHUNK.len()));
+        }
+        tail
+    };
+    let both = async { tokio::join!(server.tree.shutdown(), reading) };
+    let (report, tail) = timeout(DEADLINE, both).await.unwrap();
+    assert!(report.is_clean(), "{report:?}");
+    assert_eq!(tail, LAST_CHUNK.as_bytes());
+}

@@ -33,6 +33,9 @@ use super::{
 
 /// An upload makes progress each time that this many bytes have arrived.
 const PROGRESS_BYTES: usize = 4096;
+/// A response that is always ready checks for a shutdown each time that it has produced this many
+/// bytes.
+const SHUTDOWN_CHECK_BYTES: usize = 16 * 1024;
 /// Streams are cut this long before the supervisor would kill the server by default.
 const KILL_MARGIN: Duration = Duration::from_millis(500);
 
@@ -152,6 +155,7 @@ impl Service<Request> for Tracked {
                 Body::new(Download {
                     body,
                     end,
+                    unchecked_bytes: 0,
                     in_progress,
                 })
             }))
@@ -253,7 +257,23 @@ impl Drop for Upload {
 struct Download {
     body: Body,
     end: Option<BoxFuture<'static, Option<axum::Error>>>,
+    /// The bytes that `body` has produced since `end` was last polled.
+    unchecked_bytes: usize,
     in_progress: InProgress,
+}
+
+impl Download {
+    /// Returns the last item of the body once a shutdown ends it.
+    fn poll_end(&mut self, cx: &mut Context<'_>) -> NextFrame {
+        self.unchecked_bytes = 0;
+        let Some(end) = &mut self.end else {
+            return Poll::Pending;
+        };
+        let error = std::task::ready!(end.poll_unpin(cx));
+        self.body = Body::empty();
+        self.end = None;
+        Poll::Ready(error.map(Err))
+    }
 }
 
 impl HttpBody for Download {
@@ -261,19 +281,28 @@ impl HttpBody for Download {
     type Error = axum::Error;
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
+        // A body that is faster than its client is never pending. The check does not precede every
+        // frame, so that a short event stream that starts late in a shutdown is still sent.
+        if self.unchecked_bytes >= SHUTDOWN_CHECK_BYTES {
+            let last = self.poll_end(cx);
+            if last.is_ready() {
+                return last;
+            }
+        }
+
         let frame = Pin::new(&mut self.body).poll_frame(cx);
         // The server polls again as soon as the client's window allows it to send this frame.
         self.in_progress.awaits(match frame {
             Poll::Ready(_) => Wait::Download,
             Poll::Pending => Wait::Handler,
         });
-        let (Poll::Pending, Some(end)) = (&frame, &mut self.end) else {
-            return frame;
-        };
-        let error = std::task::ready!(end.poll_unpin(cx));
-        self.body = Body::empty();
-        self.end = None;
-        Poll::Ready(error.map(Err))
+        if frame.is_pending() {
+            return self.poll_end(cx);
+        }
+        if let Poll::Ready(Some(Ok(frame))) = &frame {
+            self.unchecked_bytes += frame.data_ref().map_or(0, Bytes::len);
+        }
+        frame
     }
 
     fn is_end_stream(&self) -> bool {
