@@ -11,6 +11,10 @@ use super::wire::{VERSION_MAX, VERSION_MIN, Versions};
 /// and body.
 pub const PACKET_BYTES_MIN: usize = 1100;
 
+/// The longest duration that the protocol computes with. It leaves a wide margin before a sum or a
+/// multiple overflows.
+const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+
 /// The components of Lifeguard (Dadgar, Phillips and Currey, 2018), which can be disabled
 /// individually for experiments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +44,8 @@ impl Lifeguard {
 }
 
 /// The timing and limits of the membership protocol.
+///
+/// A duration of more than 100 years, such as [`Duration::MAX`], is treated as 100 years.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// The interval between probes, at full local health.
@@ -220,6 +226,22 @@ impl Config {
         Ok(())
     }
 
+    /// Limits each duration to a century, so that the protocol can add and multiply them.
+    pub(super) fn cap_durations(&mut self) {
+        for duration in [
+            &mut self.probe_interval,
+            &mut self.probe_timeout,
+            &mut self.gossip_interval,
+            &mut self.sync_interval,
+            &mut self.contact_interval,
+            &mut self.pause_threshold,
+            &mut self.tombstone_for,
+            &mut self.leave_linger,
+        ] {
+            *duration = CENTURY.min(*duration);
+        }
+    }
+
     /// Returns the protocol versions that this configuration reads and writes.
     pub fn versions(&self) -> Versions {
         Versions::up_to(self.wire_version_max)
@@ -240,13 +262,13 @@ impl Config {
     /// Returns the minimum and maximum suspicion timeout in a cluster of `members`.
     pub fn suspicion_bounds(&self, members: usize) -> (Duration, Duration) {
         let scale = (members.max(1) as f64).log10().max(1.0);
-        let least = self.probe_interval.mul_f64(self.suspicion_alpha * scale);
+        let least = capped_product(self.probe_interval, self.suspicion_alpha * scale);
         let beta = if self.lifeguard.dynamic_suspicion {
             self.suspicion_beta
         } else {
             1.0
         };
-        (least, least.mul_f64(beta))
+        (least, capped_product(least, beta))
     }
 
     /// Returns how many confirmations a suspicion waits for in a cluster of `members`.
@@ -261,6 +283,15 @@ impl Config {
         } else {
             self.suspicion_confirmations.min(could_confirm - 1)
         }
+    }
+}
+
+/// Multiplies a duration by a factor, and returns at most a century.
+fn capped_product(duration: Duration, factor: f64) -> Duration {
+    if duration.as_secs_f64() * factor >= CENTURY.as_secs_f64() {
+        CENTURY
+    } else {
+        duration.mul_f64(factor)
     }
 }
 

@@ -330,6 +330,10 @@ mod tests {
     use crate::swim::{Config, Identity, NodeId};
 
     fn machine() -> Machine {
+        machine_with(Config::lan())
+    }
+
+    fn machine_with(config: Config) -> Machine {
         let id = NodeId {
             name: NodeName::new("a").unwrap(),
             boot: BootUid(1),
@@ -339,8 +343,8 @@ mod tests {
             addr: ([127, 0, 0, 1], 1).into(),
             metadata: Metadata::default(),
         };
-        let policy = Box::new(DownAll::new(Duration::ZERO));
-        Machine::new(Duration::ZERO, Config::lan(), identity, policy, 1).unwrap()
+        let policy = Box::new(DownAll::new(Duration::from_secs(60)));
+        Machine::new(Duration::ZERO, config, identity, policy, 1).unwrap()
     }
 
     #[test]
@@ -368,6 +372,56 @@ mod tests {
 
         let events: Vec<_> = std::iter::from_fn(|| machine.poll_event()).collect();
         assert!(matches!(events[..], [Event::LeaveComplete]), "{events:?}");
+    }
+
+    #[test]
+    fn largest_valid_durations_and_factors_do_not_overflow() {
+        let changes: [fn(&mut Config); 10] = [
+            |c| c.tombstone_for = Duration::MAX,
+            |c| c.leave_linger = Duration::MAX,
+            |c| c.probe_interval = Duration::MAX,
+            |c| (c.probe_interval, c.probe_timeout) = (Duration::MAX, Duration::MAX / 2),
+            |c| c.gossip_interval = Duration::MAX,
+            |c| c.sync_interval = Duration::MAX,
+            |c| c.contact_interval = Duration::MAX,
+            |c| c.pause_threshold = Duration::MAX,
+            |c| c.suspicion_alpha = f64::MAX,
+            |c| c.suspicion_beta = f64::MAX,
+        ];
+        for change in changes {
+            let mut config = Config::lan();
+            change(&mut config);
+            let mut machine = machine_with(config);
+            let mut now = Duration::from_secs(1);
+            machine.handle_timeout(now);
+            let record = machine.record.clone();
+            let update = |name, claim| Update {
+                name: NodeName::new(name).unwrap(),
+                boot: BootUid(1),
+                incarnation: 0,
+                claim,
+                record: Some(record.clone()),
+                unknown: [].into(),
+            };
+
+            // One member stays silent and becomes suspect. The other leaves a tombstone.
+            let left = Claim::Down {
+                reason: DownReason::Left,
+                decider: NodeName::new("c").unwrap(),
+            };
+            machine.merge(&update("b", Claim::Alive));
+            machine.merge(&update("c", Claim::Alive));
+            machine.merge(&update("c", left));
+            while now < Duration::from_secs(10) {
+                now += Duration::from_millis(100);
+                machine.handle_timeout(now);
+            }
+
+            // The leave lingers only if there is a live member.
+            machine.merge(&update("d", Claim::Alive));
+            machine.leave(now).unwrap();
+            assert!(machine.poll_timeout().is_some());
+        }
     }
 
     #[test]

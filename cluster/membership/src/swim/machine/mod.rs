@@ -113,12 +113,13 @@ impl Machine {
     /// Returns a [`CommandError`] if the configuration or the metadata is invalid.
     pub fn new(
         now: Duration,
-        config: Config,
+        mut config: Config,
         identity: Identity,
         policy: Box<dyn PartitionPolicy>,
         seed: u64,
     ) -> Result<Self, CommandError> {
         config.validate()?;
+        config.cap_durations();
         let record = Record {
             version: 0,
             addr: identity.addr,
