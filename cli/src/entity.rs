@@ -15,7 +15,8 @@ use crate::{
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Fetches the report on an entity. If the caller may not run actions, the report has no content,
-/// and its field `content_refused` has the reason.
+/// and its field `content_refused` has the reason. Without `wants_content`, only the status is
+/// requested.
 ///
 /// # Errors
 ///

@@ -245,7 +245,8 @@ impl Actor for HostActor {
                 }
                 Order::Stop { id, reply } => {
                     let turn = turn(books, &starting, &id, deadline).await;
-                    // Otherwise no reply is sent, and the caller must treat the outcome as unknown.
+                    // A `bool` cannot express a refusal. A refused or late request therefore drops
+                    // `reply`, and the caller must treat the outcome as unknown.
                     if let Ok(mut books) = turn
                         && !has_expired()
                     {

@@ -235,6 +235,8 @@ fn read_with(
             .filter(|attribute| copied.iter().any(|name| attribute.path().is_ident(name)))
             .cloned()
             .collect(),
+        // `local` is meant for messages such as those of monitors and timers, which are tells.
+        // `#[ask]` has no such argument.
         is_local: matches!(mark, Mark::Tell { is_local: true }),
         is_async: signature.asyncness.is_some(),
         inputs,

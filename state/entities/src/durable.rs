@@ -158,6 +158,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let kind = name.clone();
+        // With `by_shard`, the check also rejects a key type that maps a stored key to another
+        // shard, because the entity would then search for its journal in the wrong store.
         let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let options = Arc::new(options);
 

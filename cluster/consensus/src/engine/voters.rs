@@ -74,6 +74,9 @@ impl<R: AsyncRuntime> Core<R> {
             if let Err(refusal) = result {
                 // If the learner stays, it only costs the leader some connection attempts. The flag
                 // of `change_membership` concerns removed voters, and this change removes none.
+                //
+                // Learners that this call has already added stay, and a retry accepts them. The
+                // operator's commands add at most one voter, so they have no such learners.
                 let forget = ChangeMembers::RemoveNodes(BTreeSet::from([id.0]));
                 if let Err(error) = parts.group.raft.change_membership(forget, true).await {
                     tracing::warn!(%error, voter = %id, "failed to remove the learner after an abandoned change");

@@ -273,7 +273,8 @@ impl Journal {
 
         // `prove` appends an empty frame, which records that the first frame was synced.
         // This precedes the removal of older files, so that a damaged first frame cannot be
-        // mistaken for an unfinished one.
+        // mistaken for an unfinished one. Here the proof is synced too, because a crash could
+        // otherwise keep the removal and lose the proof.
         self.prove()?;
         self.storage.sync()?;
         self.record_end()

@@ -213,7 +213,8 @@ fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
         // Requests that have to wait run in tasks, so that they do not delay other requests.
         Request::Pause(cut, limit, reply) => {
             // An expired session never becomes valid again. This session is captured before the
-            // pause, so if it is still held afterwards, it has lasted throughout.
+            // pause, so if it is still held afterwards, it has lasted throughout. `expiry` tracks
+            // when the node's latest session expires.
             let session = node.expiry.locked().clone();
             let paused = move |marks| reply.send(marks);
             task::spawn(state.begin_cut((cut, limit), move || session.is_held(), paused));

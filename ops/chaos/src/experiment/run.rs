@@ -500,6 +500,8 @@ impl<'e> Run<'e> {
             begun: humantime::format_rfc3339_seconds(self.begun_at).to_string(),
             by: self.by,
             seed: self.experiment.seed,
+            // The addresses need no redaction. The client rejects an address with credentials, and
+            // `begin` has reached every node.
             nodes: nodes
                 .map(|place| (place.name.clone(), place.addr.clone()))
                 .collect(),
@@ -508,6 +510,7 @@ impl<'e> Run<'e> {
             measures: self.measures,
             events_expected: expected.collect(),
             noticed_after: between(faults_at, noticed_at),
+            // `over_at` is the end of the faults, not of the run.
             well_again_after: between(over_at, well_at),
             lost: difference(&self.lost_before, &lost_now),
             events: self.events,

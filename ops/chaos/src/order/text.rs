@@ -55,7 +55,8 @@ impl Display for Fault {
                 effect,
             } => {
                 write!(f, " member={}", quoted(member))?;
-                // `both` is the default, and the parser accepts `way` only for a cut.
+                // `both` is the default, and the parser accepts `way` only for a cut. A node
+                // can delay or throttle only its outgoing traffic.
                 match (effect, way) {
                     (LinkEffect::Cut, Way::Both) => Ok(()),
                     (LinkEffect::Cut, Way::In) => f.write_str(" way=in"),

@@ -133,6 +133,12 @@ impl ExportTable {
     ///
     /// The script checks the catalog instead of using `IF NOT EXISTS`. If the table and the index
     /// exist, it therefore needs no privilege to create them, and does not lock the table.
+    ///
+    /// The script adds the index `mark` to any table of this name, so the caller must first check
+    /// that the table does not belong to another export.
+    ///
+    /// `committed_at` is nullable because a store can lose the time of a change, for example in a
+    /// compaction. The `jsonb` column can be null in a row that has an `error`.
     #[must_use]
     pub fn script(&self, schema: &str) -> String {
         let Self {
