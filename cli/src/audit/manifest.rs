@@ -52,13 +52,13 @@ fn of_text(text: &str) -> Result<String, String> {
 
     let grace = number(&pod["terminationGracePeriodSeconds"], GRACE);
     let mut query = format!("?grace={grace}");
-    // A missing key yields a "bad value", which here means that there is no such probe.
-    if !liveness.is_badvalue() {
+    // A probe is a mapping. Kubernetes treats `null` like a missing key.
+    if liveness.is_hash() {
         query += &format!("&killed_after={}", seconds_to_fail(liveness));
         let kills_when_unready = path(liveness) == Some("/readyz");
         query += &format!("&killed_unready={kills_when_unready}");
     }
-    if !readiness.is_badvalue() {
+    if readiness.is_hash() {
         query += &format!("&left_alone_after={}", seconds_to_fail(readiness));
     }
     Ok(query)
@@ -124,5 +124,15 @@ spec:
             let error = of_text(text).expect_err(text);
             assert!(error.contains(why), "{error}");
         }
+    }
+
+    #[test]
+    fn null_probe_is_treated_like_a_missing_probe() {
+        let query = |probes: &str| of_text(&format!("spec: {{containers: [{{{probes}}}]}}"));
+        let no_liveness = query("livenessProbe: null, readinessProbe: {httpGet: {path: /readyz}}");
+        assert_eq!(no_liveness.as_deref(), Ok("?grace=30&left_alone_after=30"));
+        let no_readiness =
+            query("readinessProbe: null, startupProbe: {httpGet: {path: /startupz}}");
+        assert_eq!(no_readiness.as_deref(), Ok("?grace=30"));
     }
 }
