@@ -326,15 +326,17 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
     }
 
     // A durable service uses its name as that of its app, which has a lower limit.
-    let checked = if is_durable && name.len() > DURABLE_NAME_MAX {
-        Err("the name of a durable service has at most 48 characters")
-    } else {
-        check_name(&name)
+    let check = |name: &str| {
+        if is_durable && name.len() > DURABLE_NAME_MAX {
+            Err("the name of a durable service has at most 48 characters")
+        } else {
+            check_name(name)
+        }
     };
-    checked.map_err(|wrong| NewError::Name {
+    check(&name).map_err(|wrong| NewError::Name {
         name: name.clone().into_owned(),
         wrong,
-        better: better_name(&name).filter(|better| *better != name),
+        better: better_name(&name).filter(|better| check(better).is_ok()),
     })?;
     let mut files: Vec<(String, String)> = {
         let words = Words::of(&name, source)?;
@@ -463,5 +465,20 @@ mod tests {
         }
         let elsewhere = dependency(&Source::Path(checkout.join("docs")));
         assert!(matches!(elsewhere, Err(NewError::NoTreewarden(_))));
+    }
+
+    #[test]
+    fn suggested_name_fits_the_limit_of_a_durable_service() {
+        let parent = tempfile::tempdir().unwrap();
+        let suggestion = |name: String| match write_durable(
+            &parent.path().join(name),
+            &Source::Version("0.1".into()),
+        ) {
+            Err(NewError::Name { better, .. }) => better,
+            other => panic!("the name was not rejected: {other:?}"),
+        };
+        let longest = "x".repeat(DURABLE_NAME_MAX);
+        assert_eq!(suggestion(format!("my_{longest}")), None);
+        assert_eq!(suggestion(format!("_{longest}")), Some(longest));
     }
 }
