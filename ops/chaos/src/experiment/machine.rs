@@ -69,7 +69,8 @@ pub(super) struct Machine {
     well_since: Option<Duration>,
     has_begun: Vec<bool>,
     had_effect: Vec<bool>,
-    events_missing: Vec<String>,
+    /// The expected event kinds that have not occurred since the faults began.
+    pub(super) events_missing: Vec<String>,
     /// When the faults began and ended.
     pub(super) faults_at: Option<Duration>,
     pub(super) over_at: Option<Duration>,

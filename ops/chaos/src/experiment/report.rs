@@ -58,7 +58,7 @@ pub struct Report {
     pub faults: Vec<FaultReport>,
     /// The measurements of each steady-state condition.
     pub measures: Vec<MeasureReport>,
-    /// The expected event kinds, and whether each occurred.
+    /// The expected event kinds, and whether each occurred after the faults began.
     pub events_expected: BTreeMap<String, bool>,
     /// The time from the first fault to the first event or violated condition that showed it.
     #[serde(serialize_with = "seconds_if_any")]

@@ -176,7 +176,6 @@ struct Run<'e> {
     lost_before: Values,
     events: Vec<Moment>,
     events_left_out: u64,
-    events_seen: Vec<String>,
     hints_given: usize,
 }
 
@@ -250,7 +249,6 @@ impl<'e> Run<'e> {
             evaluator,
             events: Vec::new(),
             events_left_out: 0,
-            events_seen: Vec::new(),
             hints_given: 0,
             experiment,
         })
@@ -333,9 +331,6 @@ impl<'e> Run<'e> {
     }
 
     fn note(&mut self, node: String, event: NodeEvent) {
-        if !self.events_seen.contains(&event.kind) {
-            self.events_seen.push(event.kind.clone());
-        }
         if self.events.len() >= EVENTS_MAX {
             self.events_left_out += 1;
             return;
@@ -466,6 +461,7 @@ impl<'e> Run<'e> {
         let lost_now = lost(&self.evaluator, SystemTime::now());
         let Machine {
             verdict,
+            events_missing,
             faults_at,
             over_at,
             noticed_at,
@@ -478,7 +474,7 @@ impl<'e> Run<'e> {
             Some(to.saturating_sub(from))
         };
         let expected = self.experiment.events.iter();
-        let expected = expected.map(|kind| (kind.clone(), self.events_seen.contains(kind)));
+        let expected = expected.map(|kind| (kind.clone(), !events_missing.contains(kind)));
         let nodes = self.experiment.nodes.iter();
         // An experiment that is not a game day gets an empty story, and no roles or hints.
         let day = self.experiment.day.clone().unwrap_or_default();
@@ -598,5 +594,69 @@ mod tests {
             lost,
             expected.map(|(what, count)| (what.into(), count)).into()
         );
+    }
+
+    fn experiment() -> Experiment {
+        let text = r#"
+[[steady]]
+name = "up"
+measure = "sum(up)"
+equals = 1
+
+[[fault]]
+kind = "kill"
+"#;
+        let mut experiment = Experiment::from_toml(text).unwrap();
+        experiment.before = Duration::ZERO;
+        experiment.events = vec!["child.exited".into(), "member.joined".into()];
+        experiment
+    }
+
+    /// Returns the report of a run whose only node has these poll results. It sends no requests.
+    fn report_after(polls: impl IntoIterator<Item = Result<PollResult, String>>) -> Report {
+        let experiment = experiment();
+        let without_nodes = Experiment {
+            nodes: Vec::new(),
+            ..experiment.clone()
+        };
+        let mut run = Run::begin(&without_nodes, "test").unwrap();
+        run.experiment = &experiment;
+        run.histories.push(History::default());
+
+        let polls = Vec::from_iter(polls);
+        let start = SystemTime::now() - EVERY * polls.len() as u32;
+        for (second, polled) in (0..).zip(polls) {
+            let at = EVERY * second;
+            let mut seen = Seen::default();
+            run.read(0, polled, start + at, &mut seen);
+            run.measure(start + at, &mut seen);
+            run.machine.look(at, &seen);
+        }
+        run.report()
+    }
+
+    #[test]
+    fn expected_event_before_the_faults_is_not_reported_as_seen() {
+        let poll = |number: u64, kind: &str| {
+            let event = NodeEvent {
+                number,
+                at: number,
+                last_at: number,
+                count: 1,
+                kind: kind.into(),
+                path: String::new(),
+                text: String::new(),
+                is_trouble: false,
+            };
+            Ok(PollResult {
+                metrics: String::new(),
+                events: vec![event],
+                has_more: false,
+            })
+        };
+        // The faults begin after the first poll.
+        let report = report_after([poll(1, "child.exited"), poll(2, "member.joined")]);
+        assert!(!report.events_expected["child.exited"]);
+        assert!(report.events_expected["member.joined"]);
     }
 }
