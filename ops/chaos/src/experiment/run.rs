@@ -173,7 +173,10 @@ struct Run<'e> {
     measures: Vec<MeasureReport>,
     /// The effect counters at the start of each fault, or `None` if it has not started.
     effect_counts_before: Vec<Option<Values>>,
+    /// The latest value of each loss counter, including those of nodes that no longer respond.
     lost_before: Values,
+    /// The losses since the start of the run, by reason or outcome.
+    lost: BTreeMap<String, u64>,
     events: Vec<Moment>,
     events_left_out: u64,
     hints_given: usize,
@@ -246,6 +249,7 @@ impl<'e> Run<'e> {
             measures: steady.map(measure).collect(),
             effect_counts_before: vec![None; experiment.faults.len()],
             lost_before: lost(&evaluator, now),
+            lost: BTreeMap::new(),
             evaluator,
             events: Vec::new(),
             events_left_out: 0,
@@ -347,7 +351,7 @@ impl<'e> Run<'e> {
     }
 
     /// Evaluates the conditions and the effects of the faults into `seen`, and adds the measured
-    /// values to the report's statistics for the current phase.
+    /// values to the report's statistics for the current phase. It also adds up the losses.
     fn measure(&mut self, now: SystemTime, seen: &mut Seen) {
         let phase = self.machine.phase;
         for (steady, measure) in self.experiment.steady.iter().zip(&mut self.measures) {
@@ -362,6 +366,14 @@ impl<'e> Run<'e> {
                 Spread::add(into, value);
             }
         }
+
+        // Losses are added up at every poll, because a node's counters are forgotten when it does
+        // not respond, and start from 0 when it restarts.
+        let lost_now = lost(&self.evaluator, now);
+        for (what, count) in difference(&self.lost_before, &lost_now) {
+            *self.lost.entry(what).or_default() += count;
+        }
+        self.lost_before.extend(lost_now);
 
         // Unlike a steady-state condition, an abort condition triggers when it holds.
         seen.abort = self.experiment.aborts.iter().find_map(|abort| {
@@ -458,7 +470,6 @@ impl<'e> Run<'e> {
 
     /// Builds the report of a run that is over.
     fn report(self) -> Report {
-        let lost_now = lost(&self.evaluator, SystemTime::now());
         let Machine {
             verdict,
             events_missing,
@@ -508,7 +519,7 @@ impl<'e> Run<'e> {
             noticed_after: between(faults_at, noticed_at),
             // `over_at` is the end of the faults, not of the run.
             well_again_after: between(over_at, well_at),
-            lost: difference(&self.lost_before, &lost_now),
+            lost: self.lost,
             events: self.events,
             events_left_out: self.events_left_out,
         }
@@ -658,5 +669,25 @@ kind = "kill"
         let report = report_after([poll(1, "child.exited"), poll(2, "member.joined")]);
         assert!(!report.events_expected["child.exited"]);
         assert!(report.events_expected["member.joined"]);
+    }
+
+    #[test]
+    fn losses_of_a_node_are_kept_when_it_stops_responding() {
+        // Each poll has the node's count of dead letters, or `None` if the node does not respond.
+        let lost = |counts: &[Option<u64>]| {
+            let polls = counts.iter().map(|count| {
+                let count = count.ok_or("no response")?;
+                Ok(PollResult {
+                    metrics: format!("treewarden_dead_letters_total{{reason=\"shed\"}} {count}\n"),
+                    events: Vec::new(),
+                    has_more: false,
+                })
+            });
+            report_after(polls).lost.get("messages shed").copied()
+        };
+        assert_eq!(lost(&[Some(2), Some(5)]), Some(5));
+        assert_eq!(lost(&[Some(2), Some(5), None]), Some(5), "killed");
+        assert_eq!(lost(&[Some(5), None, Some(6)]), Some(6), "paused");
+        assert_eq!(lost(&[Some(5), None, Some(2)]), Some(7), "restarted");
     }
 }
