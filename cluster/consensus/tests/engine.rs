@@ -264,17 +264,19 @@ async fn voter_is_replaced_in_one_step_and_gets_the_whole_state() {
     assert_eq!(value(cluster.get(4).unwrap()), b"w");
 }
 
-#[tokio::test(start_paused = true)]
-async fn the_leader_completes_a_replacement_that_was_interrupted() {
-    let cluster = Cluster::founded(3).await;
-    let (id, engine) = cluster.leader().await;
-    let lost = id % 3 + 1;
-    cluster.stop(lost).await;
-    cluster.start(4).await.unwrap();
-    let mut change = Box::pin(engine.change_voters(VoterChange {
-        add: BTreeMap::from([(VoterId(4), "v4".into())]),
-        remove: BTreeSet::from([VoterId(lost)]),
-    }));
+fn voter_change(add: &[u64], remove: &[u64]) -> VoterChange {
+    VoterChange {
+        add: add
+            .iter()
+            .map(|id| (VoterId(*id), format!("v{id}")))
+            .collect(),
+        remove: remove.iter().copied().map(VoterId).collect(),
+    }
+}
+
+/// Starts a change and drops it in its joint configuration.
+async fn interrupt(engine: &Engine, change: VoterChange) {
+    let mut change = Box::pin(engine.change_voters(change));
     std::future::poll_fn(|cx| {
         if engine.status().is_changing {
             std::task::Poll::Ready(())
@@ -283,7 +285,59 @@ async fn the_leader_completes_a_replacement_that_was_interrupted() {
         }
     })
     .await;
-    drop(change);
+}
+
+#[tokio::test(start_paused = true)]
+async fn another_change_does_not_undo_an_interrupted_removal() {
+    let cluster = Cluster::founded(3).await;
+    let (id, engine) = cluster.leader().await;
+    let lost = id % 3 + 1;
+    cluster.stop(lost).await;
+    cluster.start(4).await.unwrap();
+    cluster.start(5).await.unwrap();
+    interrupt(&engine, voter_change(&[4], &[lost])).await;
+
+    engine.change_voters(voter_change(&[5], &[])).await.unwrap();
+    let voters: Vec<u64> = engine.status().voters.keys().map(|voter| voter.0).collect();
+    let expected: Vec<u64> = (1..=5).filter(|other| *other != lost).collect();
+    assert_eq!(voters, expected);
+}
+
+#[tokio::test(start_paused = true)]
+async fn retry_of_an_interrupted_change_completes_it() {
+    for removes_leader in [false, true] {
+        let cluster = Cluster::founded(3).await;
+        let (id, engine) = cluster.leader().await;
+        let old = if removes_leader { id } else { id % 3 + 1 };
+        cluster.start(4).await.unwrap();
+        let change = voter_change(&[4], &[old]);
+        interrupt(&engine, change.clone()).await;
+
+        let retried = engine.change_voters(change).await;
+        assert_eq!(retried, Ok(()), "replacing {old}");
+        let status = engine.status();
+        assert!(!status.is_changing && !status.voters.contains_key(&VoterId(old)));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn leader_removed_by_an_interrupted_change_refuses_another() {
+    let cluster = Cluster::founded(3).await;
+    let (id, engine) = cluster.leader().await;
+    // The removal of only one voter would not be interrupted in a joint configuration.
+    interrupt(&engine, voter_change(&[], &[id, (id + 1) % 3 + 1])).await;
+    let next = engine.change_voters(voter_change(&[], &[id % 3 + 1])).await;
+    assert_eq!(next, Err(Refusal::NotLeader { leader: None }));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_leader_completes_a_replacement_that_was_interrupted() {
+    let cluster = Cluster::founded(3).await;
+    let (id, engine) = cluster.leader().await;
+    let lost = id % 3 + 1;
+    cluster.stop(lost).await;
+    cluster.start(4).await.unwrap();
+    interrupt(&engine, voter_change(&[4], &[lost])).await;
 
     sleep(Duration::from_secs(2)).await;
     let status = engine.status();

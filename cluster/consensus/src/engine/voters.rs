@@ -50,6 +50,23 @@ impl<R: AsyncRuntime> Core<R> {
         }
 
         let mut voters: BTreeSet<VoterId> = status.voters.keys().copied().collect();
+        if status.is_changing {
+            // The status has the old and the new voters of an interrupted change. A target that is
+            // computed from both would undo its removals, so that change is completed first.
+            voters = parts.leave_joint_configuration().await?;
+
+            // The caller may be retrying the change that has just been completed.
+            let was_removed = |id| status.voters.contains_key(id) && !voters.contains(id);
+            if change.remove.iter().all(was_removed)
+                && change.add.keys().all(|id| voters.contains(id))
+            {
+                return Ok(());
+            }
+            if !voters.contains(&parts.me) {
+                return Err(Refusal::NotLeader { leader: None });
+            }
+        }
+
         if let Some(unknown) = change.remove.iter().find(|id| !voters.contains(id)) {
             return Err(refused(format!("{unknown} is not a voter")));
         }
@@ -123,8 +140,7 @@ pub(super) fn complete_change<R: AsyncRuntime>(parts: &Arc<Parts<R>>) {
             return;
         };
         parts.group.await_first_commit().await;
-        let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
-        let completed = parts.group.raft.change_membership(nothing, false);
+        let completed = parts.leave_joint_configuration();
         // After a failure, the next leader tries again.
         let _ = R::timeout(parts.timing().election.1, completed).await;
     }));
@@ -135,6 +151,15 @@ fn refused(why: impl Into<String>) -> Refusal {
 }
 
 impl<R: AsyncRuntime> Parts<R> {
+    /// Commits the second step of an interrupted change, and returns the resulting voters.
+    async fn leave_joint_configuration(&self) -> Result<BTreeSet<VoterId>, Refusal> {
+        let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
+        let completed = self.group.raft.change_membership(nothing, false).await;
+        let response = completed.map_err(|error| self.change_refused(error))?;
+        let membership = response.membership.expect("the entry is a membership");
+        Ok(membership.voter_ids().map(VoterId).collect())
+    }
+
     /// Adds a learner and waits until it has nearly caught up.
     async fn add_learner(&self, id: VoterId, member: Member) -> Result<(), Refusal> {
         use openraft::async_runtime::Select2;
