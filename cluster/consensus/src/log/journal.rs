@@ -75,6 +75,8 @@ pub(crate) struct Journal {
     kept: DurableState,
     number: u64,
     file: FileName,
+    /// The previous file, until a rotation has removed it.
+    previous: Option<FileName>,
     /// The offset of the next frame.
     offset: u64,
     /// The offset at which the log moves to a new file.
@@ -142,6 +144,7 @@ impl Journal {
             kept,
             number,
             file: file_of(number),
+            previous: None,
             offset: 0,
             full_at: 0,
             frame,
@@ -149,6 +152,7 @@ impl Journal {
             buffer: Vec::new(),
         };
         journal.begin_file()?;
+        journal.prove_head()?;
         for (_, old) in files {
             journal.storage.remove(&old)?;
         }
@@ -184,11 +188,7 @@ impl Journal {
     }
 
     fn try_write(&mut self, changes: &[Change]) -> Result<(), StorageError> {
-        if self.offset >= self.full_at {
-            let old = self.file.clone();
-            self.begin_file()?;
-            self.storage.remove(&old)?;
-        }
+        self.rotate_if_due()?;
         self.buffer.clear();
         format::write_frame(self.frame, self.synced, &mut self.buffer, |buffer| {
             changes
@@ -234,8 +234,24 @@ impl Journal {
         Ok(())
     }
 
+    /// Moves the log to a new file if the current one is long enough, and removes the old file.
+    /// Resumes a rotation that a full disk has interrupted.
+    fn rotate_if_due(&mut self) -> Result<(), StorageError> {
+        if self.previous.is_none() && self.offset >= self.full_at {
+            let old = self.file.clone();
+            self.begin_file()?;
+            self.previous = Some(old);
+        }
+        if let Some(old) = self.previous.clone() {
+            self.prove_head()?;
+            self.previous = None;
+            self.storage.remove(&old)?;
+        }
+        Ok(())
+    }
+
     /// Durably starts a new file with the whole content of the log. The older files are obsolete
-    /// afterwards, and the caller removes them.
+    /// afterwards, and the caller removes them after [`prove_head`](Self::prove_head).
     fn begin_file(&mut self) -> Result<(), StorageError> {
         let head = HeadOf {
             version: VERSION,
@@ -270,8 +286,11 @@ impl Journal {
 
         // Each new file repeats the whole log, so its limit grows with the log to bound that cost.
         self.full_at = preferred_length.max(GROWTH * self.offset);
+        Ok(())
+    }
 
-        // `prove` appends an empty frame, which records that the first frame was synced.
+    /// Durably records that the first frame of the current file was synced.
+    fn prove_head(&mut self) -> Result<(), StorageError> {
         // This precedes the removal of older files, so that a damaged first frame cannot be
         // mistaken for an unfinished one. Here the proof is synced too, because a crash could
         // otherwise keep the removal and lose the proof.

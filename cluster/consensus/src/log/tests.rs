@@ -272,6 +272,24 @@ fn changes_can_be_retried_after_a_full_disk() {
 }
 
 #[test]
+fn rotation_interrupted_by_a_full_disk_removes_the_old_file() {
+    let disk = SimulatedDisk::seeded(1).file_length(8 << 10);
+    let mut journal = open(&disk).unwrap();
+    let append = |index, length| vec![Change::Append(vec![entry(1, index, length)])];
+    journal.write(append(0, 9_000)).unwrap();
+
+    // The first frame of the new file fits, but its proof does not.
+    disk.inject(Operation::Append, 1, Fault::IsFull);
+    let (_, changes) = journal.write(append(1, 20)).unwrap_err();
+    assert_eq!(disk.contents().len(), 2);
+
+    journal.write(changes).unwrap();
+    assert_eq!(disk.contents().len(), 1);
+    disk.cut_power();
+    assert_eq!(open(&disk).unwrap().kept().next_index(), 2);
+}
+
+#[test]
 fn foreign_and_newer_files_are_rejected_unchanged() {
     let disk = SimulatedDisk::seeded(1);
     drop(open(&disk).unwrap());
