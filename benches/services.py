@@ -37,7 +37,7 @@ def post(url: str, body: bytes = b"") -> str:
         return str(response.read().decode())
 
 
-def until(action: Callable[[], object]) -> None:
+def until(action: Callable[[], object], pause_s: float = 0.1) -> None:
     """Repeats an action until it succeeds, for up to a minute."""
     deadline = time.monotonic() + 60
     while True:
@@ -47,7 +47,7 @@ def until(action: Callable[[], object]) -> None:
         except (OSError, subprocess.CalledProcessError):
             if time.monotonic() > deadline:
                 raise
-            time.sleep(0.1)
+            time.sleep(pause_s)
 
 
 class Servers(contextlib.ExitStack):
