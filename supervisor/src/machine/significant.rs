@@ -5,6 +5,16 @@
 //! `terminate_child` or by a group restart does not.
 
 /// When a supervisor shuts down because its significant children have exited.
+///
+/// Only a child that exits on its own and is not restarted counts. A child that is stopped by
+/// `terminate_child` or by a group restart does not.
+///
+/// The supervisor exits with the reason `Shutdown`, whichever reason the child had. The panic of a
+/// temporary significant child therefore ends the tree without an error. Make the child transient
+/// if a failure should be restarted, and escalated when it persists.
+///
+/// A nested supervisor is permanent by default, so its parent restarts it after an automatic
+/// shutdown. Make it transient to let it end.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AutoShutdown {
     /// Never. The default.

@@ -570,8 +570,8 @@ impl Node {
 
     // Shutdown.
 
-    /// Stops this node's singletons, delivers its accepted tells, leaves the cluster, and waits until
-    /// the leave has been gossiped.
+    /// Stops this node's singletons, delivers its accepted tells, leaves the cluster, and then
+    /// gossips the leave for the membership's `leave_linger`.
     ///
     /// The other nodes then close their links to this node, so queued replies may be lost. Prefer
     /// [`shutdown`](Self::shutdown), which sends them first.
@@ -603,7 +603,8 @@ impl Node {
     ///
     /// A `singleton::child` has the shutdown timeouts of its tree, and other singletons have 10
     /// seconds. Tells then have 10 seconds by default to reach their mailboxes, and a warning
-    /// reports the rest; see [`Links::shutdown`].
+    /// reports the rest; see [`Links::shutdown`]. The leave is then gossiped for the membership's
+    /// `leave_linger`, but for at most 10 seconds.
     ///
     /// Asks in flight in both directions fail with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).

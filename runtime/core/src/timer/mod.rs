@@ -41,6 +41,9 @@ use crate::panics::Contained;
 const STEP: Duration = Duration::from_millis(1);
 
 /// What happens to further ticks of an interval while an earlier one is still in the mailbox.
+///
+/// The same applies if the runtime stalls for several periods. One late tick is then sent, and the
+/// others count as missed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum MissedTicks {
     /// They are skipped. The next one comes at a multiple of the period.

@@ -149,6 +149,8 @@ where
         if Instant::now() < closing.deadline {
             return; // The shard was opened and closed again in the meantime.
         }
+
+        // An entity that is still starting has no state that is counted.
         let cut_off = self.lifecycle.handlers.cut_off(id);
         closing.so_far.cut_off = cut_off.len();
         for handler in cut_off {
@@ -160,6 +162,7 @@ where
                 self.lifecycle.forget_state(resident);
             }
         }
+
         for mut resident in self.shards.get_mut(id).table.drain() {
             // The entity's timers may have queued messages since `close` emptied its queue.
             if let Some(extra) = &resident.extra {
