@@ -124,8 +124,8 @@ pub struct Stall {
 
 /// The result of a tree's shutdown.
 ///
-/// It covers the time since the root began to shut down. A child that stalled earlier, for example
-/// in the automatic shutdown of a nested supervisor, appears only in the log and the events.
+/// It lists only the stalls since the root began to shut down. An earlier stall, for example in the
+/// automatic shutdown of a nested supervisor, appears only in the log and the events.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ShutdownReport {

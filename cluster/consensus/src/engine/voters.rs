@@ -156,6 +156,8 @@ impl<R: AsyncRuntime> Parts<R> {
         let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
         let completed = self.group.raft.change_membership(nothing, false).await;
         let response = completed.map_err(|error| self.change_refused(error))?;
+
+        // openraft returns the membership with the response to every entry that changes it.
         let membership = response.membership.expect("the entry is a membership");
         Ok(membership.voter_ids().map(VoterId).collect())
     }
