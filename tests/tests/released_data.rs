@@ -11,14 +11,16 @@ use treewarden::persistence::backup::{Backup, Moment};
 use treewarden::persistence::storage::{Files, Postgres, Storage};
 use treewarden::persistence::{Expected, NewEvent, Store};
 use treewarden_tests::blackbox::Deployment;
-use treewarden_tests::samples::{app, cluster, dump, jobs, regions, sql, store};
+use treewarden_tests::samples::{app, cluster, dump, jobs, regions, sql, steps, store};
 
 /// The releases that have samples of the formats without `App`.
 const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
 /// The releases that have the samples of [`jobs`].
-const JOBS_RELEASES: [&str; 3] = ["13857481", "8eaa4cfb", "f9acdcd9"];
+const JOBS_RELEASES: [&str; 4] = ["13857481", "8eaa4cfb", "f9acdcd9", "5c4217e0"];
 /// The releases that have the sample of [`sql`].
-const SQL_RELEASES: [&str; 1] = ["f9acdcd9"];
+const SQL_RELEASES: [&str; 2] = ["f9acdcd9", "5c4217e0"];
+/// The releases that have the sample of [`steps`].
+const STEPS_RELEASES: [&str; 1] = ["5c4217e0"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
@@ -223,5 +225,12 @@ fn released_inbox_exports_and_requests_continue() {
     }
     for dir in unpack_of(&SQL_RELEASES, &[sql::NAME]) {
         sql::verify(&dir.path().join(sql::NAME), NODE).unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_steps_do_not_run_again_and_the_history_stays() {
+    for dir in unpack_of(&STEPS_RELEASES, &[steps::NAME]) {
+        steps::verify(&dir.path().join(steps::NAME)).await.unwrap();
     }
 }

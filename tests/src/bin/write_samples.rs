@@ -13,7 +13,7 @@ use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::prelude::Failure;
 use treewarden_tests::blackbox::Deployment;
-use treewarden_tests::samples::{cluster, dump, jobs, regions, sql, store};
+use treewarden_tests::samples::{cluster, dump, jobs, regions, sql, steps, store};
 
 #[tokio::main]
 async fn main() -> Result<(), Failure> {
@@ -37,6 +37,7 @@ async fn main() -> Result<(), Failure> {
     dump::write(&server, "sample", &dir.join("postgres"))?;
 
     regions::write(&dir.join("regions")).await?;
+    steps::write(&dir.join(steps::NAME)).await?;
 
     let node = std::env::current_exe()?.with_file_name("test_node");
     sql::write(&dir.join(sql::NAME), &node.to_string_lossy())?;

@@ -11,6 +11,7 @@ pub mod dump;
 pub mod jobs;
 pub mod regions;
 pub mod sql;
+pub mod steps;
 pub mod store;
 
 use std::time::{Duration, Instant};

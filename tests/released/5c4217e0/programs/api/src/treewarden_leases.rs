@@ -1,0 +1,1 @@
+//! What `treewarden_leases` offered, used with the types of then. Written by `tests/released/record`, and never by hand.
