@@ -6,12 +6,51 @@
 //! - **[Durable services](#a-durable-service)** store their state, messages and timers. The same
 //!   program runs alone, on PostgreSQL or as a cluster.
 //!
-//! Their [building blocks](#building-blocks) are public too.
-//! To find an item, see [Common tasks](#common-tasks) and [Items by purpose](#items-by-purpose). The
-//! search also accepts terms of Erlang, Akka, Orleans, Temporal, Restate, ractor and kameo.
-//!
 //! **Maturity: stable.** This applies to the default build. Each optional feature has the maturity
 //! of its own crate.
+//!
+//! # Common tasks
+//!
+//! Start with the item that these tables name. Where another item can do the same task, its first
+//! lines say when it is the better choice.
+//!
+//! | To | Use | Cargo features |
+//! |---|---|---|
+//! | supervise an actor | [`Child::actor`](supervisor::Child::actor) in a [`Supervisor`](supervisor::Supervisor), as [below](#a-supervised-actor) | |
+//! | supervise a loop or another future | [`Tree::spawn`](supervisor::Tree::spawn), in place of `tokio::spawn` | |
+//! | serve TCP or Unix connections | [`Tree::serve`](supervisor/struct.Tree.html#method.serve) | `server` |
+//! | call an actor on another node | the client that `#[treewarden::actor(remote = "..")]` generates, as in [`cluster`](cluster/index.html) | `cluster-file`, `macros` |
+//! | protect a call to an outside service | [`Dependency`](resilience::dependency::Dependency), with a timeout, a circuit breaker and retries | |
+//! | keep one actor for each key, such as a user | [`#[treewarden::entity]`](attr.entity.html) in an app, as [below](#a-durable-service) | `app` |
+//!
+//! These tasks usually come next:
+//!
+//! | To | Use |
+//! |---|---|
+//! | send a message, or wait for a reply | [`tell`](runtime::ActorRef::tell), [`ask`](runtime::ActorRef::ask) |
+//! | send a message later or periodically | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
+//! | restart several children when one fails | [`Supervisor::one_for_all`](supervisor::Supervisor::one_for_all), with each loop as a [`Child::spawned`](supervisor::Child::spawned) |
+//! | run a job once, and wait for it at the shutdown | [`Tree::spawn_once`](supervisor::Tree::spawn_once) |
+//! | supervise a blocking function | [`Child::blocking`](supervisor::Child::blocking) |
+//! | move an existing tokio program into a tree | [Embedding in a tokio application](https://github.com/treewarden/treewarden/blob/main/docs/guides/embedding.md) |
+//! | give an actor a database pool or configuration | a factory that captures it and clones it for each incarnation |
+//! | keep state across restarts | [`Child::keeping`](supervisor::Child::keeping); see [Keeping state](#keeping-state) |
+//! | reach an actor from its sibling | [`Child::using`](supervisor::Child::using); see [Reaching a sibling](#reaching-a-sibling) |
+//! | delay a restart while a database is down | [`Child::waits_for`](supervisor::Child::waits_for) |
+//! | handle several reads concurrently | [`Shared`](runtime::Shared) |
+//! | run an actor without restarts | [`System::spawn`](runtime::System::spawn) |
+//! | spread work over several workers | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
+//! | keep one actor for each key, without storing its state | [`entities`](entities/index.html) (feature `entities`) |
+//! | write and test an entity with a timer and an activity | the program in [`app`](app/index.html) (features `app` and `testkit`) |
+//! | stop on Ctrl-C or `SIGTERM` | `supervisor::run` or `supervisor::terminated` (feature `signal`) |
+//! | finish an operation after its client disconnects | [`steps`] |
+//! | list the running actors | [`System::snapshot`](runtime::System::snapshot) |
+//! | monitor circuit breakers and limits | [`protection::register`] |
+//! | log crashes and restarts | a `tracing` subscriber, and [`record_panic_locations`](runtime::record_panic_locations) for the file and line of each panic |
+//!
+//! See also [Items by purpose](#items-by-purpose), [Errors of calls](#errors-of-calls) and the
+//! [building blocks](#building-blocks). The search accepts terms of Erlang, Akka, Orleans, Temporal,
+//! Restate, ractor and kameo.
 //!
 //! # A supervised actor
 //!
@@ -100,6 +139,9 @@
 //! }
 //! ```
 //!
+//! `rollback_on_err` discards the changes of a method that returns `Err`. **Without it, those changes
+//! are stored**, and the `Err` is only a reply.
+//!
 //! # What to know about actors
 //!
 //! - **References survive restarts.** If the counter above crashes, `counter` stays valid. Queued
@@ -118,32 +160,6 @@
 //!   nothing, opens no port and starts no runtime, so it runs beside your other tokio tasks.
 //! - **Do not use `panic = "abort"`.** A panic can only be isolated if it unwinds.
 //!
-//! # Common tasks
-//!
-//! | To | Use |
-//! |---|---|
-//! | restart an actor when it fails | [`Child::actor`](supervisor::Child::actor), [`Supervisor::one_for_one`](supervisor::Supervisor::one_for_one) |
-//! | send a message, or wait for a reply | [`tell`](runtime::ActorRef::tell), [`ask`](runtime::ActorRef::ask) |
-//! | call an actor on another node | the program in [`cluster`](cluster/index.html) (features `cluster` and `macros`) |
-//! | write and test an entity with a timer and an activity | the program in [`app`](app/index.html) (features `app` and `testkit`) |
-//! | give an actor a database pool or configuration | a factory that captures it and clones it for each incarnation |
-//! | keep state across restarts | [`Child::keeping`](supervisor::Child::keeping); see [Keeping state](#keeping-state) |
-//! | reach an actor from its sibling | [`Child::using`](supervisor::Child::using); see [Reaching a sibling](#reaching-a-sibling) |
-//! | supervise a future or a blocking function | [`Child::task`](supervisor::Child::task), [`Child::blocking`](supervisor::Child::blocking) |
-//! | replace `tokio::spawn` in an existing program | [`Tree::spawn`](supervisor::Tree::spawn); see [Embedding in a tokio application](https://github.com/treewarden/treewarden/blob/main/docs/guides/embedding.md) |
-//! | delay a restart while a database is down | [`Child::waits_for`](supervisor::Child::waits_for) |
-//! | handle several reads concurrently | [`Shared`](runtime::Shared) |
-//! | run an actor without restarts | [`System::spawn`](runtime::System::spawn) |
-//! | send a message later or periodically | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
-//! | have one actor per user or order | [durable entities](#a-durable-service), or the feature `entities` for state in memory |
-//! | spread work over several workers | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
-//! | accept and drain TCP or Unix connections | `Tree::serve` (feature `server`) |
-//! | stop on Ctrl-C or `SIGTERM` | `supervisor::run` or `supervisor::terminated` (feature `signal`) |
-//! | finish an operation after its client disconnects | [`steps`] |
-//! | list the running actors | [`System::snapshot`](runtime::System::snapshot) |
-//! | monitor circuit breakers and limits | [`protection::register`] |
-//! | log crashes and restarts | a `tracing` subscriber, and [`record_panic_locations`](runtime::record_panic_locations) for the file and line of each panic |
-//!
 //! # Items by purpose
 //!
 //! - **Writing actors:** [`Actor`](runtime::Actor), [`Context`](runtime::Context),
@@ -160,6 +176,20 @@
 //! - **Tests:** `Probe`, `TestCluster` and `Simulation` in [`testkit`](testkit/index.html).
 //!
 //! The [`prelude`] has the items of the first three groups. Durable services use `app::prelude`.
+//!
+//! # Errors of calls
+//!
+//! An ask to a local actor fails with an [`AskError`](runtime::AskError), and an ask through a remote
+//! client with a `cluster::remote::RemoteAskError`. Five other types have `CallError` in their
+//! names, but are unrelated to each other:
+//!
+//! | Type | Is the error of |
+//! |---|---|
+//! | [`app::CallError`](app/enum.CallError.html) | A call to a durable entity |
+//! | [`supervisor::CallError`] | A request to a supervisor, such as [`Tree::start_child`](supervisor::Tree::start_child) |
+//! | [`resilience::breaker::CallError`] | A call through a circuit breaker that you use by itself |
+//! | `cluster::agent::CallError` | A command to the membership agent, such as `Node::leave` |
+//! | `cluster::groups::BlockingCallError` | A remote tell or ask that ends with `.blocking(timeout)` |
 //!
 //! # Reaching a sibling
 //!

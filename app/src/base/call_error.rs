@@ -5,7 +5,11 @@ use axum::response::{IntoResponse, Response};
 use treewarden_runtime::AskError;
 use treewarden_runtime::http::Refusal;
 
-/// The reason why a [`Call`](crate::Call) has no reply. An axum handler can return it.
+/// The reason why a [`Call`](crate::Call) to a durable entity has no reply. An axum handler can
+/// return it.
+///
+/// An `Err` that the entity's method returns is a reply, and not a `CallError`. The changes of that
+/// method are stored unless the entity has the option `rollback_on_err`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CallError {

@@ -18,7 +18,8 @@ use crate::client::{CallOptions, Repeatable, call};
 use crate::node::Shared;
 use crate::protocol::{DELETE, IdempotencyKey, WriteToken, encode_command};
 
-/// The entities of one type, wherever they run. Clones are cheap.
+/// The durable entities of one type, wherever they run: one actor with a stored state for each key.
+/// Clones are cheap.
 #[doc(alias = "GrainFactory", alias = "ShardRegion")]
 pub struct Entities<E> {
     shared: Arc<Shared>,

@@ -9,7 +9,9 @@
 //! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
 //!
 //! A program starts a [`Node`], which takes part in its cluster's gossip. It gives its actors names
-//! or puts them into groups, and calls the actors of all nodes through an [`ActorHandle`].
+//! or puts them into groups. To call an actor on any node, use the client that
+//! `#[treewarden::actor(remote = "..")]` generates, as this program does. That client wraps an
+//! [`ActorHandle`], which also serves message types that you write by hand.
 //!
 //! ```
 //! # mod treewarden { pub use {treewarden_cluster as cluster, treewarden_macros::actor, treewarden_runtime as runtime}; }

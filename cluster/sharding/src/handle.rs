@@ -28,6 +28,9 @@ use crate::{actions, admin, backups, cycles, health, metrics, service};
 /// One node's handle to a set of entity types that are sharded over a cluster. Clones share the
 /// same state.
 ///
+/// For one actor per key, prefer `#[treewarden::entity]` in an app, which sets up its own sharding.
+/// Use this type for entities without stored state, or for another lease provider.
+///
 /// Every node runs the same setup: it adds all [entity types](Self::kind), and then starts the
 /// [child](Self::child) in its supervision tree.
 ///

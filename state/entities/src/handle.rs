@@ -28,6 +28,7 @@ use crate::tell::Tell;
 /// A handle to all entities of one type, active or not. Clones refer to the same entities.
 ///
 /// The handle is the same for entities in one process and for entities sharded over a cluster.
+/// The durable entities of an app have another handle, `treewarden::app::Entities`.
 pub struct Entities<K, M> {
     pub(crate) inner: Arc<Inner<K, M>>,
 }

@@ -21,6 +21,9 @@ use crate::protection::Protection;
 
 /// An entity type: its name, how to create an entity, and its passivation and failure limits.
 ///
+/// Use it for one actor per key whose state need not be stored. For stored state, use
+/// `#[treewarden::entity]` in an app.
+///
 /// # Examples
 ///
 /// ```

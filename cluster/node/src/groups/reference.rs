@@ -9,6 +9,9 @@ use crate::remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError};
 
 /// A reference to a local or remote actor that was found by name or in a group.
 ///
+/// To call the actor, convert this reference with `From` into its generated client or an
+/// [`ActorHandle`](crate::ActorHandle). Use it directly to find out where the actor runs.
+///
 /// Messages to a local actor do not use the network. Each variant has the guarantees of the
 /// reference that it contains.
 pub enum ClusterRef<M> {

@@ -439,6 +439,9 @@ impl Node {
 
     /// Makes an actor reachable from other nodes. See [`Links::expose`].
     ///
+    /// Use this if callers must select the node themselves. Otherwise, give the actor a cluster-wide
+    /// name with [`ClusterGroups::register`](crate::groups::ClusterGroups::register).
+    ///
     /// # Errors
     ///
     /// See [`ExposeError`].
@@ -488,6 +491,9 @@ impl Node {
     }
 
     /// Returns a reference to the actor that one boot of a node exposes as `name`.
+    ///
+    /// Use this to reach one particular node. Otherwise, call the actor by its cluster-wide name with
+    /// [`ClusterGroups::named`](crate::groups::ClusterGroups::named), which follows it to other nodes.
     ///
     /// Nothing is checked or sent until the reference is used. With this node's own ID, messages
     /// travel over loopback.

@@ -24,7 +24,8 @@ use crate::{
 /// whether the request was sent. The ask ends after that even if the runtime is stuck.
 const TIMER_ALLOWANCE: Duration = Duration::from_millis(100);
 
-/// The error of [`HandleTell::blocking`] or [`HandleAsk::blocking`].
+/// The error of [`HandleTell::blocking`] or [`HandleAsk::blocking`], which call an actor from
+/// synchronous code. An awaited tell or ask returns the error `E` itself.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BlockingCallError<E> {

@@ -28,8 +28,9 @@ use crate::remote::{RemoteMessage, RemoteRef};
 /// A handle through which you [`tell`](Self::tell), [`ask`](Self::ask) and
 /// [`monitor`](Self::monitor) an actor, wherever it runs. It is cheap to clone.
 ///
-/// The client that `#[treewarden::actor(remote = "..")]` generates is this handle with a method for
-/// each message. Both are created with `From`:
+/// To call an actor on another node, prefer the client that `#[treewarden::actor(remote = "..")]`
+/// generates. It is this handle with a method for each message. Use the handle itself for a message
+/// type that you write by hand. Both are created with `From`:
 ///
 /// | From | Calls go to |
 /// |---|---|

@@ -39,7 +39,9 @@ pub use self::builder::GroupRouterBuilder;
 
 /// A router that sends messages to one member of a group, to all members, or to the owner of a key.
 ///
-/// [`ClusterGroups::router`] creates it. It is cheap to clone, and clones share their state.
+/// [`ClusterGroups::router`] creates it. It is cheap to clone, and clones share their state. To call
+/// any one member, convert it with `From` into the actor's generated client. Use the router directly
+/// to send by key or to all members.
 ///
 /// The router skips members on nodes that are unreachable,
 /// [draining](crate::membership::Metadata::is_draining) or
