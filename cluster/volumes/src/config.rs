@@ -61,7 +61,7 @@ impl VolumesConfig {
     /// Sets the number of volumes over which the folders are spread. The minimum is 1. It cannot be
     /// changed later.
     ///
-    /// By default, a new set has three volumes, and a set that release 8f7e94e has created keeps
+    /// By default, a new set has three volumes, and a set that release 0.1.1 has created keeps
     /// its 16. Each volume has one leader, so use one volume for each node that the cluster will
     /// have. More volumes make the batches of writes smaller, and take about 2 MiB for each
     /// replica.
