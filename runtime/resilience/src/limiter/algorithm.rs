@@ -19,8 +19,8 @@ pub enum Algorithm {
     Gradient {
         /// The acceptable multiple of the unloaded latency, from 1 to 10.
         tolerance: f64,
-        /// How often the unloaded latency is measured again, by admitting only the lowest limit for
-        /// one window. It can be from 1 second to an hour.
+        /// How often the unloaded latency is measured again during an overload, by admitting only
+        /// the lowest limit for one window. It can be from 1 second to an hour.
         baseline_every: Duration,
     },
 }
@@ -53,6 +53,8 @@ pub(super) struct Sample {
     pub(super) latency_sum: Duration,
     pub(super) overloaded: u32,
     pub(super) in_flight_max: u32,
+    /// Whether the limiter refused a call during the window.
+    pub(super) has_refused: bool,
 }
 
 impl Sample {
@@ -146,10 +148,15 @@ impl Algorithm {
                 }
 
                 // The latency of the service can change, so the baseline is measured periodically.
+                // A measurement refuses most calls. It is worth that only if the baseline is the
+                // reason why calls are refused already.
                 let is_measurement_due = baseline.measured_at.is_none_or(|measured_at| {
                     now.saturating_duration_since(measured_at) >= baseline_every
                 });
-                if is_measurement_due {
+                let is_baseline_in_doubt = baseline.latency_s.is_none_or(|unqueued_s| {
+                    sample.has_refused && sample.latency_mean_s() > tolerance * unqueued_s
+                });
+                if is_measurement_due && is_baseline_in_doubt {
                     let (limit, measuring) = measuring(limit, lowest, *baseline);
                     *baseline = measuring;
                     return limit;
@@ -184,6 +191,11 @@ fn gradient(limit: f64, tolerance: f64, sample: Sample, unqueued_s: Option<f64>)
     // The ratio is at least 0.5, so one unusual window cannot collapse the limit. The square root
     // is headroom for growth.
     let next = limit * ratio.clamp(0.5, 1.0) + limit.sqrt();
+    // A limit that refuses calls while nothing queues is too low, so it rises without smoothing.
+    let is_unqueued = ratio >= (1.0 + tolerance) / 2.0 && unqueued_s.is_some();
+    if sample.has_refused && is_unqueued && sample.uses_half_of(limit) {
+        return next;
+    }
     // Move only a fifth of the way, because windows are noisy.
     let smoothed = limit * 0.8 + next * 0.2;
     if smoothed > limit && !sample.uses_half_of(limit) {

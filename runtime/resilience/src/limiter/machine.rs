@@ -46,6 +46,8 @@ struct Learning {
     /// Calls that started earlier ran under another limit and are ignored. `None` until the first
     /// call.
     window_began: Option<Instant>,
+    /// The total number of refused calls when the window began.
+    refused_before: u64,
     /// During a measurement, the time of the first refusal since the last response.
     unanswered_since: Option<Instant>,
 }
@@ -90,6 +92,7 @@ impl Limiter {
                 baseline,
                 sample: Sample::default(),
                 window_began: None,
+                refused_before: 0,
                 unanswered_since: None,
             }),
         }))
@@ -230,6 +233,10 @@ impl Limiter {
         if !long_enough || sample.completed < config.window_calls_min {
             return;
         }
+
+        let refused = self.refused();
+        learning.sample.has_refused = refused > learning.refused_before;
+        learning.refused_before = refused;
 
         let Learning {
             highest,

@@ -16,9 +16,9 @@
 //! **Criticality.** [`Limiter::try_acquire_within`] lets a class of calls use only a share of the
 //! limit, so that sheddable calls are rejected before critical ones.
 //!
-//! **Defaults.** The gradient algorithm has a tolerance of 1.25 and measures a new baseline every
-//! 30 s. The limit starts at 20 and stays between 4 and 1000. A window lasts at least 100 ms and 10
-//! calls.
+//! **Defaults.** The gradient algorithm has a tolerance of 1.25. It measures its baseline with the
+//! first calls, and again every 30 s while it refuses calls because of their latency. The limit
+//! starts at 20 and stays between 4 and 1000. A window lasts at least 100 ms and 10 calls.
 //!
 //! **When not to use it.** The gradient algorithm needs comparable latencies, so give calls of 1 ms
 //! and calls of 10 s separate limiters. If only errors indicate overload, use AIMD. If the capacity

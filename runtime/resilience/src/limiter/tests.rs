@@ -84,7 +84,7 @@ fn one_call(limiter: &Limiter, latency_ms: u64, now: &mut Instant) -> u32 {
 }
 
 #[test]
-fn gradient_periodically_replaces_its_baseline() {
+fn gradient_replaces_its_baseline_when_it_refuses_slow_calls() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
     let limiter = config.build().unwrap();
     let mut now = Instant::now();
@@ -96,7 +96,12 @@ fn gradient_periodically_replaces_its_baseline() {
         "as quick as the baseline"
     );
     now += secs(30);
-    assert_eq!(one_call(&limiter, 10, &mut now), 1, "it measures again");
+    assert_eq!(one_call(&limiter, 10, &mut now), 10, "nothing is refused");
+    let mut full: Vec<_> = std::iter::from_fn(|| limiter.try_acquire(now).ok()).collect();
+    now += ms(200);
+    full.remove(0).success(now);
+    drop(full);
+    assert_eq!(limiter.limit(), 1, "it measures again");
     assert_eq!(one_call(&limiter, 10, &mut now), 10);
     // 50 ms is five times the new baseline, but below the old one. The limit moves a fifth of the
     // way toward 10 / 2 + sqrt(10).
@@ -429,4 +434,51 @@ fn set_highest_caps_the_limit_and_keeps_calls_in_flight() {
     assert_eq!(limiter.limit(), 5);
     assert!(limiter.set_highest(1).is_err(), "below the lowest");
     assert_eq!(limiter.highest(), 5);
+}
+
+/// Offers calls to a service that never queues, so that `concurrency` of them are in flight.
+/// Returns the share that was refused in five minutes, after a first minute.
+fn refused_share(latency: Duration, concurrency: u32, mut cost: impl FnMut() -> Duration) -> f64 {
+    let limiter = LimiterConfig::default().build().unwrap();
+    let began = Instant::now();
+    let mut running = std::collections::BTreeMap::<_, InFlight>::new();
+    let mut offered = 0;
+    let mut refused = 0;
+    for number in 0.. {
+        let now = began + latency * number / concurrency;
+        if now > began + secs(360) {
+            break;
+        }
+        while let Some(first) = running.first_entry() {
+            let (ends, _) = *first.key();
+            if ends > now {
+                break;
+            }
+            first.remove().success(ends);
+        }
+
+        let counts = u32::from(now > began + secs(60));
+        offered += counts;
+        match limiter.try_acquire(now) {
+            Ok(call) => drop(running.insert((now + cost(), number), call)),
+            Err(_) => refused += counts,
+        }
+    }
+    f64::from(refused) / f64::from(offered)
+}
+
+#[test]
+fn healthy_service_is_not_limited_whatever_its_latency() {
+    for (latency, concurrency) in [(ms(100), 20), (ms(500), 20), (secs(2), 20), (secs(2), 100)] {
+        let share = refused_share(latency, concurrency, || latency);
+        assert!(share <= 0.01, "{concurrency} of {latency:?}: {share}");
+    }
+}
+
+#[test]
+fn healthy_service_with_varying_latency_is_not_limited() {
+    for_seeds(10, |random| {
+        let share = refused_share(secs(2), 20, || ms(1000 + random.below(2000)));
+        assert!(share <= 0.02, "{share}");
+    });
 }
