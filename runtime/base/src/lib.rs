@@ -25,6 +25,8 @@ pub mod clock;
 #[doc(hidden)]
 pub mod config;
 #[doc(hidden)]
+pub mod deadline;
+#[doc(hidden)]
 pub mod drivers;
 #[doc(hidden)]
 pub mod duration;

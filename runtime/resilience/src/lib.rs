@@ -5,11 +5,11 @@
 //!
 //! | to | use |
 //! |---|---|
+//! | call another service with all the policies that it needs | `dependency` (feature `tokio`) |
 //! | wait between attempts | [`backoff`] |
 //! | retry a limited number of times | [`retry`] |
 //! | keep the retries of many callers from adding to the load | [`budget`] |
 //! | stop calling a failing dependency | [`breaker`] |
-//! | combine a timeout, a breaker and retries for one dependency | `dependency` (feature `tokio`) |
 //! | admit only as much as can be served now | [`limiter`] |
 //! | send fewer requests to a server that rejects many | [`throttle`] |
 //! | keep to an agreed rate | [`rate`] |
@@ -19,67 +19,48 @@
 //! | stop when the caller has stopped waiting | [`timeout`] |
 //! | switch off optional features under pressure | [`degradation`] |
 //! | execute a repeated request only once | [`idempotency`] |
+//! | give each tenant or host its own policy | [`keyed`] |
 //! | see which policies are restricting calls | [`status`] |
 //!
 //! # Combining them
 //!
-//! The order from the outside in is the deadline of the request, and then the retries with their
-//! budget. Each attempt then passes through the throttle or rate limit, the breaker, the bulkhead,
-//! and the timeout of the call itself. `dependency` combines the most common policies in this
-//! order.
-//!
-//! - Each retry asks the breaker again. If it rejects the call, the operation ends at once, unless
-//!   it is configured to wait.
-//! - A call that the breaker rejects takes no place in the bulkhead.
-//! - The timeout is *inside* the breaker. Outside, it would cancel the call, which the breaker does
-//!   not count, so a dependency that hangs would never open it. The same applies to the throttle.
-//! - A cancelled call releases its queue position, permits, probes and unused retries.
+//! Use a `Dependency` instead of nesting policies by hand. From the outside in, it applies the
+//! deadline of the request, the retries with their budget, the breaker, the throttle, the bulkhead,
+//! the rate limit and the timeout of the attempt. Put a [`fallback`] or a [`hedge`] around it.
 //!
 //! ```
 //! # #[cfg(feature = "tokio")] {
 //! # tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?.block_on(async {
-//! use std::sync::Arc;
 //! use std::time::Duration;
-//! use tokio::time::timeout;
-//! use treewarden_resilience::breaker::{BreakerConfig, CallError};
-//! use treewarden_resilience::budget::BudgetConfig;
 //! use treewarden_resilience::bulkhead::BulkheadConfig;
-//! use treewarden_resilience::retry::{Class, Failed, Idempotency, RetryConfig};
+//! use treewarden_resilience::dependency::DependencyConfig;
+//! use treewarden_resilience::fallback::LastGoodConfig;
+//! use treewarden_resilience::rate::RateConfig;
+//! use treewarden_resilience::retry::{Class, Idempotency};
 //!
-//! enum Error { Refused(Failed), Server(&'static str) }
-//! # async fn ask() -> Result<u32, &'static str> { std::future::pending().await }
+//! # async fn fetch_price() -> Result<u32, &'static str> { Ok(450) }
+//! let prices = DependencyConfig::new(Duration::from_secs(1))
+//!     .bulkhead(BulkheadConfig::new(32).waiting_max(64))
+//!     .rate(RateConfig::new(100, Duration::from_secs(1)))
+//!     .build()?;
+//! let last_price = LastGoodConfig::new(Duration::from_secs(300)).build()?;
 //!
-//! let budget = Arc::new(BudgetConfig::default().build()?);
-//! let retry = RetryConfig::default().budget(budget).build()?;
-//! let breaker = BreakerConfig::default().min_calls(2).build()?;
-//! let bulkhead = BulkheadConfig::new(32).waiting_max(64).build()?;
-//!
-//! let classify = |error: &Error| match error {
-//!     Error::Refused(failed) => *failed,
-//!     Error::Server(_) => Class::MaybeHandled.into(),
-//! };
-//! let answer = retry.run(Idempotency::Natural, classify, |_attempt| {
-//!     let is_failure = |outcome: &Result<u32, Error>| matches!(outcome, Err(Error::Server(_)));
-//!     let call = async {
-//!         let place = bulkhead.acquire_within(0, Duration::from_millis(500)).await;
-//!         let _place = place.map_err(|full| Error::Refused(full.into()))?;
-//!         let answer = timeout(Duration::from_secs(1), ask()).await;
-//!         answer.unwrap_or(Err("timed out")).map_err(Error::Server)
-//!     };
-//!     let guarded = breaker.call_with(is_failure, call);
-//!     async {
-//!         guarded.await.map_err(|error| match error {
-//!             CallError::Rejected(rejected) => Error::Refused(rejected.into()),
-//!             CallError::Failed(error) => error,
-//!         })
-//!     }
-//! });
-//! assert!(answer.await.is_err());
-//! assert_eq!(breaker.state(), treewarden_resilience::breaker::State::Open);
+//! let fetched = prices.call(Idempotency::Natural, |_| Class::MaybeHandled, fetch_price);
+//! let price = last_price.or_last_good(|_| true, fetched).await;
+//! assert_eq!(price.map(|price| price.value), Ok(450));
 //! # Ok::<(), treewarden_resilience::ConfigError>(())
 //! # })?; }
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! A combination of your own must keep these rules:
+//!
+//! - The timeout is *inside* the breaker. Outside, it would cancel the call, which the breaker does
+//!   not count, so a dependency that hangs would never open it. The same applies to the throttle.
+//! - A rejection by a policy inside the breaker is [not counted](breaker::Outcome::NotCounted).
+//! - Each retry asks the breaker again.
+//!
+//! A cancelled call releases its queue position, permits, probes and unused retries.
 //!
 //! # Time and randomness
 //!
@@ -94,8 +75,8 @@
 //! simulation. A `now` earlier than a previous one counts as no time having passed. Random values
 //! are `u64`, uniform over the whole range; [`Dice`] makes them from a seed.
 //!
-//! This crate spawns nothing, logs nothing, has no global state, and reads the clock only in the
-//! async methods.
+//! This crate spawns nothing, and reads the clock only in the async methods. Only a `Dependency`
+//! logs, and reads the deadline of the current request.
 //!
 #![doc = include_str!("../docs/policies.md")]
 #![forbid(unsafe_code)]
@@ -113,6 +94,7 @@ pub mod dependency;
 pub mod fallback;
 pub mod hedge;
 pub mod idempotency;
+pub mod keyed;
 pub mod limiter;
 pub mod rate;
 pub mod retry;

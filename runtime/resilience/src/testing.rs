@@ -31,13 +31,9 @@ impl Xorshift {
 }
 
 /// Runs `property` for seeds 1 to `count`, and prints the seed that fails. `TREEWARDEN_SEED=n`
-/// replays one.
+/// replays one, and `TREEWARDEN_SEEDS=n` runs more.
 pub(crate) fn for_seeds(count: u64, property: impl Fn(&mut Xorshift)) {
-    let only = std::env::var("TREEWARDEN_SEED")
-        .ok()
-        .and_then(|seed| seed.parse::<u64>().ok());
-    let seeds = only.map_or(1..=count, |seed| seed..=seed);
-    for seed in seeds {
+    for seed in treewarden_base::seeds::selected(1..count + 1) {
         let outcome = catch_unwind(AssertUnwindSafe(|| property(&mut Xorshift::new(seed))));
         if let Err(panic) = outcome {
             eprintln!("failed with seed {seed}; replay with TREEWARDEN_SEED={seed}");

@@ -128,8 +128,8 @@ impl BreakerConfig {
         self
     }
 
-    /// Sets the time after which unfinished probes are replaced by a new round, from 1 ms to an
-    /// hour. It should exceed the timeout of the calls.
+    /// Sets the time after the last probe's start at which unfinished probes are replaced by a new
+    /// round, from 1 ms to an hour. It should exceed the timeout of the calls.
     #[must_use]
     pub fn probe_timeout(mut self, probe_timeout: Duration) -> Self {
         self.probe_timeout = probe_timeout;
@@ -149,6 +149,28 @@ impl BreakerConfig {
     #[must_use]
     pub fn on_transition(mut self, listener: impl Fn(Transition) + Send + Sync + 'static) -> Self {
         self.listener = Some(Arc::new(listener));
+        self
+    }
+
+    /// Adds a listener that runs before the user's.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn also_on_transition(
+        mut self,
+        listener: impl Fn(Transition) + Send + Sync + 'static,
+    ) -> Self {
+        let users = self.listener.take();
+        self.on_transition(move |transition| {
+            listener(transition);
+            if let Some(users) = &users {
+                users(transition);
+            }
+        })
+    }
+
+    /// Raises the probe timeout to `least`, or to its maximum.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn probe_timeout_at_least(mut self, least: Duration) -> Self {
+        self.probe_timeout = self.probe_timeout.max(least.min(HOUR));
         self
     }
 

@@ -6,7 +6,7 @@
 //! costs one increment of the cursor and one load.
 
 use super::sync::atomic::{AtomicI64, AtomicU8, AtomicU32, Ordering};
-use super::window::{Counts, Outcome};
+use super::window::{Counts, Sample};
 use crate::padded::Padded;
 
 /// An empty slot. Other slots contain [`USED`], and optionally [`FAILED`] and [`SLOW`].
@@ -42,7 +42,7 @@ impl CountWindow {
     }
 
     #[inline]
-    pub(super) fn record(&self, outcome: Outcome) {
+    pub(super) fn record(&self, outcome: Sample) {
         let failed = if outcome.failed { FAILED } else { 0 };
         let slow = if outcome.slow { SLOW } else { 0 };
         // Relaxed: the cursor only spreads the calls over the slots.

@@ -18,7 +18,7 @@ use super::config::check_failure_ratio;
 use super::permit::{Permit, Role};
 use super::sync::atomic::{AtomicU64, Ordering};
 use super::sync::{Mutex, lock};
-use super::window::{Counts, Outcome, Window};
+use super::window::{Counts, Sample, Window};
 use super::word::Word;
 use super::{BreakerConfig, Cause, State, Transition};
 use crate::bounds::ConfigError;
@@ -203,7 +203,9 @@ impl Breaker {
                 }
 
                 State::HalfOpen if word.permits() > 0 => {
-                    let taken = word.take_permit().0;
+                    // Probes can arrive slowly, so each one restarts the timeout of the round.
+                    let until_ms = self.ms_after(now(), self.config.probe_timeout);
+                    let taken = word.take_permit().postpone(until_ms).0;
                     // Acquire: a probe sees the writes of the thread that started the round.
                     let exchange = self.word.compare_exchange(
                         word.0,
@@ -249,7 +251,7 @@ impl Breaker {
 
     /// Counts the outcome of a call admitted while closed.
     #[inline]
-    pub(super) fn record(&self, generation: u16, outcome: Outcome, now: impl Fn() -> Instant) {
+    pub(super) fn record(&self, generation: u16, outcome: Sample, now: impl Fn() -> Instant) {
         if self.load().generation() != generation {
             return;
         }
@@ -274,7 +276,7 @@ impl Breaker {
 
     /// Counts the outcome of a probe, and ends the round as soon as the remaining probes cannot
     /// change its result.
-    pub(super) fn record_probe(&self, generation: u16, outcome: Outcome, now: Instant) {
+    pub(super) fn record_probe(&self, generation: u16, outcome: Sample, now: Instant) {
         self.transition(now, |word, round| {
             if word.generation() != generation {
                 return None;

@@ -16,9 +16,10 @@
 //! - An outcome counts for the period in which its call was admitted. An outcome that arrives after
 //!   a change of state is ignored.
 //! - A permit that is dropped without an outcome is released and not counted, because a
-//!   cancellation is not a failure.
-//! - A permit that is never returned (a hung probe) does not block the breaker permanently: after
-//!   `probe_timeout` a new round begins.
+//!   cancellation is not a failure. [`Outcome::NotCounted`] does the same for a call that never
+//!   reached the dependency.
+//! - A permit that is never returned (a hung probe) does not block the breaker permanently: a new
+//!   round begins `probe_timeout` after the last probe was admitted.
 //! - A retry around an open breaker ends at once, unless it is configured to wait
 //!   ([`Rejected::wait_for_probe`]).
 //! - Admission is never random: the half-open state admits exactly `probes` calls in each round.
@@ -68,7 +69,7 @@ mod word;
 
 pub use config::BreakerConfig;
 pub use machine::{Breaker, Rejected};
-pub use permit::Permit;
+pub use permit::{Outcome, Permit};
 #[cfg(feature = "tokio")]
 pub use shell::CallError;
 pub use transition::{Cause, State, Transition};

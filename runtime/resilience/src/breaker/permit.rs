@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use super::Breaker;
-use super::window::Outcome;
+use super::window::Sample;
 
 /// A permit for one call. Report the outcome with [`success`](Permit::success) or
 /// [`failure`](Permit::failure).
@@ -18,6 +18,18 @@ pub struct Permit<'a> {
     pub(super) role: Role,
     /// The start of the call, or `None` if slow calls are ignored.
     pub(super) started: Option<Instant>,
+}
+
+/// What the end of a call shows about the dependency.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The dependency works, even if it rejected the request as invalid.
+    Success,
+    /// The dependency failed or did not answer.
+    Failure,
+    /// The call shows nothing, for example because a bulkhead rejected it. As a success, it would
+    /// hide the failures of the other calls, and could close the breaker as a probe.
+    NotCounted,
 }
 
 /// How the outcome of a call is used.
@@ -43,6 +55,15 @@ impl Permit<'_> {
         self.finish(true, || now);
     }
 
+    /// Records the outcome of the call. A probe that is not counted leaves its slot to another call.
+    pub fn report(self, outcome: Outcome, now: Instant) {
+        match outcome {
+            Outcome::Success => self.success(now),
+            Outcome::Failure => self.failure(now),
+            Outcome::NotCounted => drop(self),
+        }
+    }
+
     /// Records a success or a failure. `now` is called only if the time is needed.
     #[inline]
     pub fn finish(mut self, failed: bool, now: impl Fn() -> Instant) {
@@ -50,7 +71,7 @@ impl Permit<'_> {
         let slow = self
             .started
             .is_some_and(|started| self.breaker.is_slow(started, now()));
-        let outcome = Outcome { failed, slow };
+        let outcome = Sample { failed, slow };
         match role {
             Role::Counted => self.breaker.record(self.generation, outcome, now),
             Role::Probe => self.breaker.record_probe(self.generation, outcome, now()),

@@ -5,7 +5,7 @@ use std::fmt;
 
 use tokio::time::Instant;
 
-use super::{Breaker, Rejected};
+use super::{Breaker, Outcome, Rejected};
 
 impl Breaker {
     /// Makes the call if the breaker admits it; an error counts as a failure.
@@ -20,7 +20,8 @@ impl Breaker {
     }
 
     /// Like [`call`](Breaker::call), but `is_failure` decides whether the outcome is a failure of
-    /// the dependency. A bad request, for example, is not.
+    /// the dependency. A bad request, for example, is not. Every other outcome counts as a success,
+    /// so use [`call_classified`](Breaker::call_classified) if `call` can be rejected locally.
     pub async fn call_with<T, E>(
         &self,
         is_failure: impl FnOnce(&Result<T, E>) -> bool,
@@ -31,6 +32,20 @@ impl Breaker {
         let outcome = call.await;
         permit.finish(is_failure(&outcome), now);
         outcome.map_err(CallError::Failed)
+    }
+
+    /// Like [`call`](Breaker::call), but `classify` decides whether the result is a success, a
+    /// failure or not counted.
+    pub async fn call_classified<T, E>(
+        &self,
+        classify: impl FnOnce(&Result<T, E>) -> Outcome,
+        call: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, CallError<E>> {
+        let now = || Instant::now().into_std();
+        let permit = self.try_acquire_with(now).map_err(CallError::Rejected)?;
+        let result = call.await;
+        permit.report(classify(&result), now());
+        result.map_err(CallError::Failed)
     }
 }
 

@@ -7,7 +7,7 @@
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use super::window::{Counts, Outcome};
+use super::window::{Counts, Sample};
 use crate::padded::Padded;
 
 const BUCKETS: usize = 10;
@@ -33,7 +33,7 @@ impl TimeWindow {
     }
 
     #[inline]
-    pub(super) fn record(&self, outcome: Outcome, now_ms: u64) {
+    pub(super) fn record(&self, outcome: Sample, now_ms: u64) {
         let bucket = now_ms / self.bucket_ms;
         let index = (bucket % BUCKETS as u64) as usize;
         // Count the call first. See the ordering rule in the `window` module.

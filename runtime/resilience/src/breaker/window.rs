@@ -24,12 +24,12 @@ pub struct Counts {
 
 /// How one call ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Outcome {
+pub(super) struct Sample {
     pub(super) failed: bool,
     pub(super) slow: bool,
 }
 
-impl Outcome {
+impl Sample {
     pub(super) fn is_bad(self) -> bool {
         self.failed || self.slow
     }
@@ -49,7 +49,7 @@ pub(super) enum Window {
 impl Window {
     /// `now_ms` is called only by the time window.
     #[inline]
-    pub(super) fn record(&self, outcome: Outcome, now_ms: impl FnOnce() -> u64) {
+    pub(super) fn record(&self, outcome: Sample, now_ms: impl FnOnce() -> u64) {
         match self {
             Window::Count(window) => window.record(outcome),
             Window::Time(window) => window.record(outcome, now_ms()),

@@ -81,6 +81,12 @@ impl Word {
         Word(self.0 - (1 << PERMIT_SHIFT))
     }
 
+    /// Moves the time to `time_ms`, unless it is already later.
+    pub(super) fn postpone(self, time_ms: u64) -> Word {
+        let time_ms = time_ms.clamp(self.time_ms(), TIME_MS_MAX);
+        Word((self.0 & !TIME_MS_MAX) | time_ms)
+    }
+
     /// Adds back a permit that was taken in the same generation.
     pub(super) fn return_permit(self) -> Word {
         Word(self.0 + (1 << PERMIT_SHIFT))

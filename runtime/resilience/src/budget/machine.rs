@@ -63,6 +63,11 @@ impl Budget {
         self.allowance(self.window.locked().sums(now)) as u64
     }
 
+    /// Returns whether the window that ends at `now` has any retries.
+    pub(crate) fn has_recent_retries(&self, now: Instant) -> bool {
+        self.window.locked().sums(now)[RETRIES] > 0
+    }
+
     /// Returns the total number of refused retries.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)

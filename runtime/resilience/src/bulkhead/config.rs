@@ -13,7 +13,7 @@ pub(super) fn check_permits(permits: u32) -> Result<(), ConfigError> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BulkheadConfig {
     pub(super) permits: u32,
-    pub(super) weight_max: Option<u64>,
+    pub(crate) weight_max: Option<u64>,
     pub(super) waiting_max: u32,
 }
 

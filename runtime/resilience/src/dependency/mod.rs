@@ -1,36 +1,63 @@
-//! A timeout, a circuit breaker and retries for the calls to one dependency, such as another
-//! service. The breaker wraps the timeout, and the retries wrap the breaker.
+//! All the policies for the calls to one dependency, such as another service, in the right order.
+//!
+//! A call makes attempts until one succeeds, the [`retry`](crate::retry) policy gives up, or the
+//! request's deadline passes. Each attempt passes these steps:
+//!
+//! | Step | Rejects the attempt if | By default |
+//! |---|---|---|
+//! | [`breaker`](crate::breaker) | too many attempts have failed | on |
+//! | [`throttle`](crate::throttle) | the dependency asks too many callers to retry later | on |
+//! | [`bulkhead`](crate::bulkhead) | too many attempts are in flight | off |
+//! | [`rate`](crate::rate) | the agreed rate is used up | off |
+//! | timeout | | required |
 //!
 //! **Rules.**
-//! - The time-out is inside the breaker, so a dependency that hangs opens it.
-//! - An open breaker ends a call immediately, without a retry.
+//! - The caller's closure runs only after every step has admitted the attempt.
+//! - A rejection ends the call at once. No policy counts it as an outcome of the dependency, and it
+//!   neither earns nor spends retry budget.
 //! - A call that may have been handled is retried only if its
 //!   [`Idempotency`](crate::retry::Idempotency) allows it. The caller learns whether it may have
 //!   been.
-//! - An error that is the caller's fault ([`Class::Permanent`](crate::retry::Class)) is neither
-//!   retried nor counted as a failure of the dependency.
+//! - A timeout and an error are failures for the breaker, with two exceptions. An error that is the
+//!   caller's fault ([`Class::Permanent`](crate::retry::Class)) shows that the dependency works. An
+//!   error with a [delay](crate::retry::Class::after) means "retry later", and only feeds the
+//!   throttle, because an open breaker would waste the capacity that the dependency still has.
+//! - An opening of the breaker is logged as a warning, and its closing as information.
+//!
+//! **The request's deadline.** In an actor's handler, behind a `RequestLayer` or in a
+//! `MessageContext::scope`, a call ends at the deadline of the current request, so that a fallback
+//! can still answer. An attempt waits in a queue for at most half of the time that is left. An
+//! attempt that a deadline ends is a failure for the breaker only if it had at least half of its
+//! timeout, so impatient callers cannot open the breaker for everyone. Keep the timeout below that
+//! of the requests.
 //!
 //! **Defaults.** Those of [`breaker`](crate::breaker) and [`retry`](crate::retry), with a default
-//! [`budget`](crate::budget).
+//! [`budget`](crate::budget). No default cuts the timeout short: the deadline of all attempts is at
+//! least four times the timeout and the wait in the queues, and the breaker waits for its probes
+//! for at least twice the timeout. The throttle has a `k` of 4 and a window of 10 s.
 //!
-//! **When not to use it.** For several backends that can stand in for each other: they need a
-//! breaker each, and the next attempt goes to another one. For calls that need a
-//! [`bulkhead`](crate::bulkhead) or a [`rate`](crate::rate) as well: the [front
-//! page](crate#combining-them) shows how to combine them by hand.
+//! **When not to use it.** Several backends that can stand in for each other need a breaker each,
+//! and the next attempt goes to another one. For many hosts, keep one dependency for each in a
+//! [`Keyed`](crate::keyed::Keyed).
 //!
 //! ```
 //! # tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?.block_on(async {
 //! use std::{io, time::Duration};
+//! use treewarden_resilience::bulkhead::BulkheadConfig;
 //! use treewarden_resilience::dependency::DependencyConfig;
 //! use treewarden_resilience::retry::{Class, Idempotency};
 //!
 //! # async fn charge(_order: u64) -> io::Result<&'static str> { Ok("paid") }
-//! let bank = DependencyConfig::new(Duration::from_secs(2)).build()?;
+//! let bank = DependencyConfig::new(Duration::from_secs(2))
+//!     .name("bank")
+//!     .bulkhead(BulkheadConfig::new(32).waiting_max(64))
+//!     .build()?;
 //! let classify = |error: &io::Error| match error.kind() {
-//!     io::ErrorKind::ConnectionRefused => Class::NotHandled,
-//!     _ => Class::MaybeHandled,
+//!     io::ErrorKind::ConnectionRefused => Class::NotHandled.into(),
+//!     io::ErrorKind::ResourceBusy => Class::NotHandled.after(Duration::from_secs(1)),
+//!     _ => Class::MaybeHandled.into(),
 //! };
-//! match bank.call(Idempotency::No, classify, || charge(7)).await {
+//! match bank.run(Idempotency::No, classify, |_attempt| charge(7)).await {
 //!     Ok(receipt) => println!("{receipt}"),
 //!     Err(failed) if failed.maybe_handled => println!("ask the bank before you try again"),
 //!     Err(_) => println!("nothing was charged"),
@@ -40,10 +67,15 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod call;
 mod config;
+mod error;
+mod monitoring;
 mod shell;
 #[cfg(test)]
 mod tests;
 
 pub use config::DependencyConfig;
-pub use shell::{Dependency, NoAnswer};
+pub use error::{NoAnswer, Reason};
+pub use monitoring::Counts;
+pub use shell::Dependency;

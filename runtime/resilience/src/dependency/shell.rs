@@ -1,56 +1,107 @@
-//! The async driver that makes the calls. The retry policy and the breaker make all decisions.
+//! The async driver that makes the attempts of a call, and sleeps between them.
 
-use std::error::Error;
-use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
-use tokio::time::timeout;
+use tokio::time::{sleep_until, timeout_at};
 
-use crate::breaker::{Breaker, CallError};
-use crate::retry::{Class, Failed, Idempotency, Retry};
+use super::NoAnswer;
+use super::call::{Call, Policies, now};
+use crate::breaker::Breaker;
+use crate::bulkhead::Bulkhead;
+use crate::rate::Rate;
+use crate::retry::{Attempt, Class, Failed, Idempotency};
+use crate::throttle::Throttle;
 
 /// A dependency with the policies that protect its calls; see [the module](crate::dependency).
 /// Clones share their state.
 #[derive(Clone, Debug)]
-pub struct Dependency {
-    pub(super) answer_time_max: Duration,
-    pub(super) breaker: Arc<Breaker>,
-    pub(super) retry: Arc<Retry>,
-}
-
-/// The error of a call to a dependency that failed or was rejected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct NoAnswer<E> {
-    /// Whether the request may have taken effect. If false, it certainly had no effect.
-    pub maybe_handled: bool,
-    /// The error of the last attempt, or `None` if that attempt timed out or the breaker rejected
-    /// it.
-    pub error: Option<E>,
-}
-
-/// The failure of one attempt.
-enum Fault<E> {
-    TimedOut,
-    Returned(E, Class),
-}
-
-impl<E> Fault<E> {
-    fn class(&self) -> Class {
-        match self {
-            Self::TimedOut => Class::MaybeHandled,
-            Self::Returned(_, class) => *class,
-        }
-    }
-}
+pub struct Dependency(pub(super) Arc<Policies>);
 
 impl Dependency {
-    /// Calls the dependency, and retries as the policy allows. `classify` decides whether an error
-    /// can be retried.
+    /// Calls the dependency, and retries as the policy allows.
     ///
-    /// Cancel safety: dropping this future drops the call under way, and nothing is tried again.
+    /// `attempt` sends the request. It is invoked once for each attempt that the policies admit.
+    /// `classify` decides whether an error can be retried, and whether it means "retry later".
+    /// `treewarden::classify` has classifiers for asks, HTTP and gRPC.
+    ///
+    /// Cancel safety: dropping this future drops the attempt under way, and nothing is tried again.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no attempt has succeeded and no retry is allowed.
+    pub async fn run<T, E, F>(
+        &self,
+        idempotency: Idempotency,
+        classify: impl Fn(&E) -> Failed,
+        mut attempt: impl FnMut(Attempt) -> F,
+    ) -> Result<T, NoAnswer<E>>
+    where
+        F: IntoFuture<Output = Result<T, E>>,
+    {
+        let mut call = Call::begin(&self.0, idempotency, now());
+        let mut last_error = None;
+        loop {
+            let admitted = match call.admit().await {
+                Ok(admitted) => admitted,
+                Err(failure) => return Err(call.reject(failure).with_error(last_error)),
+            };
+
+            // The error can hold a resource, such as the connection of a response.
+            drop(last_error);
+            let response = attempt(admitted.attempt).into_future();
+            last_error = match timeout_at(admitted.until.into(), response).await {
+                Ok(Ok(answer)) => {
+                    call.succeed(admitted, now());
+                    return Ok(answer);
+                }
+                Ok(Err(error)) => Some(error),
+                Err(_elapsed) => None,
+            };
+
+            let failed = call.fail(admitted, last_error.as_ref().map(&classify), now());
+            match call.retry_at(failed, now()) {
+                Some(at) => sleep_until(at.into()).await,
+                None => return Err(call.give_up().with_error(last_error)),
+            }
+        }
+    }
+
+    /// Like [`run`](Self::run), but makes at most one attempt. Use it for a request that cannot be
+    /// sent again, such as one with a streaming body.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the attempt is rejected or fails.
+    pub async fn run_once<T, E, F>(
+        &self,
+        classify: impl FnOnce(&E) -> Failed,
+        attempt: impl FnOnce(Attempt) -> F,
+    ) -> Result<T, NoAnswer<E>>
+    where
+        F: IntoFuture<Output = Result<T, E>>,
+    {
+        let mut call = Call::begin(&self.0, Idempotency::No, now());
+        let admitted = match call.admit().await {
+            Ok(admitted) => admitted,
+            Err(failure) => return Err(call.reject(failure).with_error(None)),
+        };
+
+        let response = attempt(admitted.attempt).into_future();
+        let error = match timeout_at(admitted.until.into(), response).await {
+            Ok(Ok(answer)) => {
+                call.succeed(admitted, now());
+                return Ok(answer);
+            }
+            Ok(Err(error)) => Some(error),
+            Err(_elapsed) => None,
+        };
+
+        call.fail(admitted, error.as_ref().map(classify), now());
+        Err(call.give_up().with_error(error))
+    }
+
+    /// Like [`run`](Self::run), for a dependency that never asks for a later retry. A [`Class`]
+    /// cannot express that request, so a dependency that sheds load would open the breaker.
     ///
     /// # Errors
     ///
@@ -64,82 +115,31 @@ impl Dependency {
     where
         F: Future<Output = Result<T, E>>,
     {
-        // This covers all attempts, because an earlier one may have been handled even if the last
-        // one was rejected. It is atomic only so that the future is `Send`.
-        let maybe_handled = AtomicBool::new(false);
-        let classify = &classify;
-        let maybe_handled = &maybe_handled;
-
-        let attempt = |_| {
-            // This only creates the future. If the breaker rejects the attempt, it is never polled.
-            let call = call();
-            let answer = async move {
-                // The flag is set in advance, so that it stays set if the retry policy drops this
-                // attempt at its timeout or deadline.
-                let before = maybe_handled.swap(true, Ordering::Relaxed);
-                // The timeout is inside the breaker's call, so that it counts as a failure.
-                let fault = match timeout(self.answer_time_max, call).await {
-                    Ok(Ok(answer)) => return Ok(answer),
-                    Ok(Err(error)) => {
-                        let class = classify(&error);
-                        Fault::Returned(error, class)
-                    }
-                    Err(_elapsed) => Fault::TimedOut,
-                };
-                let after = before || fault.class() == Class::MaybeHandled;
-                maybe_handled.store(after, Ordering::Relaxed);
-                Err(fault)
-            };
-
-            // A permanent error, such as invalid input, does not show that the dependency is
-            // unhealthy, so it must not open the breaker.
-            let counts_as_failure = |outcome: &Result<T, Fault<E>>| match outcome {
-                Ok(_) => false,
-                Err(fault) => fault.class() != Class::Permanent,
-            };
-            self.breaker.call_with(counts_as_failure, answer)
-        };
-
-        let classify_for_retry = |error: &CallError<Fault<E>>| -> Failed {
-            match error {
-                CallError::Rejected(rejected) => (*rejected).into(),
-                CallError::Failed(fault) => fault.class().into(),
-            }
-        };
-        let called = self
-            .retry
-            .run(idempotency, classify_for_retry, attempt)
-            .await;
-
-        called.map_err(|failed| NoAnswer {
-            maybe_handled: maybe_handled.load(Ordering::Relaxed),
-            error: match failed.last {
-                Some(CallError::Failed(Fault::Returned(error, _))) => Some(error),
-                _ => None,
-            },
-        })
+        let classify = move |error: &E| classify(error).into();
+        self.run(idempotency, classify, move |_| call()).await
     }
 
-    /// Returns the circuit breaker, to register it or force it open.
+    /// Returns the circuit breaker, for example to force it open.
     #[must_use]
     pub fn breaker(&self) -> &Arc<Breaker> {
-        &self.breaker
+        &self.0.breaker
     }
-}
 
-impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (&self.error, self.maybe_handled) {
-            (Some(error), true) => write!(f, "{error}; it may have been handled nevertheless"),
-            (Some(error), false) => write!(f, "{error}; nothing was done"),
-            (None, true) => f.write_str("no answer in time; it may have been handled nevertheless"),
-            (None, false) => f.write_str("not called, because it keeps failing"),
-        }
+    /// Returns the throttle.
+    #[must_use]
+    pub fn throttle(&self) -> &Arc<Throttle> {
+        &self.0.throttle
     }
-}
 
-impl<E: Error + 'static> Error for NoAnswer<E> {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        self.error.as_ref().map(|error| error as _)
+    /// Returns the bulkhead, if the dependency has one.
+    #[must_use]
+    pub fn bulkhead(&self) -> Option<&Bulkhead> {
+        self.0.bulkhead.as_ref()
+    }
+
+    /// Returns the rate limit, if the dependency has one.
+    #[must_use]
+    pub fn rate(&self) -> Option<&Arc<Rate>> {
+        self.0.rate.as_ref()
     }
 }

@@ -200,6 +200,11 @@ impl Rate {
             .saturating_sub(u32::try_from(missing).unwrap_or(u32::MAX))
     }
 
+    /// Returns whether every permit that was taken has been replenished at `now`.
+    pub(crate) fn has_whole_burst(&self, now: Instant) -> bool {
+        self.permits_left(now) == self.burst
+    }
+
     /// Returns the number of callers in the queue.
     pub(crate) fn waiting(&self) -> usize {
         self.queue.locked().waiting()

@@ -21,6 +21,9 @@ pub enum Class {
 
 impl Class {
     /// Adds the minimum delay that the receiver has requested before a retry.
+    ///
+    /// Use it for every response that reports overload, with a delay of zero if the response names
+    /// none. A `Dependency` then throttles its calls instead of opening its breaker.
     #[must_use]
     pub fn after(self, retry_after: Duration) -> Failed {
         Failed {

@@ -10,13 +10,15 @@ use crate::bounds::{Bounds, ConfigError};
 use crate::budget::Budget;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
+const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
 const MILLISECOND: Duration = Duration::from_millis(1);
 
 /// Builds a [`Retry`].
 #[derive(Clone, Debug)]
 pub struct RetryConfig {
     attempts_max: u32,
-    deadline: Duration,
+    /// `None` unless the user has set it.
+    deadline: Option<Duration>,
     attempt_timeout: Option<Duration>,
     wait_max: Option<Duration>,
     backoff: Option<Backoff>,
@@ -37,7 +39,7 @@ impl Default for RetryConfig {
     fn default() -> Self {
         Self {
             attempts_max: 3,
-            deadline: Duration::from_secs(30),
+            deadline: None,
             attempt_timeout: None,
             wait_max: None,
             backoff: None,
@@ -56,9 +58,17 @@ impl RetryConfig {
     }
 
     /// Sets the total time for all attempts and the waits between them, from 1 ms to 24 hours.
+    /// The default is 30 s, or four times the attempt timeout if that is longer.
     #[must_use]
     pub fn deadline(mut self, deadline: Duration) -> Self {
-        self.deadline = deadline;
+        self.deadline = Some(deadline);
+        self
+    }
+
+    /// Derives the default deadline from the time of an attempt that has its own timeout.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn for_attempts_of(mut self, attempt_time: Duration) -> Self {
+        self.deadline.get_or_insert(default_deadline(attempt_time));
         self
     }
 
@@ -116,7 +126,10 @@ impl RetryConfig {
     pub fn build(self) -> Result<Retry, ConfigError> {
         let bounds = Bounds("retry");
         bounds.within("attempts_max", self.attempts_max, 1..=1000)?;
-        bounds.within("deadline", self.deadline, MILLISECOND..=DAY)?;
+        let deadline = self
+            .deadline
+            .unwrap_or_else(|| default_deadline(self.attempt_timeout.unwrap_or_default()));
+        bounds.within("deadline", deadline, MILLISECOND..=DAY)?;
         if let Some(attempt_timeout) = self.attempt_timeout {
             bounds.within("attempt_timeout", attempt_timeout, MILLISECOND..=DAY)?;
         }
@@ -125,7 +138,7 @@ impl RetryConfig {
         }
         Ok(Retry {
             attempts_max: self.attempts_max,
-            deadline: self.deadline,
+            deadline,
             attempt_timeout: self.attempt_timeout,
             wait_max: self.wait_max,
             backoff: match self.backoff {
@@ -136,4 +149,9 @@ impl RetryConfig {
             dice: Arc::new(self.seed.map_or_else(Dice::unseeded, Dice::seeded)),
         })
     }
+}
+
+/// Returns a deadline with room for three whole attempts and the waits between them.
+fn default_deadline(attempt_time: Duration) -> Duration {
+    attempt_time.saturating_mul(4).clamp(DEFAULT_DEADLINE, DAY)
 }

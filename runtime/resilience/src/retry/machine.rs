@@ -47,6 +47,19 @@ impl Retry {
         self.budget.is_some()
     }
 
+    /// Returns the longest time that one attempt can have.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn attempt_time_max(&self) -> Duration {
+        self.deadline
+            .min(self.attempt_timeout.unwrap_or(Duration::MAX))
+    }
+
+    /// Returns a random number for the jitter of the backoff.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn roll(&self) -> u64 {
+        self.dice.roll()
+    }
+
     /// Starts an operation at `now`. Its first attempt is deposited into the budget, unless that is
     /// the shared budget of an outer layer.
     #[must_use]
@@ -145,10 +158,15 @@ impl Operation {
         self.attempts
     }
 
+    /// Returns the time from `now` until the deadline.
+    pub(crate) fn time_left(&self, now: Instant) -> Duration {
+        self.deadline.saturating_duration_since(now)
+    }
+
     /// Starts the next attempt at `now`. After the deadline, it returns an error and changes
     /// nothing.
     pub fn next_attempt(&mut self, now: Instant) -> Result<Attempt, GiveUp> {
-        let until_deadline = self.deadline.saturating_duration_since(now);
+        let until_deadline = self.time_left(now);
         if until_deadline.is_zero() {
             return Err(GiveUp::Deadline);
         }

@@ -21,7 +21,8 @@
 //! at once, unless it is configured to [wait](crate::breaker::Rejected::wait_for_probe).
 //!
 //! **Defaults.** There are 3 attempts within 30 s, with the default backoff, no timeout per
-//! attempt, and no budget. Operations are not idempotent by default.
+//! attempt, and no budget. A long timeout per attempt extends the 30 s to four times that timeout.
+//! Operations are not idempotent by default.
 //!
 //! **When not to use it.** If the caller also retries, retry at only one layer or share a budget.
 //! If a dependency can be down for longer than the deadline, add a breaker. Work that must

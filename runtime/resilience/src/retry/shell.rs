@@ -73,8 +73,7 @@ impl Retry {
                 }
             };
 
-            // The random number is for the jitter of the backoff.
-            match operation.fail(failed, Instant::now().into_std(), self.dice.roll()) {
+            match operation.fail(failed, Instant::now().into_std(), self.roll()) {
                 Decision::Retry { at } => sleep_until(Instant::from_std(at)).await,
                 Decision::GiveUp(reason) => {
                     let attempts = operation.attempts();

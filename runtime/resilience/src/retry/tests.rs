@@ -503,3 +503,12 @@ async fn run_can_be_spawned_and_can_borrow_state() {
     });
     assert_eq!(task.await.unwrap(), (Ok(8), vec![1]));
 }
+
+#[test]
+fn default_deadline_leaves_room_for_a_long_attempt_timeout() {
+    let long = RetryConfig::default().attempt_timeout(secs(120));
+    assert_eq!(long.clone().build().unwrap().deadline(), secs(480));
+    assert_eq!(long.deadline(secs(9)).build().unwrap().deadline(), secs(9));
+    let short = RetryConfig::default().attempt_timeout(secs(2));
+    assert_eq!(short.build().unwrap().deadline(), secs(30));
+}

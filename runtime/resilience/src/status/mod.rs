@@ -4,7 +4,8 @@
 //! status can be read.
 //!
 //! **Rules.**
-//! - Monitoring adds no writes to the path of an admitted call. Some policies count rejections.
+//! - Monitoring adds no writes to the path of an admitted call, except that a dependency counts its
+//!   calls. Some policies count rejections.
 //! - A [`Watched`] does not keep its policy alive. It has no status after the policy is dropped.
 //! - A status is a snapshot, whose metrics are read one after the other.
 //!
@@ -120,6 +121,12 @@ pub trait Describe {
 pub trait Watch {
     /// Returns a named reference for monitoring this policy. It does not keep the policy alive.
     fn watch(&self, name: impl Into<Arc<str>>) -> Watched;
+
+    /// Returns references to the policies that this one is made of, such as the breaker of a
+    /// dependency. They all have this name, and each has its own [kind](Status::kind).
+    fn watch_parts(&self, _name: &Arc<str>) -> Vec<Watched> {
+        Vec::new()
+    }
 }
 
 impl<P: Describe + Send + Sync + 'static> Watch for Arc<P> {

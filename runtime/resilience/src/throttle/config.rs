@@ -15,6 +15,8 @@ pub struct ThrottleConfig {
     pub(super) k: f64,
     pub(super) window: Duration,
     pub(super) probability_max: f64,
+    /// The number of requests that the window needs before any is rejected.
+    pub(super) requests_min: u64,
     pub(super) seed: Option<u64>,
 }
 
@@ -25,6 +27,7 @@ impl Default for ThrottleConfig {
             k: 2.0,
             window: Duration::from_secs(30),
             probability_max: 0.9,
+            requests_min: 0,
             seed: None,
         }
     }
@@ -58,6 +61,13 @@ impl ThrottleConfig {
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
+        self
+    }
+
+    /// Keeps a few rejections from throttling a quiet client, whose retries must still be sent.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn requests_min(mut self, requests_min: u64) -> Self {
+        self.requests_min = requests_min;
         self
     }
 

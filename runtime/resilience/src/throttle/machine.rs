@@ -28,7 +28,7 @@ pub struct Throttle {
     refused: AtomicU64,
     /// Used only by the async driver.
     #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
-    pub(super) dice: Dice,
+    dice: Dice,
 }
 
 impl Throttle {
@@ -53,6 +53,28 @@ impl Throttle {
             return Err(Throttled { probability });
         }
         Ok(())
+    }
+
+    /// Like [`admit`](Self::admit), but a request that is sent is counted only once it is
+    /// [answered](Self::answered). Requests in flight then do not look like rejected ones.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn check(&self, now: Instant) -> Result<(), Throttled> {
+        let mut window = self.window.locked();
+        let probability = self.probability(window.sums(now));
+        if probability > 0.0 && share(self.dice.roll()) < probability {
+            window.add(REQUESTS, 1, now);
+            self.refused.fetch_add(1, Ordering::Relaxed);
+            return Err(Throttled { probability });
+        }
+        Ok(())
+    }
+
+    /// Counts the response to a request that [`check`](Self::check) has admitted.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn answered(&self, is_overload: bool, now: Instant) {
+        let mut window = self.window.locked();
+        window.add(REQUESTS, 1, now);
+        window.add(ACCEPTED, u64::from(!is_overload), now);
     }
 
     /// Records that a request that was admitted at `admitted` was cancelled before its response, so
@@ -95,6 +117,9 @@ impl Throttle {
     }
 
     fn probability(&self, [requests, accepted]: [u64; 2]) -> f64 {
+        if requests < self.config.requests_min {
+            return 0.0;
+        }
         let excess = requests as f64 - self.k() * accepted as f64;
         let probability = (excess / (requests as f64 + 1.0)).max(0.0);
         probability.min(self.config.probability_max)

@@ -9,7 +9,8 @@ use super::{Throttle, Throttled};
 
 impl Throttle {
     /// Sends the request unless it is throttled. `is_overload` returns whether an error is an
-    /// overload rejection by the destination.
+    /// overload rejection by the destination. The request is counted when it ends, so a burst of
+    /// requests in flight does not start the throttling.
     ///
     /// Cancel safety: a request that is cancelled in flight is not counted. Put a timeout *inside*
     /// `request`, and let `is_overload` accept its error, so that it counts as a rejection.
@@ -18,31 +19,12 @@ impl Throttle {
         is_overload: impl FnOnce(&E) -> bool,
         request: impl Future<Output = Result<T, E>>,
     ) -> Result<T, ThrottleError<E>> {
-        let admitted = Instant::now().into_std();
-        self.admit(admitted, self.dice.roll())
+        self.check(Instant::now().into_std())
             .map_err(ThrottleError::Throttled)?;
-        let under_way = UnderWay {
-            throttle: self,
-            admitted,
-        };
         let outcome = request.await;
-        std::mem::forget(under_way);
-        if !outcome.as_ref().is_err_and(is_overload) {
-            self.accepted(Instant::now().into_std());
-        }
+        let is_overload = outcome.as_ref().is_err_and(is_overload);
+        self.answered(is_overload, Instant::now().into_std());
         outcome.map_err(ThrottleError::Failed)
-    }
-}
-
-/// A guard that removes a request from the count if it is cancelled.
-struct UnderWay<'a> {
-    throttle: &'a Throttle,
-    admitted: std::time::Instant,
-}
-
-impl Drop for UnderWay<'_> {
-    fn drop(&mut self) {
-        self.throttle.cancelled(self.admitted);
     }
 }
 

@@ -181,3 +181,18 @@ fn k_can_be_changed() {
     assert!(throttle.set_k(0.5).is_err());
     assert_eq!(throttle.k(), 3.0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn requests_in_flight_do_not_cause_throttling() {
+    let throttle = std::sync::Arc::new(ThrottleConfig::default().seed(7).build().unwrap());
+    let mut burst = tokio::task::JoinSet::new();
+    for _ in 0..100 {
+        let throttle = throttle.clone();
+        let request = async {
+            tokio::time::sleep(secs(1)).await;
+            Ok(())
+        };
+        burst.spawn(async move { throttle.call(|_: &()| true, request).await });
+    }
+    assert_eq!(burst.join_all().await, vec![Ok(()); 100]);
+}

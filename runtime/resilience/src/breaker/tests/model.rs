@@ -66,6 +66,7 @@ impl Model {
             State::Closed | State::ForcedClosed => Some(self.period),
             State::HalfOpen if self.probes_left > 0 => {
                 self.probes_left -= 1;
+                self.until_ms = now_ms + PATIENCE_MS;
                 Some(self.period)
             }
             _ => None,

@@ -311,3 +311,14 @@ fn failure_ratio_can_be_changed() {
     assert!(breaker.set_failure_ratio(0.0).is_err());
     assert_eq!(breaker.failure_ratio(), 0.3);
 }
+
+#[test]
+fn probes_that_arrive_slowly_each_have_their_whole_timeout() {
+    let (breaker, now) = opened(config().probe_timeout(secs(5)));
+    let now = now + secs(1);
+    calls(&breaker, "..", now);
+    let last = breaker.try_acquire(now + secs(4)).unwrap();
+    calls(&breaker, "!", now + secs(6));
+    last.success(now + secs(7));
+    assert_eq!(breaker.state(), State::Closed);
+}

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::time::{sleep, timeout};
 
 use super::config;
-use crate::breaker::{Breaker, CallError, State};
+use crate::breaker::{Breaker, CallError, Outcome, State};
 use crate::testing::{ms, secs};
 
 async fn fail(breaker: &Breaker) -> Result<(), CallError<&'static str>> {
@@ -76,4 +76,25 @@ async fn slow_calls_are_measured_by_tokios_clock() {
         assert_eq!(task.await.unwrap(), Ok(()));
     }
     assert_eq!(breaker.state(), State::Open);
+}
+
+#[tokio::test(start_paused = true)]
+async fn uncounted_calls_neither_hide_failures_nor_pass_as_probes() {
+    let breaker = config().build().unwrap();
+    let reject_locally = async || {
+        for _ in 0..20 {
+            let call = async { Err::<(), _>("full") };
+            let result = breaker.call_classified(|_| Outcome::NotCounted, call).await;
+            assert_eq!(result, Err(CallError::Failed("full")));
+        }
+    };
+    for _ in 0..4 {
+        reject_locally().await;
+        let call = async { Err::<(), _>("down") };
+        let _ = breaker.call_classified(|_| Outcome::Failure, call).await;
+    }
+    assert_eq!(breaker.state(), State::Open);
+    sleep(secs(1)).await;
+    reject_locally().await;
+    assert_eq!(breaker.state(), State::HalfOpen);
 }

@@ -1,0 +1,91 @@
+//! The error of a call to a dependency.
+
+use std::error::Error;
+use std::fmt;
+use std::time::Duration;
+
+/// The error of a call to a dependency that failed or was rejected.
+///
+/// It describes the last attempt that was made. If a policy rejects a retry, the error is still
+/// that of the attempt before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NoAnswer<E> {
+    /// Whether the request may have taken effect. If false, it certainly had no effect.
+    pub maybe_handled: bool,
+    /// The error of the last attempt, or `None` if that attempt did not return or none was made.
+    pub error: Option<E>,
+    /// How the last attempt ended, or why none was made.
+    pub reason: Reason,
+    /// The time after which another call can succeed, if the dependency, the breaker or the rate
+    /// limit has named one.
+    pub retry_after: Option<Duration>,
+}
+
+/// Why a call to a dependency has no answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Reason {
+    /// The last attempt returned an error.
+    Failed,
+    /// The last attempt took longer than the dependency's timeout.
+    TimedOut,
+    /// The deadline of the request or of the retry policy passed, during the last attempt or before
+    /// the first one.
+    DeadlineOver,
+    /// No attempt was made, because the breaker is open or waits for its probes.
+    BreakerOpen,
+    /// No attempt was made, because the dependency has asked too many callers to retry later.
+    Throttled,
+    /// No attempt was made, because too many were in flight.
+    BulkheadFull,
+    /// No attempt was made, because the rate limit was reached.
+    RateLimited,
+}
+
+impl<E> NoAnswer<E> {
+    /// Returns the same failure with another error in the place of [`error`](Self::error).
+    #[must_use]
+    pub fn with_error<F>(&self, error: Option<F>) -> NoAnswer<F> {
+        NoAnswer {
+            maybe_handled: self.maybe_handled,
+            error,
+            reason: self.reason,
+            retry_after: self.retry_after,
+        }
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Failed => "the call failed",
+            Self::TimedOut => "no answer in time",
+            Self::DeadlineOver => "the deadline passed",
+            Self::BreakerOpen => "not called, because the circuit breaker is open",
+            Self::Throttled => "not called, because it is overloaded",
+            Self::BulkheadFull => "not called, because too many calls are in flight",
+            Self::RateLimited => "not called, because the rate limit is reached",
+        })
+    }
+}
+
+impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.error {
+            Some(error) => write!(f, "{error}")?,
+            None => write!(f, "{}", self.reason)?,
+        }
+        f.write_str(if self.maybe_handled {
+            "; it may have been handled nevertheless"
+        } else {
+            "; nothing was done"
+        })
+    }
+}
+
+impl<E: Error + 'static> Error for NoAnswer<E> {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.error.as_ref().map(|error| error as _)
+    }
+}
