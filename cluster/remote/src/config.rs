@@ -6,6 +6,9 @@ use treewarden_base::backoff;
 
 use super::credit::Window;
 
+/// The maximum length of the name under which an actor is exposed, in bytes.
+pub const TARGET_BYTES_MAX: usize = 255;
+
 /// The configuration of a node's links. The defaults suit a single data center.
 #[derive(Clone, Debug)]
 pub struct LinkConfig {

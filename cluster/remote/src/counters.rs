@@ -6,11 +6,15 @@ use std::{
         Arc, OnceLock,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
 use treewarden_membership::swim::NodeId;
 
 use super::frame::Refusal;
+
+/// The shortest time between two warnings about messages that one node could not decode.
+pub(crate) const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A counter of a node's links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

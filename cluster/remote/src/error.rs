@@ -274,7 +274,7 @@ pub enum ExposeError {
     /// The name is empty or longer than [`TARGET_BYTES_MAX`](super::TARGET_BYTES_MAX).
     #[error(
         "an exposed name must have 1 to {} bytes, not {bytes}",
-        super::TARGET_BYTES_MAX
+        crate::config::TARGET_BYTES_MAX
     )]
     NameLength {
         /// The length of the name in bytes.

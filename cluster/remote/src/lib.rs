@@ -32,72 +32,42 @@
 #![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
-mod acknowledged;
-mod alarm;
-mod auth;
-mod channel;
-mod coalescing;
 mod codec;
 mod config;
+mod connection;
 mod counters;
 mod credit;
-mod deliveries;
-mod dial;
-mod directory;
-#[doc(hidden)]
-pub mod endpoint;
 mod error;
-mod exposed;
 pub mod frame;
-mod handshake;
 mod inbound;
 mod lane;
-mod large;
 mod links;
 mod message;
-mod monitor;
-mod numbered;
-mod outbox;
-mod peer;
-mod pipe;
-mod queue;
-mod read_timeouts;
+mod outbound;
 mod reference;
-mod relay;
-#[doc(hidden)]
-pub mod repeatable;
-mod shared_bytes;
-mod ticket;
 pub mod transport;
-mod trial;
 
-pub use acknowledged::{DeliveryError, RemoteDelivery};
-pub use auth::{KEY_BYTES, LinkKeys};
-pub use codec::{CodecError, Payload, from_message_pack, from_postcard};
-pub use config::{LinkConfig, LinkConfigError};
+pub use codec::shared_bytes::SharedBytes;
+pub use codec::{CodecError, DEPTH_MAX, Payload, from_message_pack, from_postcard};
+pub use config::{LinkConfig, LinkConfigError, TARGET_BYTES_MAX};
+pub use connection::auth::{KEY_BYTES, LinkKeys};
+pub use connection::handshake::{PROTOCOL, PROTOCOL_MIN};
 #[doc(hidden)]
 pub use counters::Refused;
 pub use counters::{LinkCount, LinkCounters};
 pub use credit::Window;
-pub use directory::{Directory, Location};
 pub use error::{ExposeError, RemoteAskError, RemoteTellError, UnknownTarget};
 pub use frame::{OpenRefusal, Refusal};
-pub use handshake::{PROTOCOL, PROTOCOL_MIN};
+#[doc(hidden)]
+pub use inbound::endpoint;
 pub use lane::Lane;
 #[doc(hidden)]
 pub use links::Shared as LinksShared;
+pub use links::directory::{Directory, Location};
 pub use links::{LinkIdentity, Links, LinksError};
 pub use message::RemoteMessage;
-pub use monitor::RemoteMonitor;
+pub use outbound::monitor::RemoteMonitor;
+pub use reference::acknowledged::{DeliveryError, RemoteDelivery};
+#[doc(hidden)]
+pub use reference::repeatable;
 pub use reference::{RemoteAsk, RemoteRef, RemoteTell};
-pub use shared_bytes::SharedBytes;
-
-/// The deepest nesting of a message or a reply, in levels.
-///
-/// Each struct, tuple, sequence, map, `Some` and enum variant with data is one level. A deeper
-/// value is refused by its sender, and by a receiver that gets it anyway. A value is also refused
-/// if its levels need more than 1 MiB of stack, which only very large recursive types do.
-pub const DEPTH_MAX: usize = treewarden_runtime::wire::codec::DEPTH_MAX;
-
-/// The maximum length of the name under which an actor is exposed, in bytes.
-pub const TARGET_BYTES_MAX: usize = 255;

@@ -12,21 +12,20 @@ use treewarden_runtime::{
     wire::{self, Import, ReplySource, Site},
 };
 
-use super::{LinkEnvironment, receipts::Awaited};
+use super::{LinkEnvironment, channel::verdict_over, deliveries::Deliveries, receipts::Awaited};
 use treewarden_membership::swim::NodeId;
 
 use crate::{
-    channel::verdict_over,
     codec::CodecError,
-    counters::{InHand, LinkCount, LinkCounters},
+    connection::{
+        large::LargeKey,
+        pipe::{HasQueue, Pipe},
+        queue::Queue,
+    },
+    counters::{InHand, LinkCount, LinkCounters, WARNING_INTERVAL},
     credit::Window,
-    deliveries::Deliveries,
     frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
-    large::LargeKey,
     message::error_to_wire,
-    peer::WARNING_INTERVAL,
-    pipe::{HasQueue, Pipe},
-    queue::Queue,
 };
 
 /// The return path of an inbound link. Channels, forwarders and replies hold it.

@@ -2,9 +2,11 @@
 
 use tokio::time::Instant;
 
-use super::InboundLink;
-use crate::{
+use super::{
+    InboundLink,
     channel::{Forwarding, Inbound},
+};
+use crate::{
     counters::LinkCount,
     credit::Overrun,
     error::LinkError,

@@ -7,7 +7,12 @@
 //! end never stops reading.
 
 mod answering;
+pub(crate) mod channel;
 mod channels;
+pub(crate) mod deliveries;
+#[doc(hidden)]
+pub mod endpoint;
+pub(crate) mod exposed;
 mod receipts;
 mod watch;
 
@@ -20,25 +25,24 @@ use tokio::{
 use treewarden_base::env::HashMap;
 use treewarden_runtime::wire;
 
-use super::{
-    alarm::Alarm,
-    channel::Inbound,
+use self::{channel::Inbound, deliveries::Deliveries, exposed::Exposures};
+use crate::{
+    codec::shared_bytes::decoding,
     config::LinkConfig,
+    connection::{
+        alarm::Alarm,
+        handshake::Greeted,
+        large::LargeIn,
+        numbered::Numbered,
+        pipe::{self, Pipe, StopReceiver},
+        read_timeouts::ReadTimeouts,
+    },
     counters::LinkCounters,
-    deliveries::Deliveries,
     error::LinkError,
-    exposed::Exposures,
     frame::{Decoder, FRAME_BYTES_MAX, Frame, SHARED_CHANNEL},
-    handshake::Greeted,
-    large::LargeIn,
-    numbered::Numbered,
-    pipe::{self, Pipe, StopReceiver},
-    read_timeouts::ReadTimeouts,
-    shared_bytes::decoding,
+    transport::Reader,
 };
 use treewarden_membership::swim::NodeId;
-
-use crate::transport::Reader;
 
 pub(crate) use answering::Answering;
 use channels::OwnedContext;

@@ -5,13 +5,15 @@ use std::sync::Weak;
 use tokio::time::Instant;
 use treewarden_runtime::Receipt;
 
-use super::Answering;
+use super::{
+    Answering,
+    deliveries::{Attempt, DeliveryId},
+};
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::BootUid;
 
 use crate::{
     counters::LinkCount,
-    deliveries::{Attempt, DeliveryId},
     frame::{Frame, NoAnswer, WireDelivery},
 };
 

@@ -1,0 +1,286 @@
+//! The writing half of a link: the task that writes what is queued.
+//!
+//! The [`Queue`] of an inbound link is stored in a [`Pipe`], under a dedicated lock. The queue of
+//! an outgoing link is under the lock of its [peer](crate::outbound::peer), so that a message is charged and
+//! queued atomically.
+
+use std::{
+    future::poll_fn,
+    io::{self, IoSlice},
+    pin::Pin,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use tokio::{
+    io::{AsyncWrite, AsyncWriteExt},
+    sync::{Notify, watch},
+    time::timeout,
+};
+use treewarden_base::task;
+
+use super::{
+    alarm::{Alarm, after},
+    coalescing::Coalescing,
+    outbox::Batch,
+    queue::Queue,
+};
+use crate::{
+    config::LinkConfig,
+    error::LinkError,
+    frame::{Frame, SHUTDOWN_CHANNEL},
+    transport::{Reader, Writer},
+};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::YieldNow;
+
+/// The maximum number of slices in one vectored write. The operating system accepts up to 1024, but
+/// the benefit levels off much earlier.
+const SLICES_AT_ONCE: usize = 64;
+
+/// The longest wait for a peer to close its end of a link.
+const LINGER_MAX: Duration = Duration::from_secs(1);
+
+/// Tells a link to end, and why.
+pub(crate) type StopSender = watch::Sender<Option<LinkError>>;
+pub(crate) type StopReceiver = watch::Receiver<Option<LinkError>>;
+
+/// The owner of a link's queue.
+pub(crate) trait HasQueue: Send + Sync + 'static {
+    /// Changes the queue under its lock, and then wakes the writer if there is new data.
+    fn with_queue<R>(&self, change: impl FnOnce(&mut Queue) -> R) -> R;
+
+    fn signals(&self) -> &Signals;
+
+    /// Closes the queue because this node shuts down. The link reads no more frames by then.
+    fn close(&self) {
+        self.with_queue(Queue::close);
+    }
+}
+
+/// Notifications to and from the writer of a link.
+#[derive(Debug, Default)]
+pub(crate) struct Signals {
+    /// There is something to write.
+    pub(crate) work: Notify,
+    /// Something was written.
+    drained: Notify,
+}
+
+/// The queue of an inbound link.
+#[derive(Debug, Default)]
+pub(crate) struct Pipe {
+    queue: Mutex<Queue>,
+    signals: Signals,
+    /// The number of `TellWith` frames that the link has read.
+    pub(crate) tells_with_context: AtomicU64,
+}
+
+impl HasQueue for Pipe {
+    fn with_queue<R>(&self, change: impl FnOnce(&mut Queue) -> R) -> R {
+        let mut queue = self.queue.locked();
+        let result = change(&mut queue);
+        let has_news = queue.take_news();
+        drop(queue);
+        if has_news {
+            self.signals.work.notify_one();
+        }
+        result
+    }
+
+    fn signals(&self) -> &Signals {
+        &self.signals
+    }
+
+    fn close(&self) {
+        self.push(&Frame::Credit {
+            channel: SHUTDOWN_CHANNEL,
+            messages: 0,
+            bytes: self.tells_with_context.load(Ordering::Relaxed),
+        });
+        self.with_queue(Queue::close);
+    }
+}
+
+impl Pipe {
+    /// Queues a frame. Returns `false` and drops the frame if the link has ended.
+    pub(crate) fn push(&self, frame: &Frame<'_>) -> bool {
+        self.with_queue(|queue| queue.push(frame))
+    }
+
+    /// Returns whether the queued frames and the queued large replies each have at most `bytes`.
+    pub(crate) fn is_drained_to(&self, bytes: usize) -> bool {
+        let queue = self.queue.locked();
+        queue.bytes() <= bytes && queue.large_bytes() <= bytes
+    }
+
+    /// Waits until the queued frames and the queued large replies each have at most `bytes`.
+    pub(crate) async fn drained_to(&self, bytes: usize) {
+        loop {
+            let mut drained = std::pin::pin!(self.signals.drained.notified());
+            drained.as_mut().enable();
+            if self.is_drained_to(bytes) {
+                return;
+            }
+            drained.await;
+        }
+    }
+
+    /// Discards the queue of an ended link, and wakes the tasks that wait for it to drain.
+    pub(crate) fn end(&self) {
+        self.with_queue(Queue::end);
+        self.signals.drained.notify_waiters();
+    }
+}
+
+/// Waits for the next batch. Returns whether it is the last one.
+async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coalescing) -> bool {
+    loop {
+        if let Some(is_last) = of.with_queue(|queue| queue.take(batch)) {
+            return is_last;
+        }
+        of.signals().work.notified().await;
+        if coalescing.should_yield() {
+            let before = of.with_queue(|queue| queue.bytes());
+            YieldNow::default().await;
+            coalescing.yielded(of.with_queue(|queue| queue.bytes()) > before);
+        }
+    }
+}
+
+/// Writes until the queue is closed or nothing can be written. `on_batch_taken` is called after
+/// each batch was taken.
+///
+/// Returns [`LinkError::Goodbye`] after the last batch, and otherwise the reason for the failure.
+async fn write(
+    of: Arc<impl HasQueue>,
+    mut half: Writer,
+    ping_interval: Duration,
+    silence_max: Duration,
+    on_batch_taken: impl Fn() + Send,
+) -> LinkError {
+    let mut batch = Batch::default();
+    let mut coalescing = Coalescing::default();
+    let mut alarm = Alarm::default();
+    let silent = || after(silence_max);
+
+    loop {
+        batch.clear();
+        let next = next_batch(&*of, &mut batch, &mut coalescing);
+        let is_last = match alarm.before(|| after(ping_interval), next).await {
+            Some(is_last) => is_last,
+            None => {
+                // The link is idle. Without a ping, the peer would close it as silent.
+                batch.push(&Frame::Ping);
+                false
+            }
+        };
+        on_batch_taken();
+
+        // A contiguous batch needs no allocated list of slices. An empty one needs no write, whose
+        // result of 0 would count as an error.
+        let mut rest: &mut [IoSlice<'_>] = match batch.as_slice() {
+            Some([]) => &mut [],
+            Some(all) => &mut [IoSlice::new(all)],
+            None => &mut batch.slices(),
+        };
+        while !rest.is_empty() {
+            let next = &rest[..rest.len().min(SLICES_AT_ONCE)];
+            let written = poll_fn(|cx| match next {
+                // A plain write is cheaper than a vectored one.
+                [only] => Pin::new(&mut half).poll_write(cx, only),
+                _ => Pin::new(&mut half).poll_write_vectored(cx, next),
+            });
+
+            // The timeout starts again with each write, so a slow link stays open while it makes
+            // progress.
+            match alarm.before(silent, written).await {
+                Some(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
+                Some(Ok(written)) => IoSlice::advance_slices(&mut rest, written),
+                Some(Err(error)) => return error.into(),
+                None => return LinkError::Silent,
+            }
+        }
+
+        // A transport such as TLS may buffer data until it is flushed.
+        match alarm.before(silent, half.flush()).await {
+            Some(Ok(())) => {}
+            Some(Err(error)) => return error.into(),
+            None => return LinkError::Silent,
+        }
+
+        // Until here, the batch's messages count as unsent if the link ends.
+        of.with_queue(Queue::batch_is_written);
+        of.signals().drained.notify_waiters();
+        if is_last {
+            // The link ends whether or not the shutdown succeeds.
+            let _ = half.shutdown().await;
+            return LinkError::Goodbye;
+        }
+    }
+}
+
+/// Runs both halves of a link until one ends or a stop is requested. Returns the reason.
+pub(crate) async fn run(
+    of: &Arc<impl HasQueue>,
+    half: Writer,
+    config: &LinkConfig,
+    on_batch_taken: impl Fn() + Send + 'static,
+    stop: &mut StopReceiver,
+    reading: impl Future<Output = LinkError>,
+) -> LinkError {
+    let ping_interval = config.ping_interval;
+    let silence_max = config.silence_max;
+
+    // The writer has its own task, so that it continues while the reader is busy.
+    let writing = write(of.clone(), half, ping_interval, silence_max, on_batch_taken);
+    let mut writing = task::spawn(writing);
+
+    let why = tokio::select! {
+        why = reading => why,
+        why = &mut writing => {
+            return why.unwrap_or(LinkError::Rules("the writer ended"));
+        }
+        why = stopped(stop) => why,
+    };
+
+    // On a shutdown of this node, the writer may still send the remaining frames and a goodbye.
+    // For any other reason, it is aborted at once.
+    if let LinkError::ShutDown = why {
+        of.close();
+        // A peer that does not read within the timeout misses the goodbye.
+        let _ = timeout(config.close_timeout, &mut writing).await;
+    }
+
+    writing.abort();
+
+    // The timeout above may have taken the task's result, and a second await would panic.
+    if !writing.is_finished() {
+        // The socket is closed when the task is gone.
+        let _ = writing.await;
+    }
+    why
+}
+
+/// After a shutdown, discards the input until the peer has read the last frame and closed its end.
+///
+/// Otherwise the last frames could be lost in two ways. A closed socket answers input with a reset,
+/// and the gossip that this node has left can overtake them.
+pub(crate) async fn linger(mut reader: Reader, why: &LinkError, config: &LinkConfig) {
+    if let LinkError::ShutDown = why {
+        let limit = LINGER_MAX.min(config.close_timeout / 2);
+        // The link ends in any case.
+        let _ = timeout(limit, tokio::io::copy(&mut reader, &mut tokio::io::sink())).await;
+    }
+}
+
+/// Resolves when the link is told to stop.
+pub(crate) async fn stopped(stop: &mut StopReceiver) -> LinkError {
+    match stop.wait_for(Option::is_some).await {
+        Ok(why) => why.clone().unwrap_or(LinkError::ShutDown),
+        Err(_) => LinkError::ShutDown,
+    }
+}

@@ -1,0 +1,279 @@
+//! The forwarder of a channel. It delivers messages that found the mailbox full or that are slow to
+//! decode.
+//!
+//! # Invariants
+//!
+//! * At most one forwarder runs per channel. The reader starts it for the first message that has to
+//!   wait, and it stops when the backlog is empty.
+//! * The reader starts it under the lock, but checks whether it is running without the lock. The
+//!   reader may therefore see a stopped forwarder as running, but never a running one as stopped.
+//! * It records the credit that it grants for the reader before the sender can receive the grant.
+//! * It stops with its link. Its remaining messages are discarded and counted, and their asks fail.
+
+use std::{
+    collections::VecDeque,
+    pin::Pin,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+use bytes::Bytes;
+use treewarden_base::env::thread::spawn_blocking;
+use treewarden_runtime::{AskError, MessageContext, wire};
+
+use super::mailbox::{Mailbox, Receiver, drop_refused};
+use crate::{
+    codec::{CodecError, shared_bytes::decoding},
+    counters::LinkCount,
+    credit::{Returns, Window},
+    inbound::{Answering, endpoint::Endpoint},
+};
+use treewarden_base::sync::MutexExt;
+
+/// A forwarder's future. The link must poll it to completion, or drop it when the link ends.
+pub(crate) type Forwarding = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+pub(super) struct Forwarder<M> {
+    pub(super) mailbox: Mailbox<M>,
+    /// Whether the forwarder is running. It is written under the lock, and only the reader sets it.
+    is_at_work: AtomicBool,
+    state: Mutex<State<M>>,
+}
+
+struct State<M> {
+    /// Credit to return for the messages that the forwarder has delivered.
+    returns: Returns,
+    /// Credit that the forwarder has granted and the reader has not yet collected.
+    granted: Option<Window>,
+    backlog: VecDeque<Waiting<M>>,
+    closed: bool,
+}
+
+pub(super) struct Waiting<M> {
+    pub(super) message: Message<M>,
+    pub(super) context: Option<MessageContext>,
+    pub(super) sequence: u64,
+    pub(super) bytes: usize,
+}
+
+pub(super) enum Message<M> {
+    Decoded(M),
+    /// A message that is too large for the reader to decode.
+    Encoded(Bytes, Decode<M>),
+}
+
+type Decode<M> = fn(&[u8]) -> Result<M, CodecError>;
+
+// Methods for the reader.
+impl<M: Send + 'static> Forwarder<M> {
+    pub(super) fn new(mailbox: Mailbox<M>, returns: Returns) -> Arc<Self> {
+        Arc::new(Self {
+            mailbox,
+            is_at_work: AtomicBool::new(false),
+            state: Mutex::new(State {
+                returns,
+                granted: None,
+                backlog: VecDeque::new(),
+                closed: false,
+            }),
+        })
+    }
+
+    /// Returns whether earlier messages may still be waiting to enter the mailbox.
+    pub(super) fn is_at_work(&self) -> bool {
+        self.is_at_work.load(Ordering::Acquire)
+    }
+
+    /// Adds messages to the backlog. Returns the forwarder's future if none was running.
+    pub(super) fn line_up(
+        self: &Arc<Self>,
+        waiting: impl IntoIterator<Item = Waiting<M>>,
+    ) -> Option<Forwarding> {
+        let mut state = self.state.locked();
+        state.backlog.extend(waiting);
+        if self.is_at_work.load(Ordering::Relaxed) {
+            return None;
+        }
+        self.is_at_work.store(true, Ordering::Relaxed);
+        drop(state);
+        Some(Box::pin(self.clone().forward()))
+    }
+
+    /// Returns the credit that was granted since the last call.
+    pub(super) fn take_granted(&self) -> Option<Window> {
+        self.state.locked().granted.take()
+    }
+
+    /// Marks the channel as closed. `Closed` is sent as soon as the backlog is delivered.
+    pub(super) fn close(&self) {
+        let mut state = self.state.locked();
+        state.closed = true;
+        let is_empty = !self.is_at_work.load(Ordering::Relaxed);
+        drop(state);
+        if is_empty {
+            self.mailbox.say_closed();
+        }
+    }
+}
+
+// The forwarding task.
+impl<M: Send + 'static> Forwarder<M> {
+    /// Empties the backlog into the mailbox.
+    async fn forward(self: Arc<Self>) {
+        loop {
+            let (next, closed) = {
+                let mut state = self.state.locked();
+                let next = state.backlog.pop_front();
+                if next.is_none() {
+                    // A reader that sees this store also sees all messages in the mailbox.
+                    self.is_at_work.store(false, Ordering::Release);
+                }
+                (next, state.closed)
+            };
+            let Some(mut waiting) = next else {
+                // `close` leaves the confirmation to a running forwarder, because `Closed` promises
+                // that all messages have reached the mailbox.
+                if closed {
+                    self.mailbox.say_closed();
+                }
+                return;
+            };
+
+            let message = match waiting.message {
+                Message::Decoded(message) => message,
+                Message::Encoded(payload, decode) => {
+                    let decoded = self.decode_elsewhere(payload.clone(), decode).await;
+                    let (message, has_reply) = match decoded {
+                        Ok(decoded) => decoded,
+                        Err(error) => {
+                            self.mailbox.undecodable(waiting.sequence, &payload, &error);
+                            self.forwarded(waiting.bytes);
+                            continue;
+                        }
+                    };
+
+                    // Only the decoding reveals whether the sender waits for a reply.
+                    let context = waiting.context.take();
+                    waiting.context = context.map(|context| context.from_elsewhere(has_reply));
+                    message
+                }
+            };
+
+            // Credit returns only after the mailbox has taken the message, which bounds the
+            // backlog.
+            match &self.mailbox.target {
+                Receiver::Actor(actor) => {
+                    let telling = actor.tell(message, waiting.context, &self.mailbox.answering);
+                    if let Err(error) = telling.await {
+                        self.mailbox.not_told(error, waiting.sequence);
+                    }
+                }
+                // An endpoint has no waiting `tell`, so the message is offered repeatedly.
+                Receiver::Endpoint(endpoint) => {
+                    self.offer(&**endpoint, message, waiting.context, waiting.sequence)
+                        .await;
+                }
+            }
+            self.forwarded(waiting.bytes);
+        }
+    }
+
+    /// Offers a message to an endpoint until it is taken or refused.
+    async fn offer(
+        &self,
+        endpoint: &dyn Endpoint<M>,
+        message: M,
+        context: Option<MessageContext>,
+        sequence: u64,
+    ) {
+        /// Counts a message whose link ends while it waits.
+        struct Held<'a, M>(Option<M>, &'a Answering);
+        impl<M> Drop for Held<'_, M> {
+            fn drop(&mut self) {
+                if let Some(message) = self.0.take() {
+                    drop_refused(message, AskError::Disconnected);
+                    self.1.counters().add(LinkCount::MessagesDiscarded, 1);
+                }
+            }
+        }
+        let mut held = Held(Some(message), &self.mailbox.answering);
+        while let Some(message) = held.0.take() {
+            held.0 = self.mailbox.try_tell(message, context.as_ref(), sequence);
+            match held.0 {
+                Some(_) => endpoint.capacity().await,
+                None => tokio::task::coop::consume_budget().await,
+            }
+        }
+    }
+
+    /// Decodes a message on a blocking thread. Also returns whether its sender waits for a reply.
+    async fn decode_elsewhere(
+        &self,
+        payload: Bytes,
+        decode: Decode<M>,
+    ) -> Result<(M, bool), CodecError> {
+        /// Counts a message whose link ends while it is being decoded.
+        struct BeingDecoded<'a>(Option<&'a Answering>);
+        impl Drop for BeingDecoded<'_> {
+            fn drop(&mut self) {
+                if let Some(answering) = self.0 {
+                    answering.counters().add(LinkCount::MessagesDiscarded, 1);
+                }
+            }
+        }
+        let mut being_decoded = BeingDecoded(Some(&self.mailbox.answering));
+        let answering = self.mailbox.answering.clone();
+        let work = move || {
+            let decode = || decoding(payload.clone(), || decode(&payload));
+            let (decoded, has_reply) = wire::receive(answering, || wire::has_reply(decode));
+            Ok((decoded?, has_reply))
+        };
+        let decoded = spawn_blocking(work).await;
+        being_decoded.0 = None;
+        decoded.unwrap_or_else(|error| Err(CodecError::Failed(error.to_string())))
+    }
+
+    /// Returns credit for a message that the forwarder has delivered or rejected.
+    fn forwarded(&self, bytes: usize) {
+        let mut state = self.state.locked();
+        let Some(grant) = state.returns.take(1, bytes) else {
+            return;
+        };
+        // Record the grant for the reader before the sender can use it.
+        let granted = state.granted.get_or_insert(Window {
+            messages: 0,
+            bytes: 0,
+        });
+        granted.messages = granted.messages.saturating_add(grant.messages);
+        granted.bytes = granted.bytes.saturating_add(grant.bytes);
+        drop(state);
+        self.mailbox.grant(grant);
+    }
+}
+
+impl<M> Drop for Forwarder<M> {
+    fn drop(&mut self) {
+        let backlog = std::mem::take(&mut self.state.locked().backlog);
+        self.mailbox
+            .answering
+            .counters()
+            .add(LinkCount::MessagesDiscarded, backlog.len() as u64);
+        if let Receiver::Actor(actor) = &self.mailbox.target
+            && !backlog.is_empty()
+        {
+            tracing::warn!(
+                path = %actor.path(), node = %self.mailbox.answering.caller, messages = backlog.len(),
+                "messages from another node were discarded: their link ended while the mailbox was full"
+            );
+        }
+
+        // The sending node fails these asks when it loses the link.
+        for waiting in backlog {
+            if let Message::Decoded(message) = waiting.message {
+                drop_refused(message, AskError::Disconnected);
+            }
+        }
+    }
+}

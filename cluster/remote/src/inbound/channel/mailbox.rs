@@ -1,0 +1,157 @@
+//! The mailbox of a channel, and the credit and nack frames that the sending node receives for it.
+//!
+//! Both the reader and the forwarder drop rejected messages here, which fails their asks with the
+//! reason.
+
+use std::{
+    cell::Cell,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{Arc, atomic::Ordering},
+};
+
+use treewarden_runtime::{AskError, MessageContext, TellError};
+
+use super::inlet::Inlet;
+use crate::{
+    codec::CodecError,
+    counters::LinkCount,
+    credit::Window,
+    frame::{Frame, Nack},
+    inbound::{
+        Answering,
+        endpoint::{Endpoint, Offered},
+    },
+};
+
+pub(crate) enum Receiver<M> {
+    Actor(Box<dyn Inlet<M>>),
+    Endpoint(Arc<dyn Endpoint<M>>),
+}
+
+pub(super) struct Mailbox<M> {
+    /// The number of the channel.
+    pub(super) number: u32,
+    pub(super) target: Receiver<M>,
+    pub(super) answering: Arc<Answering>,
+}
+
+impl<M: Send + 'static> Mailbox<M> {
+    /// Offers a message to the mailbox without waiting. Returns the message if the mailbox is full.
+    pub(super) fn try_tell(
+        &self,
+        message: M,
+        context: Option<&MessageContext>,
+        sequence: u64,
+    ) -> Option<M> {
+        let told = match &self.target {
+            Receiver::Actor(actor) => actor.try_tell(message, context),
+            Receiver::Endpoint(endpoint) => match endpoint.offer(message, context) {
+                Offered::Taken => return None,
+                Offered::Congested => {
+                    self.answering.is_congested.store(true, Ordering::Relaxed);
+                    return None;
+                }
+                Offered::Full(message) => return Some(message),
+                Offered::Gone(message) => Err(TellError::Gone(message)),
+            },
+        };
+        match told {
+            Ok(()) => {}
+            // Only a waiting tell reveals whether the overflow policy is to wait.
+            Err(TellError::Full(message)) => return Some(message),
+            Err(error) => self.not_told(error, sequence),
+        }
+        None
+    }
+
+    /// Drops and nacks a message that the mailbox has rejected.
+    pub(super) fn not_told(&self, error: TellError<M>, sequence: u64) {
+        let (nack, verdict) = match &error {
+            TellError::Full(_) => (Nack::Full, AskError::Refused),
+            TellError::TooHeavy(_) => (Nack::TooHeavy, AskError::Refused),
+            TellError::Stopped(_) => (Nack::Stopped, AskError::Dead),
+            TellError::Gone(_) => (Nack::Gone, AskError::Dead),
+        };
+        drop_refused(error.into_message(), verdict);
+        self.refused(sequence, nack);
+    }
+
+    /// Runs a decoder. The replies that it drops when it fails get the error of the whole message.
+    #[inline]
+    pub(super) fn decoding<R>(&self, decode: impl FnOnce() -> R) -> R {
+        if let Receiver::Actor(_) = self.target {
+            return decode();
+        }
+        VERDICT.set(Some(AskError::Incompatible));
+        let decoded = decode();
+        VERDICT.set(None);
+        decoded
+    }
+
+    pub(super) fn undecodable(&self, sequence: u64, payload: &[u8], error: &CodecError) {
+        match &self.target {
+            Receiver::Endpoint(endpoint) => endpoint.undecodable(&self.answering.caller, payload),
+            Receiver::Actor(actor) => self.answering.log_undecodable(&actor.path(), error),
+        }
+        self.refused(sequence, Nack::Undecodable);
+    }
+
+    pub(super) fn refused(&self, sequence: u64, reason: Nack) {
+        let counters = self.answering.counters();
+        counters.add(
+            match reason {
+                Nack::Undecodable => LinkCount::MessagesUndecodable,
+                Nack::Full | Nack::TooHeavy | Nack::Stopped | Nack::Gone => {
+                    LinkCount::MessagesRefused
+                }
+            },
+            1,
+        );
+        if let Receiver::Actor(actor) = &self.target {
+            tracing::debug!(path = %actor.path(), ?reason, "a message from another node was not accepted");
+        }
+        self.answering.send(&Frame::Nack {
+            channel: self.number,
+            sequence,
+            reason,
+        });
+    }
+
+    pub(super) fn grant(&self, grant: Window) {
+        self.answering.send(&Frame::Credit {
+            channel: self.number,
+            messages: grant.messages,
+            bytes: grant.bytes,
+        });
+    }
+
+    pub(super) fn say_closed(&self) {
+        self.answering.send(&Frame::Closed {
+            channel: self.number,
+        });
+    }
+}
+
+thread_local! {
+    /// The error for the replies inside messages that this thread is currently dropping.
+    static VERDICT: Cell<Option<AskError>> = const { Cell::new(None) };
+}
+
+/// Drops a message that the mailbox has rejected. Its asks fail with `verdict`.
+pub(super) fn drop_refused<M>(message: M, verdict: AskError) {
+    VERDICT.set(Some(verdict));
+    // The message's `Drop` is user code. Its panic must not close the shared link.
+    let dropped = catch_unwind(AssertUnwindSafe(|| drop(message)));
+    VERDICT.set(None);
+    if dropped.is_err() {
+        tracing::error!("dropping a message from another node panicked");
+    }
+}
+
+/// Returns the error for a dropped reply: `error`, unless this module is discarding its message.
+pub(crate) fn verdict_over(error: AskError) -> AskError {
+    match error {
+        AskError::NoReply => VERDICT.get().unwrap_or(error),
+        error => error,
+    }
+}

@@ -1,0 +1,375 @@
+//! The receiving side of a channel, which carries one node's messages to one local mailbox.
+//!
+//! The reader of a link passes each message to its channel and never waits for a mailbox. If the
+//! mailbox is full, the message goes to the backlog of a [forwarder](forwarder), which the sender's
+//! credit bounds. A slow actor therefore fills only its own window.
+//!
+//! Messages stay in order because there is one reader, and it bypasses the backlog only when no
+//! forwarder is running. When the link ends, its forwarders stop first, and their backlogs are
+//! discarded and counted. A newer link from the same node therefore starts with empty backlogs.
+//!
+//! | File | Subject |
+//! |---|---|
+//! | `mod` | The reader's side: charges credit, decodes, and tries the mailbox |
+//! | `forwarder` | Messages that have to wait or are slow to decode |
+//! | `mailbox` | Mailbox access for both, and the frames sent back |
+//! | `inlet` | The address of the actor, behind a trait |
+
+mod forwarder;
+mod inlet;
+mod mailbox;
+
+use std::{
+    collections::VecDeque,
+    marker::PhantomData,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::Arc,
+    time::Duration,
+};
+
+use bytes::Bytes;
+use tokio::time::Instant;
+use treewarden_runtime::{MessageContext, TellError, wire};
+
+use super::Answering;
+use crate::{
+    codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
+    credit::{Overrun, ReceiveCredit, Returns},
+    frame::{Messages, MessagesIter, WireContext},
+    message::{RemoteMessage, context_from_wire},
+};
+use forwarder::{Forwarder, Message, Waiting};
+use inlet::Inlet;
+use mailbox::Mailbox;
+
+pub(crate) use forwarder::Forwarding;
+pub(crate) use mailbox::{Receiver, verdict_over};
+
+/// A type-erased channel. Call its methods inside [`wire::receive`], which routes replies to the
+/// link.
+pub(crate) trait Inbound: Send {
+    /// Delivers a batch of messages. The caller must poll a returned future.
+    fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun>;
+
+    /// Delivers one message.
+    fn deliver(
+        &mut self,
+        payload: &[u8],
+        context: Option<&WireContext<'_>>,
+    ) -> Result<Option<Forwarding>, Overrun>;
+
+    /// Delivers a reassembled message. A very large one is decoded on a blocking thread, so that it
+    /// does not delay other channels.
+    fn deliver_long(
+        &mut self,
+        payload: Vec<u8>,
+        context: Option<&WireContext<'_>>,
+    ) -> Result<Option<Forwarding>, Overrun>;
+
+    /// Closes the channel. The sender is notified once all messages are in the mailbox.
+    fn close(self: Box<Self>);
+}
+
+/// Messages arrive as `W` and go to the mailbox as `M`: the same type, or a later version of it.
+pub(crate) struct Channel<W, M> {
+    /// The forwarder, which also owns the mailbox.
+    forwarder: Arc<Forwarder<M>>,
+    arrives: PhantomData<fn(W)>,
+    /// The number of messages received.
+    received: u64,
+    credit: ReceiveCredit,
+    /// Credit to return for the messages that the reader has delivered directly.
+    returns: Returns,
+}
+
+/// The number of small messages that enter the mailbox in one batch. Larger batches gain little,
+/// and their memory is slower to allocate.
+const TOGETHER: usize = 16;
+
+/// The metadata of a message that has been admitted but not yet decoded.
+struct Arrived {
+    context: Option<MessageContext>,
+    has_receipt: bool,
+    sequence: u64,
+    was_forwarding: bool,
+}
+
+impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
+    #[inline]
+    fn mailbox(&self) -> &Mailbox<M> {
+        &self.forwarder.mailbox
+    }
+
+    /// Numbers a message and charges its credit. Returns `None` for a delivery attempt that must
+    /// not enter the mailbox, such as a duplicate.
+    fn arrive(
+        &mut self,
+        bytes: usize,
+        context: Option<&WireContext<'_>>,
+    ) -> Result<Option<Arrived>, Overrun> {
+        // The sender counts its messages in the same way, so a rejection can name one by this
+        // number.
+        let sequence = self.received;
+        self.received += 1;
+
+        // This is a batch of one message, with no bytes before its last message.
+        self.charge(1, 0, bytes)?;
+
+        // Only this reader starts a forwarder, but a running one may stop at any time.
+        let was_forwarding = self.forwarder.is_at_work();
+        let mut arrived = Arrived {
+            context: None,
+            has_receipt: false,
+            sequence,
+            was_forwarding,
+        };
+        let Some(wire) = context else {
+            return Ok(Some(arrived));
+        };
+
+        let now = Instant::now();
+        let mut context = context_from_wire(wire, now);
+        if let Some(attempt) = wire.delivery {
+            // A delivery always has a deadline. It determines how long duplicates are recognized.
+            let deadline = now + Duration::from_micros(wire.remaining_us.unwrap_or(0));
+
+            // The receipt acknowledges the message when its handler has returned. Without one,
+            // `receive` has taken care of the reply, and only the credit must be returned.
+            let Some(receipt) = self.mailbox().answering.receive(attempt, deadline) else {
+                self.taken(1, bytes);
+                return Ok(None);
+            };
+            context = context.with_receipt(receipt);
+            arrived.has_receipt = true;
+        }
+        arrived.context = Some(context);
+        Ok(Some(arrived))
+    }
+
+    /// Charges messages to the sender's credit. `last` is the size of the last message in bytes,
+    /// and `before_last` is the total size of the others.
+    fn charge(&mut self, messages: u32, before_last: usize, last: usize) -> Result<(), Overrun> {
+        let charged = self.credit.receive(messages, before_last, last);
+        charged.or_else(|Overrun| {
+            let granted = self.forwarder.take_granted();
+            self.credit.granted(granted.ok_or(Overrun)?);
+            self.credit.receive(messages, before_last, last)
+        })
+    }
+
+    /// Decodes up to [`TOGETHER`] messages, and stops after an undecodable one.
+    fn decode_some(
+        messages: &mut MessagesIter<'_>,
+        decoded: &mut VecDeque<M>,
+    ) -> Result<(), CodecError> {
+        // `Deserialize` is user code. Its panic must not close the shared link.
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            for payload in messages.take(TOGETHER) {
+                decoded.push_back(W::decode(payload)?.into());
+            }
+            Ok(())
+        }));
+        result.unwrap_or_else(|_panic| Err(decoder_panicked()))
+    }
+
+    /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
+    fn hand_in(&self, actor: &dyn Inlet<M>, decoded: &mut VecDeque<M>) {
+        // Only this reader starts a forwarder. A running one holds earlier messages.
+        if self.forwarder.is_at_work() {
+            return;
+        }
+        while let Err(error) = actor.try_tell_all(decoded) {
+            match error {
+                // Only a waiting tell reveals whether the overflow policy is to wait.
+                TellError::Full(message) => return decoded.push_front(message),
+                error => {
+                    let sequence = self.received - decoded.len() as u64 - 1;
+                    self.mailbox().not_told(error, sequence);
+                }
+            }
+        }
+    }
+
+    pub(crate) fn new(number: u32, target: Receiver<M>, answering: Arc<Answering>) -> Self {
+        let (credit, returns, extra) = ReceiveCredit::new(answering.window());
+        let mailbox = Mailbox {
+            number,
+            target,
+            answering,
+        };
+        if let Some(extra) = extra {
+            mailbox.grant(extra);
+        }
+        Self {
+            forwarder: Forwarder::new(mailbox, returns.clone()),
+            arrives: PhantomData,
+            received: 0,
+            credit,
+            returns,
+        }
+    }
+
+    /// Returns credit for messages that the reader has delivered or rejected directly.
+    fn taken(&mut self, messages: u32, bytes: usize) {
+        if let Some(grant) = self.returns.take(messages, bytes) {
+            self.credit.granted(grant);
+            self.mailbox().grant(grant);
+        }
+    }
+}
+
+impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
+    fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
+        // Batching gains nothing for one message, and an endpoint takes messages only one at a
+        // time. The messages of a batch have no context.
+        if messages.count() == 1 || matches!(self.mailbox().target, Receiver::Endpoint(_)) {
+            let mut forwarding = None;
+            for payload in messages {
+                forwarding = self.deliver(payload, None)?.or(forwarding);
+            }
+            return Ok(forwarding);
+        }
+        let (before_last, last) = messages.bytes();
+        self.charge(messages.count() as u32, before_last, last)?;
+
+        // Credit is returned by encoded size. `lengths` advances by one for each message that is
+        // delivered, added to the backlog or undecodable.
+        let mut lengths = messages.iter().map(<[u8]>::len);
+        let mut rest = messages.iter();
+        let mut forwarding = None;
+        let mut left = messages.count();
+        let mut decoded = VecDeque::with_capacity(TOGETHER);
+        while left > 0 {
+            let decoding = Self::decode_some(&mut rest, &mut decoded);
+            let count = decoded.len();
+            left -= count;
+            self.received += count as u64;
+            if let Receiver::Actor(actor) = &self.mailbox().target {
+                self.hand_in(&**actor, &mut decoded);
+            }
+
+            // The mailbox has accepted or rejected these messages. The rest go to the backlog, and
+            // the forwarder returns their credit.
+            let taken = count - decoded.len();
+            self.taken(taken as u32, lengths.by_ref().take(taken).sum());
+            if !decoded.is_empty() {
+                let first = self.received - decoded.len() as u64;
+                let waiting = decoded.drain(..).zip(first..).zip(&mut lengths);
+                let waiting = waiting.map(|((message, sequence), bytes)| Waiting {
+                    message: Message::Decoded(message),
+                    context: None,
+                    sequence,
+                    bytes,
+                });
+                forwarding = self.forwarder.line_up(waiting).or(forwarding);
+            }
+
+            // The undecodable message comes after those that were decoded, so it is numbered last.
+            if let Err(error) = decoding {
+                // Only an endpoint needs the payload, and its messages are not batched.
+                self.mailbox().undecodable(self.received, &[], &error);
+                self.received += 1;
+                self.taken(1, lengths.next().unwrap_or(0));
+                left -= 1;
+            }
+        }
+        Ok(forwarding)
+    }
+
+    fn deliver(
+        &mut self,
+        payload: &[u8],
+        context: Option<&WireContext<'_>>,
+    ) -> Result<Option<Forwarding>, Overrun> {
+        let bytes = payload.len();
+        let Some(mut arrived) = self.arrive(bytes, context)? else {
+            return Ok(None);
+        };
+        let sequence = arrived.sequence;
+        let decoded = decode_with(&mut arrived.context, || {
+            self.mailbox().decoding(|| decode::<W, M>(payload))
+        });
+        let message = match decoded {
+            Ok(message) => message,
+            Err(error) => {
+                self.mailbox().undecodable(sequence, payload, &error);
+                self.taken(1, bytes);
+                return Ok(None);
+            }
+        };
+
+        // A message must not overtake the backlog. One with a receipt also goes to the forwarder,
+        // because `try_tell` copies the context, and a copy has no receipt.
+        let message = if arrived.was_forwarding || arrived.has_receipt {
+            message
+        } else {
+            match self
+                .mailbox()
+                .try_tell(message, arrived.context.as_ref(), sequence)
+            {
+                // The mailbox is full.
+                Some(message) => message,
+                None => {
+                    self.taken(1, bytes);
+                    return Ok(None);
+                }
+            }
+        };
+        Ok(self.forwarder.line_up([Waiting {
+            message: Message::Decoded(message),
+            context: arrived.context,
+            sequence,
+            bytes,
+        }]))
+    }
+
+    fn deliver_long(
+        &mut self,
+        payload: Vec<u8>,
+        context: Option<&WireContext<'_>>,
+    ) -> Result<Option<Forwarding>, Overrun> {
+        let bytes = payload.len();
+        if bytes < LONG_BYTES {
+            let payload = Bytes::from(payload);
+            return decoding(payload.clone(), || self.deliver(&payload, context));
+        }
+        let arrived = self.arrive(bytes, context)?;
+        Ok(arrived.and_then(|arrived| {
+            self.forwarder.line_up([Waiting {
+                message: Message::Encoded(payload.into(), decode::<W, M>),
+                context: arrived.context,
+                sequence: arrived.sequence,
+                bytes,
+            }])
+        }))
+    }
+
+    fn close(self: Box<Self>) {
+        self.forwarder.close();
+    }
+}
+
+/// Decodes a message, and records in its context whether the sender waits for a reply.
+fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() -> R) -> R {
+    let Some(arrived) = context.take() else {
+        return decode();
+    };
+    let (decoded, has_reply) = wire::has_reply(decode);
+    *context = Some(arrived.from_elsewhere(has_reply));
+    decoded
+}
+
+/// Decodes a message. Must run inside `wire::receive`, which routes the message's replies.
+fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Result<M, CodecError> {
+    // `Deserialize` is user code. Its panic must not close the shared link.
+    let decoded = catch_unwind(AssertUnwindSafe(|| W::decode(payload).map(M::from)));
+    match decoded {
+        Ok(result) => result,
+        Err(_panic) => Err(decoder_panicked()),
+    }
+}
+
+#[cold]
+fn decoder_panicked() -> CodecError {
+    CodecError::Failed("its decoder panicked".into())
+}

@@ -1,0 +1,228 @@
+//! The registry of names under which other nodes can reach local actors and endpoints.
+
+use std::{
+    any::Any,
+    collections::hash_map::Entry,
+    fmt,
+    marker::PhantomData,
+    sync::{Arc, Mutex},
+};
+
+use treewarden_base::env::HashMap;
+use treewarden_runtime::{ActorId, ActorRef, Monitor};
+
+use super::{
+    Answering,
+    channel::{Channel, Inbound, Receiver},
+    endpoint::{Entrance, Resolver},
+};
+use crate::{
+    config::TARGET_BYTES_MAX, error::ExposeError, frame::OpenRefusal, message::RemoteMessage,
+};
+use treewarden_base::sync::MutexExt;
+
+/// The names of one node.
+#[derive(Default)]
+pub(crate) struct Exposures {
+    actors: Mutex<HashMap<Arc<str>, Named>>,
+    /// The resolvers by prefix, which is an endpoint's name without its last segment.
+    endpoints: Mutex<HashMap<Arc<str>, Resolver>>,
+}
+
+/// The actor that is exposed under a name.
+struct Named {
+    target: Arc<dyn Exposed>,
+    /// The same actor for messages of other versions, or types.
+    also: Vec<Arc<dyn Exposed>>,
+}
+
+/// A type-erased exposed actor.
+pub(crate) trait Exposed: Send + Sync {
+    fn id(&self) -> ActorId;
+    fn is_gone(&self) -> bool;
+    /// Returns the name and version of the message type.
+    fn message(&self) -> (&'static str, u32);
+    /// Opens a channel through which another node sends to the actor.
+    fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound>;
+    fn monitor(&self) -> Monitor;
+    /// Returns the `ActorRef`.
+    fn actor(&self) -> &dyn Any;
+}
+
+/// An actor that takes `M`, for messages that arrive as `W`.
+struct Target<W, M>(ActorRef<M>, PhantomData<fn(W)>);
+
+impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
+    fn id(&self) -> ActorId {
+        self.0.id()
+    }
+
+    fn is_gone(&self) -> bool {
+        self.0.is_gone()
+    }
+
+    fn message(&self) -> (&'static str, u32) {
+        (W::NAME, W::VERSION)
+    }
+
+    fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound> {
+        let receiver = Receiver::Actor(Box::new(self.0.clone()));
+        Box::new(Channel::<W, M>::new(channel, receiver, answering))
+    }
+
+    fn monitor(&self) -> Monitor {
+        self.0.monitor()
+    }
+
+    fn actor(&self) -> &dyn Any {
+        &self.0
+    }
+}
+
+impl Exposures {
+    /// Exposes `target` as `name`. A name is free again once its actor is gone.
+    pub(crate) fn insert<W: RemoteMessage, M: From<W> + Send + 'static>(
+        &self,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        if !(1..=TARGET_BYTES_MAX).contains(&name.len()) {
+            return Err(ExposeError::NameLength { bytes: name.len() });
+        }
+
+        let target = Arc::new(Target::<W, M>(target.clone(), PhantomData));
+        let mut names = self.actors.locked();
+        match names.entry(name.into()) {
+            Entry::Occupied(mut entry) => {
+                let named = entry.get_mut();
+                if named.target.id() != target.id() {
+                    if !named.target.is_gone() {
+                        return Err(ExposeError::NameTaken { name: name.into() });
+                    }
+
+                    // These entries belong to the previous actor.
+                    named.also.clear();
+                }
+
+                // The same actor may be exposed again, and then keeps its additional message types.
+                named.target = target;
+            }
+            Entry::Vacant(entry) => {
+                entry.insert(Named {
+                    target,
+                    also: Vec::new(),
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets the actor that is exposed as `name` also accept another message version or type.
+    pub(crate) fn also<W: RemoteMessage, M: From<W> + Send + 'static>(
+        &self,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        let also: Arc<dyn Exposed> = Arc::new(Target::<W, M>(target.clone(), PhantomData));
+        let mut names = self.actors.locked();
+        let Some(named) = names
+            .get_mut(name)
+            .filter(|named| named.target.id() == target.id())
+        else {
+            return Err(ExposeError::NotExposed { name: name.into() });
+        };
+        named.also.retain(|other| other.message() != also.message());
+        named.also.push(also);
+        Ok(())
+    }
+
+    /// Removes a name. If `id` is given, the name is removed only if it belongs to that actor.
+    pub(crate) fn remove(&self, name: &str, id: Option<ActorId>) -> bool {
+        let mut names = self.actors.locked();
+        let is_meant = names
+            .get(name)
+            .is_some_and(|named| id.is_none_or(|id| named.target.id() == id));
+        is_meant && names.remove(name).is_some()
+    }
+
+    /// The actor with this name, unless it is gone.
+    pub(crate) fn find(&self, name: &str) -> Option<Arc<dyn Exposed>> {
+        let found = self
+            .actors
+            .locked()
+            .get(name)
+            .map(|named| named.target.clone());
+        found.filter(|target| !target.is_gone())
+    }
+
+    /// The actor with this name, if it takes these messages.
+    pub(crate) fn find_for(
+        &self,
+        name: &str,
+        message: &str,
+        version: u32,
+    ) -> Result<Arc<dyn Exposed>, OpenRefusal> {
+        let names = self.actors.locked();
+        let named = names
+            .get(name)
+            .filter(|named| !named.target.is_gone())
+            .ok_or(OpenRefusal::UnknownTarget)?;
+        let wanted = (message, version);
+        let all = std::iter::once(&named.target).chain(&named.also);
+        if let Some(target) = all.clone().find(|target| target.message() == wanted) {
+            return Ok(target.clone());
+        }
+        // Report the newest version that the actor accepts.
+        let versions = all.map(|target| target.message());
+        let takes = versions.filter(|(taken, _)| *taken == message);
+        match takes.map(|(_, version)| version).max() {
+            Some(takes) => Err(OpenRefusal::WrongVersion { takes }),
+            None => Err(OpenRefusal::WrongType),
+        }
+    }
+
+    pub(crate) fn insert_endpoints(
+        &self,
+        prefix: &str,
+        resolver: Resolver,
+    ) -> Result<(), ExposeError> {
+        match self.endpoints.locked().entry(prefix.into()) {
+            Entry::Occupied(_) => Err(ExposeError::NameTaken {
+                name: prefix.into(),
+            }),
+            Entry::Vacant(entry) => {
+                entry.insert(resolver);
+                Ok(())
+            }
+        }
+    }
+
+    pub(crate) fn remove_endpoints(&self, prefix: &str) {
+        let removed = self.endpoints.locked().remove(prefix);
+        drop(removed);
+    }
+
+    /// Returns the endpoint with this name, if it takes these messages.
+    pub(crate) fn find_endpoint(
+        &self,
+        name: &str,
+        message: &str,
+        version: u32,
+    ) -> Result<Entrance, OpenRefusal> {
+        let (prefix, last) = name.rsplit_once('/').ok_or(OpenRefusal::UnknownTarget)?;
+        let resolver = self.endpoints.locked().get(prefix).cloned();
+        resolver.ok_or(OpenRefusal::UnknownTarget)?(last, message, version)
+    }
+
+    pub(crate) fn clear(&self) {
+        let endpoints = std::mem::take(&mut *self.endpoints.locked());
+        drop(endpoints);
+        self.actors.locked().clear();
+    }
+}
+
+impl fmt::Debug for Exposures {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.actors.locked().keys()).finish()
+    }
+}

@@ -1,0 +1,197 @@
+//! The lifecycle of an outgoing link: connecting, the handshake, reading, and closing.
+
+use std::{convert::Infallible, sync::Arc, time::Duration};
+
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{
+    Shared,
+    relay::{
+        route::{Route, Via},
+        tunnel,
+    },
+};
+use crate::{
+    config::LinkConfig,
+    connection::{
+        alarm::{Alarm, after},
+        handshake::{self, Call, Greeted},
+        pipe::{self, stopped},
+        read_timeouts::ReadTimeouts,
+    },
+    counters::{LinkCount, LinkCounters, Refused},
+    error::LinkError,
+    frame::{Decoder, FRAME_BYTES_MAX},
+    outbound::{peer::Peer, ticket::Unsent},
+    transport::Reader,
+};
+
+/// The number of ping intervals between two checks whether a link is still used.
+const PINGS_PER_CHECK: u32 = 10;
+
+/// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
+pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
+    let mut stop = peer.stop_receiver();
+    let mut route = Route::to(&links, &peer.id);
+
+    // An attempt has one `connect_timeout` to connect and one for the handshake. The third is a
+    // margin.
+    let limit = links.config.connect_timeout.saturating_mul(3);
+    let stale_at = after(limit.saturating_add(pause));
+
+    // A newly found route restarts the attempt without the backoff.
+    let dialed = loop {
+        let via = route.via.clone();
+        tokio::select! {
+            dialed = dial(&peer, &links, via, pause) => break dialed,
+            why = stopped(&mut stop) => break Err(why),
+            () = route.found() => pause = Duration::ZERO,
+        }
+    };
+
+    let opened = dialed.and_then(|greeted| {
+        // This process was paused, so the deadlines in the queued frames are too long.
+        if Instant::now() > stale_at {
+            return Err(LinkError::Silent);
+        }
+        peer.opened(greeted.message_bytes_max)?;
+        Ok(greeted)
+    });
+
+    let why = match opened {
+        Err(why) => {
+            links.counters.add(LinkCount::DialsFailed, 1);
+            why
+        }
+        Ok(mut greeted) => {
+            links.counters.add(LinkCount::LinksDialed, 1);
+            let served_peer = peer.clone();
+
+            // Each batch that the writer takes frees queue capacity for waiting senders.
+            let on_batch_taken = move || served_peer.serve_waiting_senders();
+            let reading = async {
+                let receiving = receive(&peer, &mut greeted.reader, greeted.decoder, &links.config);
+                tokio::select! {
+                    biased;
+                    () = route.replaced() => LinkError::Replaced,
+                    Err(why) = receiving => why,
+                    never = close_when_unused(&peer, &links) => match never {},
+                }
+            };
+            let why = pipe::run(
+                &peer,
+                greeted.writer,
+                &links.config,
+                on_batch_taken,
+                &mut stop,
+                reading,
+            )
+            .await;
+
+            // A link that was closed as unused has lost nothing, so no operation fails.
+            if peer.resume() {
+                // Only for `ShutDown` does `linger` wait until the other node has read the last
+                // frames.
+                return pipe::linger(greeted.reader, &LinkError::ShutDown, &links.config).await;
+            }
+            note_end(&links.counters, &why);
+            pipe::linger(greeted.reader, &why, &links.config).await;
+            why
+        }
+    };
+
+    match why {
+        LinkError::Refused(reason) => {
+            links.counters.note_refusal(&peer.id, Refused::ByUs(reason));
+        }
+        LinkError::WasRefused(reason) => {
+            links
+                .counters
+                .note_refusal(&peer.id, Refused::ByThem(reason));
+        }
+        // A boot that is down never returns, so the peer must not dial it again.
+        LinkError::NodeDown => peer.end(Unsent::NodeDown),
+        _ => {}
+    }
+    peer.lost(&why);
+}
+
+async fn close_when_unused(peer: &Peer, links: &Shared) -> Infallible {
+    loop {
+        sleep(links.config.ping_interval.saturating_mul(PINGS_PER_CHECK)).await;
+        if links.directory.closes_unused_links() {
+            peer.close_if_unused();
+        }
+    }
+}
+
+async fn dial(
+    peer: &Peer,
+    links: &Shared,
+    via: Via,
+    pause: Duration,
+) -> Result<Greeted, LinkError> {
+    sleep(pause).await;
+    let connecting = tunnel::connect(links, &peer.id, via.as_ref());
+    let connection = timeout(links.config.connect_timeout, connecting)
+        .await
+        .map_err(|_| LinkError::Silent)??;
+    let call = Call {
+        lane: peer.lane,
+        link: links.next_link(),
+    };
+    handshake::dial(connection, &links.local(), &peer.id, call).await
+}
+
+/// Reads and handles the acceptor's frames. It waits only for the socket.
+async fn receive(
+    peer: &Peer,
+    half: &mut Reader,
+    mut decoder: Decoder,
+    config: &LinkConfig,
+) -> Result<Infallible, LinkError> {
+    let mut timeouts = ReadTimeouts::new(config, Instant::now());
+    let mut alarm = Alarm::default();
+    loop {
+        // The frames are handled before the read, because some may have arrived with the handshake.
+        let mut has_whole_frame = false;
+        while let Some(frame) = decoder.next(FRAME_BYTES_MAX)? {
+            has_whole_frame = true;
+            peer.handle(frame)?;
+        }
+
+        let now = Instant::now();
+        timeouts.record_read(now, has_whole_frame, decoder.has_part());
+        timeouts.check(now)?;
+
+        match alarm
+            .before(|| timeouts.ends_at(), decoder.read_from(half))
+            .await
+        {
+            Some(Ok(0)) => {
+                return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into());
+            }
+            Some(Ok(_)) => {}
+            Some(Err(error)) => return Err(error.into()),
+            None => return Err(timeouts.end()),
+        }
+    }
+}
+
+/// Counts a link that did not end gracefully.
+pub(crate) fn note_end(counters: &LinkCounters, why: &LinkError) {
+    match why {
+        LinkError::Goodbye | LinkError::ShutDown | LinkError::NodeDown | LinkError::Replaced => {}
+        LinkError::Frame(_) | LinkError::Rules(_) => {
+            tracing::warn!(%why, "a link was closed");
+            counters.add(LinkCount::RulesBroken, 1);
+            counters.add(LinkCount::LinksLost, 1);
+        }
+        LinkError::FrameTooSlow => {
+            tracing::warn!(%why, "a link was closed");
+            counters.add(LinkCount::FramesTooSlow, 1);
+            counters.add(LinkCount::LinksLost, 1);
+        }
+        _ => counters.add(LinkCount::LinksLost, 1),
+    }
+}

@@ -1,0 +1,124 @@
+//! Exposes local actors and endpoints to other nodes, and withdraws them.
+
+use std::sync::Arc;
+
+use treewarden_runtime::ActorRef;
+
+use super::{Links, Shared};
+use crate::{
+    connection::pipe::stopped, error::ExposeError, inbound::endpoint::Resolver,
+    message::RemoteMessage,
+};
+
+impl Links {
+    /// Makes an actor reachable from other nodes under a name of 1 to
+    /// [`TARGET_BYTES_MAX`](crate::TARGET_BYTES_MAX) bytes.
+    ///
+    /// The name belongs to the actor's address. It survives restarts, and is released when the
+    /// address is gone.
+    ///
+    /// # Errors
+    ///
+    /// See [`ExposeError`]. Exposing the same actor under the same name again succeeds.
+    pub fn expose<M: RemoteMessage>(
+        &self,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        self.shared.expose(name, target)
+    }
+
+    /// Like [`expose`](Self::expose), for an actor that accepts only messages of type `W`.
+    ///
+    /// # Errors
+    ///
+    /// See [`ExposeError`].
+    #[doc(hidden)]
+    pub fn expose_as<W: RemoteMessage, M: From<W> + Send + 'static>(
+        &self,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        self.shared.exposures.insert::<W, M>(name, target)?;
+        self.shared.withdraw_when_gone(name, target);
+        Ok(())
+    }
+
+    /// Lets the actor that is [exposed](Self::expose) as `name` also accept messages of type `W`,
+    /// which are converted with `From`.
+    ///
+    /// `W` is usually an earlier version of the actor's messages during a rolling upgrade, or a
+    /// subset of them.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ExposeError::NotExposed`] if `target` is not exposed as `name`.
+    pub fn expose_also<W: RemoteMessage, M: From<W> + Send + 'static>(
+        &self,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        self.shared.exposures.also::<W, M>(name, target)
+    }
+
+    /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
+    /// until their senders close them.
+    pub fn withdraw(&self, name: &str) -> bool {
+        self.shared.exposures.remove(name, None)
+    }
+
+    /// Exposes endpoints under all names of the form `PREFIX/SEGMENT` that no actor has.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ExposeError::NameTaken`] if the prefix is in use.
+    #[doc(hidden)]
+    pub fn expose_endpoints(&self, prefix: &str, resolver: Resolver) -> Result<(), ExposeError> {
+        self.shared.exposures.insert_endpoints(prefix, resolver)
+    }
+
+    /// Removes a prefix. Open channels stay open until their endpoints report that they are gone.
+    #[doc(hidden)]
+    pub fn withdraw_endpoints(&self, prefix: &str) {
+        self.shared.exposures.remove_endpoints(prefix);
+    }
+}
+
+impl Shared {
+    /// Returns the local actor that is exposed as `name`, if it takes messages of type `M`.
+    pub fn exposed<M: 'static>(&self, name: &str) -> Option<ActorRef<M>> {
+        self.exposures.find(name)?.actor().downcast_ref().cloned()
+    }
+
+    /// See [`Links::expose`].
+    ///
+    /// # Errors
+    ///
+    /// See [`ExposeError`].
+    pub fn expose<M: RemoteMessage>(
+        self: &Arc<Self>,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        self.exposures.insert::<M, M>(name, target)?;
+        self.withdraw_when_gone(name, target);
+        Ok(())
+    }
+
+    /// Starts a task that removes the name when the address is gone.
+    fn withdraw_when_gone<M: Send + 'static>(self: &Arc<Self>, name: &str, target: &ActorRef<M>) {
+        let links = Arc::downgrade(self);
+        let target = target.clone();
+        let name = Arc::<str>::from(name);
+        let mut stop = self.stop.subscribe();
+        self.spawn(async move {
+            tokio::select! {
+                _ = target.closed() => {}
+                _ = stopped(&mut stop) => {}
+            }
+            if let Some(links) = links.upgrade() {
+                links.exposures.remove(&name, Some(target.id()));
+            }
+        });
+    }
+}

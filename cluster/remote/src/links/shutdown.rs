@@ -1,0 +1,115 @@
+//! Flushes the accepted messages and closes the links.
+
+use std::{sync::atomic::Ordering, time::Duration};
+
+use tokio::time::{sleep, timeout};
+use treewarden_base::sync::MutexExt;
+
+use super::{Links, Shared};
+use crate::{error::LinkError, outbound::ticket::Unsent};
+
+/// The timeout of a flush, as a multiple of the `close_timeout`.
+const FLUSH_TIMEOUT_FACTOR: u32 = 5;
+
+/// The interval at which a flush checks for confirmations.
+const FLUSH_CHECK_INTERVAL: Duration = Duration::from_millis(5);
+
+/// Keeps the links from accepting the application's messages until it is dropped.
+struct Flush<'l>(&'l Shared);
+
+impl Drop for Flush<'_> {
+    fn drop(&mut self) {
+        let peers = self.0.peers.locked();
+        if self.0.flushes.fetch_sub(1, Ordering::Relaxed) == 1 {
+            peers.values().for_each(|peer| peer.end_flush());
+        }
+    }
+}
+
+impl Links {
+    /// Waits until the accepted tells have reached their mailboxes, as [`shutdown`](Self::shutdown)
+    /// does. New messages are rejected until the result is dropped.
+    #[doc(hidden)]
+    pub async fn flush(&self) -> impl Send + Sync + '_ {
+        let peers: Vec<_> = {
+            let peers = self.shared.peers.locked();
+            self.shared.flushes.fetch_add(1, Ordering::Relaxed);
+            peers.values().cloned().collect()
+        };
+        let flush = Flush(&self.shared);
+        peers.iter().for_each(|peer| peer.start_flush());
+
+        let confirmed = async {
+            while !peers.iter().all(|peer| peer.is_flushed()) {
+                sleep(FLUSH_CHECK_INTERVAL).await;
+            }
+        };
+        let close_timeout = self.shared.config.close_timeout;
+        // After a timeout, the peers report what is left.
+        let _ = timeout(
+            close_timeout.saturating_mul(FLUSH_TIMEOUT_FACTOR),
+            confirmed,
+        )
+        .await;
+        peers.iter().for_each(|peer| peer.report_flush());
+        flush
+    }
+
+    /// Delivers the accepted tells, closes all links, and waits until their tasks have stopped.
+    ///
+    /// New messages are rejected. Accepted tells have five times the
+    /// [`close_timeout`](crate::LinkConfig::close_timeout), 10 seconds by default, to reach their
+    /// mailboxes. A warning names the receivers that have not confirmed them by then. After that,
+    /// queued replies are written, and asks in flight fail.
+    pub async fn shutdown(&self) {
+        let _flush = self.flush().await;
+        self.shared.close();
+
+        let mut tasks = std::mem::take(&mut *self.shared.tasks.locked());
+        let all_ended = async { while tasks.join_next().await.is_some() {} };
+        // Allow one `close_timeout` for the goodbye, and another for a busy machine.
+        if timeout(
+            self.shared.config.close_timeout.saturating_mul(2),
+            all_ended,
+        )
+        .await
+        .is_err()
+        {
+            tasks.shutdown().await;
+        }
+    }
+
+    /// Releases the address immediately and closes all links in the background, as a drop does.
+    #[doc(hidden)]
+    pub fn close(&self) {
+        self.shared.close();
+    }
+}
+
+impl Drop for Links {
+    fn drop(&mut self) {
+        self.shared.close();
+    }
+}
+
+impl Shared {
+    /// Signals all links and tasks to stop.
+    fn close(&self) {
+        if self.closed.swap(true, Ordering::SeqCst) {
+            return;
+        }
+        self.stop.send_replace(Some(LinkError::ShutDown));
+        let transport = self.transport.locked().take();
+        if let Some(transport) = transport {
+            transport.close();
+        }
+        let peers = std::mem::take(&mut *self.peers.locked());
+        for peer in peers.into_values() {
+            peer.end(Unsent::ShutDown);
+        }
+        for served in self.callers.locked().values() {
+            served.stop.send_replace(Some(LinkError::ShutDown));
+        }
+        self.exposures.clear();
+    }
+}

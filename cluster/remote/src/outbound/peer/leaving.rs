@@ -1,0 +1,150 @@
+//! What happens to a peer's messages when the node at either end shuts down gracefully.
+//!
+//! **This node leaves.** The acceptor discards its backlog when a link ends. A *flush* therefore
+//! closes the channels first, and the acceptor confirms each one when its messages have reached the
+//! mailbox. The acceptors of all releases do that.
+//!
+//! **The other node leaves.** Before its goodbye, it reports how much it has read. The asks beyond
+//! that point were certainly not handled, so their callers can send them elsewhere.
+//!
+//! Both apply only to the [application's channels](super::TargetKey::is_of_application).
+
+use treewarden_runtime::AskError;
+
+use super::{
+    Peer,
+    state::{Aftermath, Channel, ChannelId, Phase, State},
+};
+use crate::{error::RemoteAskError, outbound::ticket::Unsent};
+
+/// The most receivers that one warning names.
+const RECEIVERS_LOGGED_MAX: usize = 10;
+
+/// Tells that may not have reached their mailboxes.
+#[derive(Default)]
+pub(super) struct Unconfirmed {
+    /// An upper bound, because credit returns in portions.
+    tells: u64,
+    receivers: Vec<String>,
+}
+
+impl Peer {
+    /// Rejects new messages, and requests confirmations for the accepted ones.
+    pub(crate) fn start_flush(&self) {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        state.flush.get_or_insert_default();
+
+        // A sender that is still waiting gets its message back.
+        for channel in state.channels.values_mut() {
+            if channel.key.is_of_application() {
+                channel.return_waiting(Unsent::ShutDown, &mut aftermath);
+            }
+        }
+        for slot in Vec::from_iter(state.slot_of_number.values().copied()) {
+            state.close_if_flushing(slot);
+        }
+
+        drop(state);
+        aftermath.settle();
+    }
+
+    /// Returns whether no further confirmation can arrive.
+    pub(crate) fn is_flushed(&self) -> bool {
+        let mut state = self.locked();
+        let mut channels = state.channels.values_mut();
+        channels.all(|channel| channel.unconfirmed_tells() == 0)
+    }
+
+    /// Logs the tells that the flush has left unconfirmed.
+    pub(crate) fn report_flush(&self) {
+        let mut state = self.locked();
+        state.note_unconfirmed();
+        let unconfirmed = state.flush.as_mut().map(std::mem::take).unwrap_or_default();
+        drop(state);
+
+        if unconfirmed.tells > 0 {
+            tracing::warn!(
+                node = %self.id, receivers = ?unconfirmed.receivers, at_most = unconfirmed.tells,
+                "this node leaves although tells may not have reached their mailboxes: the \
+                 receivers are too busy, or their node does not respond"
+            );
+        }
+    }
+
+    /// Accepts messages again, unless the peer has ended.
+    pub(crate) fn end_flush(&self) {
+        self.locked().flush = None;
+    }
+}
+
+impl State {
+    /// Closes a channel for a flush. A fragmented message must be written completely before that.
+    pub(super) fn close_if_flushing(&mut self, slot: ChannelId) {
+        if self.is_flushing(slot) {
+            let channel = self.channel(slot);
+            if !channel.is_closing && !channel.is_sending_large {
+                self.idle.retain(|&idle| idle != slot);
+                self.close(slot);
+            }
+        }
+    }
+
+    pub(super) fn is_flushing(&mut self, slot: ChannelId) -> bool {
+        self.flush.is_some() && self.channel(slot).key.is_of_application()
+    }
+
+    /// Adds the tells of the open channels to the report of the flush, if there is one.
+    pub(super) fn note_unconfirmed(&mut self) {
+        let Some(report) = &mut self.flush else {
+            return;
+        };
+        for channel in self.channels.values_mut() {
+            let tells = channel.unconfirmed_tells();
+            report.tells += tells;
+            if tells > 0 && report.receivers.len() < RECEIVERS_LOGGED_MAX {
+                let key = &channel.key;
+                report
+                    .receivers
+                    .push(format!("{} ({})", key.name, key.message));
+            }
+        }
+    }
+
+    /// If the other node has shut down, fails the messages that it has not read as never sent.
+    pub(super) fn return_unread(&mut self, aftermath: &mut Aftermath) {
+        let Some(read) = self.read_at_shutdown else {
+            return;
+        };
+
+        let has_opened = !matches!(self.phase, Phase::Dialing);
+        let unread = self.asks.extract_if(|_, ask| {
+            let is_unread = !has_opened || ask.position.is_some_and(|position| position > read);
+            is_unread && ask.is_of_application
+        });
+        for (_, ask) in unread {
+            let note = Some(RemoteAskError::NodeDown);
+            aftermath
+                .failed
+                .push((ask.sink, AskError::Disconnected, note));
+        }
+
+        for channel in self.channels.values_mut() {
+            if channel.key.is_of_application() {
+                channel.return_waiting(Unsent::NodeDown, aftermath);
+            }
+        }
+    }
+}
+
+impl Channel {
+    /// Returns an upper bound of the tells that have not reached the mailbox. Asks do not count,
+    /// because their callers learn of a loss.
+    fn unconfirmed_tells(&self) -> u64 {
+        if self.number.is_none() || !self.key.is_of_application() {
+            return 0;
+        }
+        let tells = self.sent - self.asked;
+        tells.min(self.sent.saturating_sub(self.credit.returned()))
+    }
+}

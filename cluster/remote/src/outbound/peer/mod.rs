@@ -1,0 +1,709 @@
+//! The sending side's state for one boot of another node: its channels, credit, pending asks,
+//! monitors and link.
+//!
+//! # Invariants
+//!
+//! * A peer belongs to a node's name *and boot*. Its messages, asks and monitors never reach
+//!   another boot.
+//! * One lock protects all state that must change together. Sending queues a message, charges its
+//!   credit and registers its asks atomically, and a lost link clears all of them atomically. No
+//!   user code runs under the lock. Wake-ups, ask failures and drops are collected in [`Aftermath`]
+//!   and run after the lock is released.
+//! * A message is queued for the link only if its channel has credit and the link's queue has
+//!   capacity. Otherwise it enters the channel's FIFO wait queue, so a channel keeps the order of
+//!   sending. A channel without credit delays no other channel.
+//! * Links are opened on demand, by the first message, ask or monitor. When a link is lost, all
+//!   operations that depend on it are notified. The next operation dials again, after a backoff
+//!   that grows with the number of failures.
+
+mod leaving;
+mod locked;
+mod places;
+mod state;
+mod target;
+mod unused;
+
+use std::{
+    fmt,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{
+        Arc, Mutex, Weak,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use tokio::{
+    sync::{Notify, watch},
+    time::Instant,
+};
+use treewarden_base::env::thread::spawn_blocking;
+use treewarden_runtime::{AskError, wire::Site};
+
+use super::{monitor::MonitorInbox, ticket::Unsent};
+use crate::{
+    codec::LONG_BYTES,
+    config::LinkConfig,
+    connection::{
+        pipe::{HasQueue, Signals, StopReceiver, StopSender},
+        queue::Queue,
+    },
+    counters::{LinkCount, LinkCounters, WARNING_INTERVAL},
+    error::{LinkError, RemoteAskError},
+    frame::{Frame, Nack, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
+    inbound::deliveries::DeliveryId,
+    lane::Lane,
+    links::Shared,
+    message::{error_from_wire, next_number},
+};
+use locked::Locked;
+use state::{Aftermath, AskInFlight, Phase, State};
+use treewarden_base::sync::MutexExt;
+use treewarden_membership::swim::{BootUid, NodeId};
+
+pub(crate) use target::{Target, TargetKey};
+
+/// The number of the monitor in an [echo request](Peer::echo). Real monitors are numbered from 1.
+const ECHO: u64 = 0;
+
+pub(crate) struct Peer {
+    pub(crate) id: NodeId,
+    pub(crate) lane: Lane,
+    /// The site of this node.
+    pub(crate) site: Site,
+    payload_bytes_max: AtomicUsize,
+    config: LinkConfig,
+    counters: Arc<LinkCounters>,
+    links: Weak<Shared>,
+    stop: StopSender,
+    signals: Signals,
+    echoed: Notify,
+    state: Mutex<State>,
+    /// When unsent messages were last logged as a warning.
+    warned_at: Mutex<Option<Instant>>,
+}
+
+impl Peer {
+    pub(crate) fn new(
+        (id, lane): (NodeId, Lane),
+        config: &LinkConfig,
+        counters: &Arc<LinkCounters>,
+        links: Weak<Shared>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            id,
+            lane,
+            site: links.upgrade().map_or(Site::NONE, |links| links.site()),
+            payload_bytes_max: AtomicUsize::new(config.message_bytes_max),
+            config: config.clone(),
+            counters: counters.clone(),
+            links,
+            stop: watch::Sender::new(None),
+            signals: Signals::default(),
+            echoed: Notify::new(),
+            state: Mutex::new(State::new()),
+            warned_at: Mutex::default(),
+        })
+    }
+
+    #[inline]
+    fn locked(&self) -> Locked<'_> {
+        Locked {
+            state: Some(self.state.locked()),
+            signals: &self.signals,
+        }
+    }
+
+    // Methods for references.
+
+    /// Returns the peer for the same node on another lane, or `self` if the links were dropped.
+    pub(crate) fn on(self: &Arc<Self>, lane: Lane) -> Arc<Self> {
+        match self.links.upgrade() {
+            Some(links) if lane != self.lane => links.peer(&self.id, lane),
+            _ => self.clone(),
+        }
+    }
+
+    /// Returns the unique target for this name and message type.
+    pub(crate) fn target(self: &Arc<Self>, key: TargetKey) -> Arc<Target> {
+        let mut state = self.locked();
+        let slot = match state.slot_of_key(&key) {
+            Some(slot) => slot,
+            None => state.add_channel(key.clone()),
+        };
+        if let Some(target) = state.channel(slot).target.upgrade() {
+            return target;
+        }
+
+        let trials = state.trials.entry(key.message).or_default();
+        let target = Arc::new(Target {
+            peer: self.clone(),
+            trials: (!key.is_endpoint).then(|| trials.clone()),
+            key,
+            slot,
+        });
+        state.attach(slot, &target);
+        target
+    }
+
+    /// Returns the links of this node, unless they were dropped.
+    pub(crate) fn links(&self) -> Option<Arc<Shared>> {
+        self.links.upgrade()
+    }
+
+    /// Returns whether the link is established.
+    pub(crate) fn is_open(&self) -> bool {
+        matches!(self.locked().phase, Phase::Open { .. })
+    }
+
+    /// Returns a delivery ID that is unique within this boot. If the links were dropped, nothing
+    /// can be delivered, so a dummy ID is returned.
+    pub(crate) fn next_delivery(&self) -> DeliveryId {
+        let nobody = DeliveryId {
+            boot: BootUid(0),
+            number: 0,
+        };
+        let links = self.links.upgrade();
+        links.map_or(nobody, |links| links.next_delivery())
+    }
+
+    /// Returns the delay after this many failed attempts.
+    pub(crate) fn pause(&self, attempts: u32) -> Duration {
+        self.config.backoff(attempts)
+    }
+
+    /// Returns the error for an ask whose message was not sent.
+    pub(crate) fn ask_error(&self, unsent: Unsent) -> RemoteAskError {
+        match unsent {
+            Unsent::TooManyAsks => RemoteAskError::TooManyAsks {
+                asks_max: self.asks_max(),
+            },
+            Unsent::Full => AskError::Refused.into(),
+            // The request was never sent, regardless of how the link ended.
+            Unsent::Disconnected => AskError::Disconnected.into(),
+            Unsent::NodeDown => RemoteAskError::NodeDown,
+            Unsent::ShutDown => RemoteAskError::ShutDown,
+        }
+    }
+
+    /// Returns the size limit of an encoded message in bytes.
+    #[inline]
+    pub(crate) fn payload_bytes_max(&self) -> usize {
+        self.payload_bytes_max.load(Ordering::Relaxed)
+    }
+
+    /// Returns the maximum number of pending asks.
+    pub(crate) fn asks_max(&self) -> usize {
+        self.config.asks_max
+    }
+
+    /// Removes an ask whose asker has stopped waiting.
+    pub(crate) fn forget_ask(&self, number: u64) {
+        let forgotten = self.locked().asks.remove(&number);
+        if let Some(ask) = forgotten {
+            ask.sink.disarm();
+        }
+    }
+
+    /// Reports an actor's exits to `inbox`, until [`demonitor`](Self::demonitor) is called or the
+    /// link is lost.
+    pub(crate) fn monitor(
+        self: &Arc<Self>,
+        target: &str,
+        inbox: &Arc<MonitorInbox>,
+    ) -> Result<u64, Unsent> {
+        let mut state = self.locked();
+        if let Phase::Ended(cause) = state.phase {
+            return Err(cause);
+        }
+        let number = next_number();
+        state.queue.push(&Frame::Monitor { number, target });
+        state.monitors.insert(number, inbox.clone());
+        self.want_link(&mut state);
+        Ok(number)
+    }
+
+    pub(crate) fn demonitor(&self, number: u64) {
+        let mut state = self.locked();
+        if state.monitors.remove(&number).is_some() {
+            state.queue.push(&Frame::Demonitor { number });
+        }
+    }
+
+    /// Dials if there is no link.
+    fn want_link(self: &Arc<Self>, state: &mut State) {
+        if !matches!(state.phase, Phase::Idle) {
+            return;
+        }
+        let Some(links) = self.links.upgrade() else {
+            return;
+        };
+        state.phase = Phase::Dialing;
+        state.silence.get_or_insert(0);
+        let pause = self.config.backoff(state.failures);
+        links.spawn_dial(self.clone(), pause);
+    }
+
+    // Methods for the route.
+
+    /// Returns whether a reply has been outstanding since the previous check, and none has arrived.
+    pub(crate) fn check_silence(&self) -> bool {
+        let mut state = self.locked();
+        state.silence = state.silence.map(|checks| checks.saturating_add(1));
+        state.silence > Some(1)
+    }
+
+    pub(crate) fn end_silence(&self) {
+        self.locked().silence = None;
+    }
+
+    /// Waits for a round trip that involves no actor. It stays pending if the link is lost.
+    pub(crate) async fn echo(self: &Arc<Self>) {
+        let echoed = self.echoed.notified();
+        {
+            // Every release replies at once that nothing is exposed under the empty name.
+            let mut state = self.locked();
+            let number = ECHO;
+            let target = "";
+            state.queue.push(&Frame::Monitor { number, target });
+            self.want_link(&mut state);
+        }
+        echoed.await;
+    }
+
+    // Methods for the link.
+
+    pub(crate) fn stop_receiver(&self) -> StopReceiver {
+        self.stop.subscribe()
+    }
+
+    /// Records that the link is established.
+    pub(crate) fn opened(&self, message_bytes_max: usize) -> Result<(), LinkError> {
+        let mut state = self.locked();
+        let message_bytes_max = message_bytes_max.min(self.config.message_bytes_max);
+        self.payload_bytes_max
+            .store(message_bytes_max, Ordering::Relaxed);
+        if state.queue.longest_message_bytes() > message_bytes_max {
+            return Err(LinkError::QueuedTooLong);
+        }
+
+        state.read_at_shutdown = None;
+        if let Phase::Dialing = state.phase {
+            state.phase = Phase::Open {
+                since: Instant::now(),
+            };
+        }
+        for inbox in state.monitors.values() {
+            inbox.reachable();
+        }
+        Ok(())
+    }
+
+    /// Serves waiting senders after the writer has taken the queued frames.
+    pub(crate) fn serve_waiting_senders(&self) {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        for channel in state.queue.take_finished() {
+            state.resume_after_large(channel, &self.config, &mut aftermath);
+        }
+        state.serve_those_who_wait_for_room(&self.config, &mut aftermath);
+        drop(state);
+        aftermath.settle();
+    }
+
+    /// Fails all pending operations after the link has ended or failed to connect.
+    pub(crate) fn lost(&self, why: &LinkError) {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        if let Phase::Ended(_) = state.phase {
+            let messages = state.queue.end();
+            drop(state);
+            self.note_unsent(messages, why);
+            return;
+        }
+        state.failures = match state.phase {
+            Phase::Open { since } if since.elapsed() >= self.config.backoff_max => 0,
+            _ => state.failures.saturating_add(1),
+        };
+        state.return_unread(&mut aftermath);
+        state.return_unsent_asks(&mut aftermath);
+        state.phase = Phase::Idle;
+        let messages = state.queue.end();
+        state.queue = Queue::default();
+        let monitors = state.clear(Unsent::Disconnected, &mut aftermath);
+        // Reset the signal under the lock, so that a stop request for the next link is not lost.
+        self.stop.send_replace(None);
+        drop(state);
+        self.note_unsent(messages, why);
+        aftermath.settle();
+        for inbox in monitors {
+            inbox.link_lost();
+        }
+        tracing::debug!(node = %self.id, %why, "a link was closed or failed to connect");
+    }
+
+    /// Ends the peer permanently, because its boot is down or this node is shutting down. On
+    /// shutdown, queued frames may still be written.
+    pub(crate) fn end(&self, cause: Unsent) {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        if let Phase::Ended(_) = state.phase {
+            return;
+        }
+
+        // The phase shows whether the asks were ever written, so they are returned before it
+        // changes.
+        if cause == Unsent::NodeDown {
+            state.return_unread(&mut aftermath);
+            state.return_unsent_asks(&mut aftermath);
+        }
+
+        // On shutdown, an existing link still writes the queue, and `lost` counts what remains.
+        // Otherwise the queue is discarded here.
+        let had_link = !matches!(state.phase, Phase::Idle);
+        state.phase = Phase::Ended(cause);
+        let unsent_messages = if cause == Unsent::NodeDown || !had_link {
+            state.queue.end()
+        } else {
+            0
+        };
+        let monitors = state.clear(cause, &mut aftermath);
+        let why = match cause {
+            Unsent::NodeDown => LinkError::NodeDown,
+            _ => LinkError::ShutDown,
+        };
+        self.stop.send_replace(Some(why.clone()));
+
+        // Failing an ask can run user code, which must not run under the lock.
+        drop(state);
+        self.note_unsent(unsent_messages, &why);
+        aftermath.settle();
+        for inbox in monitors {
+            inbox.ended(cause);
+        }
+    }
+
+    /// Counts and logs queued messages that will not be written. Without the log, only counters
+    /// would reveal a link that never connects.
+    fn note_unsent(&self, messages: u64, why: &LinkError) {
+        if messages > 0 {
+            self.counters.add(LinkCount::MessagesUnsent, messages);
+            // Every failed dial ends here, so a lost node would fill the log.
+            const WARN_EVERY: Duration = Duration::from_secs(60);
+            const TEXT: &str = "messages were not sent: there is no link";
+            let mut warned_at = self.warned_at.locked();
+            let is_due = warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY);
+            if is_due {
+                *warned_at = Some(Instant::now());
+            }
+            drop(warned_at);
+            if is_due {
+                tracing::warn!(node = %self.id, messages, %why, "{TEXT}");
+            } else {
+                tracing::debug!(node = %self.id, messages, %why, "{TEXT}");
+            }
+        }
+    }
+
+    /// Closes the current link, if there is one.
+    pub(crate) fn break_link(&self) {
+        let state = self.locked();
+        match state.phase {
+            Phase::Dialing | Phase::Open { .. } => {
+                self.stop.send_replace(Some(LinkError::Replaced));
+            }
+            Phase::Idle | Phase::Ended(_) => {}
+        }
+    }
+
+    /// Notifies the monitors that membership cannot reach the node. The link relies on its own
+    /// timeouts.
+    pub(crate) fn unreachable(&self) {
+        let monitors: Vec<_> = self.locked().monitors.values().cloned().collect();
+        for inbox in monitors {
+            inbox.unreachable();
+        }
+    }
+
+    /// Notifies the monitors that membership can reach the node again.
+    pub(crate) fn reachable(&self) {
+        for inbox in self.locked().monitors.values() {
+            inbox.reachable();
+        }
+    }
+
+    /// Handles a frame from the acceptor.
+    ///
+    /// An error ends the link.
+    pub(crate) fn handle(&self, frame: Frame<'_>) -> Result<(), LinkError> {
+        match frame {
+            Frame::Reply { number, payload } => self.answered(number, Ok(payload.to_vec()), None),
+            Frame::ReplyBegin { number, bytes } => {
+                let mut state = self.locked();
+                // Reassemble the reply even if its ask has ended, because the fragments still
+                // arrive.
+                let bytes_max = self.config.message_bytes_max;
+                let begun = state.answers.begin(number, bytes, bytes_max, ());
+                begun.map_err(|_| LinkError::Rules("it announced a reply of an invalid size"))?;
+            }
+            Frame::ReplyFragment { number, payload } => {
+                let added = self.locked().answers.add(&number, payload);
+                let whole = added
+                    .map_err(|_| LinkError::Rules("it sent a reply fragment of the wrong size"))?;
+                match whole {
+                    // Decode a very large reply on a blocking thread, so that only its asker waits.
+                    Some((answer, ())) if answer.len() >= LONG_BYTES => {
+                        if let Some(ask) = self.take_ask(number) {
+                            let node = self.id.clone();
+                            let counters = self.counters.clone();
+                            spawn_blocking(move || {
+                                settle(&node, &counters, ask, Ok(answer), None);
+                            });
+                        }
+                    }
+                    Some((answer, ())) => self.answered(number, Ok(answer), None),
+                    None => {}
+                }
+            }
+            Frame::ReplyError { number, error } => {
+                let (error, note) = error_from_wire(error);
+                self.answered(number, Err(error), note);
+            }
+
+            // The next two frames grant no credit. With the first, the acceptor announces that it
+            // reads frames that several channels share. With the second, it announces its shutdown,
+            // and how many `TellWith` frames it has read.
+            Frame::Credit {
+                channel: SHARED_CHANNEL,
+                ..
+            } => self.locked().queue.can_share = true,
+            Frame::Credit {
+                channel: SHUTDOWN_CHANNEL,
+                bytes: read,
+                ..
+            } => self.locked().read_at_shutdown = Some(read),
+            Frame::Credit {
+                channel,
+                messages,
+                bytes,
+            } => {
+                let mut aftermath = Aftermath::default();
+                let mut state = self.locked();
+
+                // Credit can still arrive for a channel that was refused and has been removed.
+                if let Some(&slot) = state.slot_of_number.get(&channel) {
+                    if let Some(open) = state.channels.get_mut(slot) {
+                        open.credit.add(messages, bytes);
+                    }
+                    state.serve_channel(slot, &self.config, &mut aftermath);
+                }
+                drop(state);
+                aftermath.settle();
+            }
+
+            Frame::Nack {
+                channel,
+                sequence,
+                reason,
+            } => {
+                self.counters.add(LinkCount::MessagesNacked, 1);
+                let (mut error, note) = RemoteAskError::from_nack(reason);
+
+                // `note_undecodable` logs the failure, and returns whether the receiver is an
+                // endpoint.
+                if reason == Nack::Undecodable && self.note_undecodable(channel) {
+                    error = AskError::Incompatible;
+                }
+                if reason == Nack::Gone {
+                    // Another actor may have the name by now, so the next message reopens the
+                    // channel.
+                    self.close_refused(channel);
+                }
+
+                // A nack names its message by the position on the channel. For a tell, no ask
+                // matches.
+                self.fail_asks(error, note, |ask| {
+                    ask.channel == channel && ask.sequence == sequence
+                });
+            }
+            Frame::Closed { channel } => {
+                let mut aftermath = Aftermath::default();
+                let mut state = self.locked();
+                state.closed(channel, &self.config, &mut aftermath);
+                drop(state);
+                aftermath.settle();
+            }
+            Frame::OpenRefused { channel, reason } => {
+                // The channel is closed before its asks fail. Otherwise a caller could send another
+                // ask on it, and the receiver refuses a channel only once.
+                let nacked = self.close_refused(channel);
+                self.counters.add(LinkCount::MessagesNacked, nacked);
+                let note = RemoteAskError::NotOpened(reason);
+
+                // Replies can carry only an `AskError`. A remote ask returns the more precise note
+                // instead.
+                self.fail_asks(AskError::Dead, Some(note), |ask| ask.channel == channel);
+            }
+
+            // This is the reply to `echo`, which sends a monitor request with a reserved number.
+            Frame::Down { number: ECHO, .. } => self.echoed.notify_waiters(),
+            Frame::Down { number, exit } => {
+                let mut state = self.locked();
+                let inbox = if exit.incarnation.is_some() {
+                    state.monitors.get(&number).cloned()
+                } else {
+                    // This was the final event, so the other node can release the number.
+                    state.queue.push(&Frame::Demonitor { number });
+                    state.monitors.remove(&number)
+                };
+                drop(state);
+                if let Some(inbox) = inbox {
+                    inbox.exit(&exit);
+                }
+            }
+
+            Frame::Ping => {}
+            Frame::Goodbye => return Err(LinkError::Goodbye),
+            // The dialer does not wait after its `Confirm`, so a refusal of the handshake can
+            // arrive here.
+            Frame::Refuse { reason } => return Err(LinkError::WasRefused(reason)),
+            Frame::Hello(_)
+            | Frame::Welcome { .. }
+            | Frame::Confirm { .. }
+            | Frame::Open { .. }
+            | Frame::Close { .. }
+            | Frame::Tell { .. }
+            | Frame::Tells { .. }
+            | Frame::TellWith { .. }
+            | Frame::TellBegin { .. }
+            | Frame::Fragment { .. }
+            | Frame::Monitor { .. }
+            | Frame::Demonitor { .. } => {
+                return Err(LinkError::Rules("an acceptor does not send this frame"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Logs that the other side could not decode a message, because the sender of a tell has no
+    /// other way to learn that. Returns whether the message was for an endpoint.
+    fn note_undecodable(&self, channel: u32) -> bool {
+        let mut state = self.locked();
+        let Some(&slot) = state.slot_of_number.get(&channel) else {
+            return false;
+        };
+        let key = state.channel(slot).key.clone();
+        state.trials.entry(key.message).or_default().note_rejected();
+
+        if state
+            .warned_at
+            .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
+        {
+            state.warned_at = Some(Instant::now());
+            drop(state);
+            tracing::warn!(
+                node = %self.id, receiver = &*key.name, message_type = key.message,
+                "another node could not decode a message, and has not handled it; either the \
+                 nodes have different versions of the type, or its encoding does not support it, \
+                 as with a JSON value in postcard; that node logs the cause"
+            );
+        }
+        key.is_endpoint
+    }
+
+    fn answered(
+        &self,
+        number: u64,
+        answer: Result<Vec<u8>, AskError>,
+        note: Option<RemoteAskError>,
+    ) {
+        if let Some(ask) = self.take_ask(number) {
+            settle(&self.id, &self.counters, ask, answer, note);
+        }
+    }
+
+    /// Removes and returns a pending ask. If the ask has ended, its reply is counted as late.
+    fn take_ask(&self, number: u64) -> Option<AskInFlight> {
+        let mut state = self.locked();
+        state.silence = None;
+        let ask = state.asks.remove(&number);
+        drop(state);
+        if ask.is_none() {
+            self.counters.add(LinkCount::RepliesLate, 1);
+        }
+        ask
+    }
+
+    fn fail_asks(
+        &self,
+        error: AskError,
+        note: Option<RemoteAskError>,
+        is_meant: impl Fn(&AskInFlight) -> bool,
+    ) {
+        let failed: Vec<_> = {
+            let mut state = self.locked();
+            state
+                .asks
+                .extract_if(|_, ask| is_meant(ask))
+                .map(|(_, ask)| ask)
+                .collect()
+        };
+        for ask in failed {
+            ask.sink.fail(error, note.clone());
+        }
+    }
+
+    /// Closes a channel that the receiver has refused, and returns how many messages it carried.
+    ///
+    /// Call this before failing the channel's asks. Otherwise a caller could send another ask on it
+    /// in between, and the receiver refuses a channel only once.
+    fn close_refused(&self, channel: u32) -> u64 {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        let sent = state.close_refused(channel, &self.config, &mut aftermath);
+        drop(state);
+        aftermath.settle();
+        sent
+    }
+}
+
+impl HasQueue for Peer {
+    fn with_queue<R>(&self, change: impl FnOnce(&mut Queue) -> R) -> R {
+        change(&mut self.locked().queue)
+    }
+
+    fn signals(&self) -> &Signals {
+        &self.signals
+    }
+}
+
+/// Completes an ask. The reply's `Deserialize` is user code, and its panic must not close the
+/// shared link.
+fn settle(
+    node: &NodeId,
+    counters: &LinkCounters,
+    ask: AskInFlight,
+    answer: Result<Vec<u8>, AskError>,
+    note: Option<RemoteAskError>,
+) {
+    let is_decoded = catch_unwind(AssertUnwindSafe(|| match answer {
+        Ok(payload) => ask.sink.answer(payload),
+        Err(error) => {
+            ask.sink.fail(error, note);
+            true
+        }
+    }));
+    let is_decoded = is_decoded.unwrap_or_else(|_panic| {
+        tracing::error!(%node, "decoding a reply panicked");
+        false
+    });
+    if !is_decoded {
+        counters.add(LinkCount::MessagesUndecodable, 1);
+    }
+}
+
+impl fmt::Debug for Peer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Peer({} on {:?})", self.id, self.lane)
+    }
+}

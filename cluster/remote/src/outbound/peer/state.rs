@@ -1,0 +1,622 @@
+//! The state under a peer's lock, and its transitions. Nothing here blocks or runs user code.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Weak},
+    task::Waker,
+};
+
+use tokio::time::Instant;
+use treewarden_base::env::HashMap;
+use treewarden_runtime::AskError;
+
+use super::{
+    leaving::Unconfirmed,
+    places::{Place, Places},
+    target::{Target, TargetKey},
+};
+use crate::{
+    codec::{self, shared_bytes::UNCOPIED_BYTES, trial::Trials},
+    config::LinkConfig,
+    connection::{
+        large::{LargeIn, LargeKey},
+        numbered::Numbered,
+        queue::Queue,
+    },
+    credit::SendCredit,
+    error::RemoteAskError,
+    frame::{FRAGMENT_BYTES, Frame, WireContext},
+    message::{Exported, Outgoing, Sink, context_to_wire},
+    outbound::{
+        monitor::MonitorInbox,
+        ticket::{Unsent, Waiting},
+    },
+};
+
+/// How many open channels without a reference a peer keeps.
+const IDLE_CHANNELS_MAX: usize = 1024;
+
+const CHANNEL_LIVES: &str = "a channel lives as long as its target and as long as it is open";
+
+pub(super) struct State {
+    pub(super) phase: Phase,
+    /// The send queue of the current link, or of the next one.
+    pub(super) queue: Queue,
+    /// The number of consecutive failed dials or short-lived links.
+    pub(super) failures: u32,
+    /// The channels, in a slab because every message looks one up.
+    pub(super) channels: Places<Channel>,
+    slot_of_key: HashMap<TargetKey, ChannelId>,
+    /// Open channels without a reference, in the order in which they lost it.
+    pub(super) idle: VecDeque<ChannelId>,
+    pub(super) slot_of_number: HashMap<u32, ChannelId>,
+    pub(super) next_channel_number: u32,
+    /// Channels with waiting senders that have credit but need queue capacity.
+    pub(super) waiting_for_room: VecDeque<ChannelId>,
+    pub(super) asks: Numbered<AskInFlight>,
+    /// Fragmented replies that are being reassembled.
+    pub(super) answers: LargeIn<u64, ()>,
+    pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
+    /// The number of checks since the first ask or dial that no reply has followed.
+    pub(super) silence: Option<u8>,
+    /// When an undecodable message was last logged.
+    pub(super) warned_at: Option<Instant>,
+    /// The trials by message type.
+    pub(super) trials: HashMap<&'static str, Arc<Trials>>,
+    /// Set during a flush. It collects the tells of links that are lost in the meantime.
+    pub(super) flush: Option<Unconfirmed>,
+    /// Set once the other node has shut down: how many `TellWith` frames of the last link it read.
+    pub(super) read_at_shutdown: Option<u64>,
+}
+
+pub(super) enum Phase {
+    Idle,
+    Dialing,
+    Open {
+        since: Instant,
+    },
+    /// The peer has permanently ended.
+    Ended(Unsent),
+}
+
+/// Identifies a channel of one peer. It stays the same across links.
+pub(crate) type ChannelId = Place;
+
+/// The sending side of a channel to one remote actor.
+///
+/// It stays open for a while after its last reference is dropped, so that a reference for a single
+/// message is cheap. After it is closed, no new channel to the same actor is opened until the
+/// receiver confirms that all messages have reached the mailbox. Otherwise the new channel could
+/// overtake the old one, and would bring additional credit.
+pub(super) struct Channel {
+    pub(super) key: TargetKey,
+    pub(super) target: Weak<Target>,
+    /// The number of the channel on the current link, if it is open there.
+    pub(super) number: Option<u32>,
+    /// Whether `Close` was queued and `Closed` has not arrived yet.
+    pub(super) is_closing: bool,
+    pub(super) credit: SendCredit,
+    /// The number of messages sent since the channel was opened.
+    pub(super) sent: u64,
+    /// How many of those were asks.
+    pub(super) asked: u64,
+    pub(super) line: VecDeque<Waiting>,
+    pub(super) is_waiting_for_room: bool,
+    /// Whether a fragmented message is being written. Later messages wait for it.
+    pub(super) is_sending_large: bool,
+}
+
+pub(super) struct AskInFlight {
+    pub(super) sink: Sink,
+    pub(super) channel: u32,
+    pub(super) sequence: u64,
+    /// The position among the link's `TellWith` frames, from 1, if the ask was sent in one.
+    pub(super) position: Option<u64>,
+    /// A copy from the channel's key, because a refused channel is removed before its asks end.
+    pub(super) is_of_application: bool,
+}
+
+/// Deferred actions that run after the lock is released.
+#[derive(Default)]
+pub(super) struct Aftermath {
+    pub(super) wakers: Vec<Waker>,
+    pub(super) failed: Vec<(Sink, AskError, Option<RemoteAskError>)>,
+    pub(super) handed_back: Vec<Outgoing>,
+}
+
+impl State {
+    pub(super) fn new() -> Self {
+        Self {
+            phase: Phase::Idle,
+            queue: Queue::default(),
+            failures: 0,
+            channels: Places::new(),
+            slot_of_key: HashMap::default(),
+            idle: VecDeque::new(),
+            slot_of_number: HashMap::default(),
+            next_channel_number: 0,
+            waiting_for_room: VecDeque::new(),
+            asks: Numbered::default(),
+            answers: LargeIn::new(),
+            monitors: HashMap::default(),
+            silence: None,
+            warned_at: None,
+            trials: HashMap::default(),
+            flush: None,
+            read_at_shutdown: None,
+        }
+    }
+
+    pub(super) fn add_channel(&mut self, key: TargetKey) -> ChannelId {
+        let channel = Channel {
+            key: key.clone(),
+            target: Weak::new(),
+            number: None,
+            is_closing: false,
+            credit: SendCredit::new(),
+            sent: 0,
+            asked: 0,
+            line: VecDeque::new(),
+            is_waiting_for_room: false,
+            is_sending_large: false,
+        };
+        let slot = self.channels.insert(channel);
+        self.slot_of_key.insert(key, slot);
+        slot
+    }
+
+    pub(super) fn channel(&mut self, slot: ChannelId) -> &mut Channel {
+        self.channels.get_mut(slot).expect(CHANNEL_LIVES)
+    }
+
+    pub(super) fn slot_of_key(&self, key: &TargetKey) -> Option<ChannelId> {
+        self.slot_of_key.get(key).copied()
+    }
+
+    /// Attaches a target to a channel, which is then no longer idle.
+    pub(super) fn attach(&mut self, slot: ChannelId, target: &Arc<Target>) {
+        self.channel(slot).target = Arc::downgrade(target);
+        self.idle.retain(|&idle| idle != slot);
+    }
+
+    /// Marks a channel as unreferenced, unless another target was attached in the meantime.
+    pub(super) fn detach(&mut self, slot: ChannelId, target: *const Target) {
+        let Some(channel) = self.channels.get(slot) else {
+            return;
+        };
+        if !std::ptr::eq(channel.target.as_ptr(), target) {
+            return;
+        }
+        match channel.number {
+            None => self.remove_channel(slot),
+            Some(_) if channel.is_closing => {}
+            Some(_) => {
+                self.idle.push_back(slot);
+                if self.idle.len() > IDLE_CHANNELS_MAX {
+                    self.close_longest_idle();
+                }
+            }
+        }
+    }
+
+    /// Closes the longest-idle channel that is not still writing a fragmented message.
+    fn close_longest_idle(&mut self) {
+        let is_quiet = |slot: &ChannelId| {
+            let channel = self.channels.get(*slot);
+            channel.is_none_or(|channel| !channel.is_sending_large)
+        };
+        if let Some(position) = self.idle.iter().position(is_quiet)
+            && let Some(slot) = self.idle.remove(position)
+        {
+            self.close(slot);
+        }
+    }
+
+    pub(super) fn close(&mut self, slot: ChannelId) {
+        if let Some(channel) = self.channels.get_mut(slot)
+            && let Some(number) = channel.number
+        {
+            channel.is_closing = true;
+            self.queue.push(&Frame::Close { channel: number });
+        }
+    }
+
+    /// Handles the receiver's confirmation that a channel is closed.
+    pub(super) fn closed(&mut self, number: u32, config: &LinkConfig, aftermath: &mut Aftermath) {
+        self.silence = None;
+        // A refused channel has already been removed.
+        if let Some(slot) = self.slot_of_number.remove(&number) {
+            self.reset_channel(slot, config, aftermath);
+        }
+    }
+
+    /// Resets a channel that is no longer open. Waiting senders reopen it, and it is removed if it
+    /// has no references.
+    fn reset_channel(&mut self, slot: ChannelId, config: &LinkConfig, aftermath: &mut Aftermath) {
+        let channel = self.channel(slot);
+        channel.number = None;
+        channel.is_closing = false;
+        channel.is_sending_large = false;
+        channel.credit = SendCredit::new();
+        channel.sent = 0;
+        if channel.target.strong_count() == 0 {
+            self.idle.retain(|&idle| idle != slot);
+            self.remove_channel(slot);
+        } else {
+            self.serve_channel(slot, config, aftermath);
+        }
+    }
+
+    fn remove_channel(&mut self, slot: ChannelId) {
+        if let Some(channel) = self.channels.remove(slot) {
+            self.slot_of_key.remove(&channel.key);
+        }
+    }
+
+    /// Returns whether the queue has capacity for a message of this size. Fragmented and
+    /// unfragmented messages have separate limits.
+    pub(super) fn has_room(&self, bytes: usize, config: &LinkConfig) -> bool {
+        if bytes > FRAGMENT_BYTES {
+            self.queue.large_bytes() < config.queue_bytes_max
+        } else {
+            self.queue.bytes() < config.queue_bytes_max
+        }
+    }
+
+    pub(super) fn can_send(
+        &mut self,
+        slot: ChannelId,
+        outgoing: &Outgoing,
+        config: &LinkConfig,
+    ) -> Result<(), Unsent> {
+        if let Phase::Ended(cause) = self.phase {
+            return Err(cause);
+        }
+        if self.is_flushing(slot) {
+            return Err(Unsent::ShutDown);
+        }
+
+        let asks = outgoing.replies().len();
+        if asks > 0 && self.asks.len() + asks > config.asks_max {
+            return Err(Unsent::TooManyAsks);
+        }
+        let has_room = self.has_room(outgoing.payload.len(), config);
+        let channel = self.channel(slot);
+        if has_room && channel.line.is_empty() && channel.can_take() {
+            Ok(())
+        } else {
+            Err(Unsent::Full)
+        }
+    }
+
+    /// Sends a small message without replies or context if it need not wait. This is a fast path
+    /// for [`can_send`](Self::can_send) and [`send`](Self::send), which the caller must use if it
+    /// returns `false`.
+    #[inline]
+    pub(super) fn send_short(
+        &mut self,
+        slot: ChannelId,
+        message: &[u8],
+        config: &LinkConfig,
+    ) -> bool {
+        let Some(channel) = self.channels.get_mut(slot) else {
+            return false;
+        };
+        // If a channel has a number, a link is open or being dialed.
+        let Some(number) = channel.number else {
+            return false;
+        };
+        if !channel.line.is_empty()
+            || !channel.can_take()
+            || self.queue.bytes() >= config.queue_bytes_max
+        {
+            return false;
+        }
+        if channel.key.is_endpoint && self.queue.can_share {
+            self.queue.push_shared(number, message);
+        } else {
+            self.queue.push_short(number, message);
+        };
+        channel.credit.spend(message.len());
+        channel.sent += 1;
+        true
+    }
+
+    /// Queues a message for the link, charges its credit and registers its asks. The caller must
+    /// have checked the credit and the queue's capacity.
+    pub(super) fn send(&mut self, slot: ChannelId, outgoing: Outgoing) {
+        let Outgoing { payload, cold } = outgoing;
+        let channel = self.channels.get_mut(slot).expect(CHANNEL_LIVES);
+
+        // The first message opens the channel. It follows `Open` without waiting for a reply, on
+        // the initial credit.
+        let number = *channel.number.get_or_insert_with(|| {
+            let number = self.next_channel_number;
+            self.next_channel_number += 1;
+            self.slot_of_number.insert(number, slot);
+            self.queue.push(&Frame::Open {
+                channel: number,
+                target: &channel.key.name,
+                message: channel.key.message,
+                version: channel.key.version,
+            });
+            channel.credit = SendCredit::new();
+            channel.sent = 0;
+            channel.asked = 0;
+            number
+        });
+
+        let bytes = payload.len();
+
+        // The deadline becomes the remaining time only here, so that time in the wait queue is
+        // subtracted.
+        let context = cold.as_ref().and_then(|cold| {
+            let context = cold.context.as_ref()?;
+            Some(WireContext {
+                delivery: cold.delivery,
+                ..context_to_wire(context, Instant::now())
+            })
+        });
+
+        // Whether the queue accepts the frame is ignored. It refuses frames only when the link is
+        // closing or has ended.
+        let mut position = None;
+        match context {
+            context if bytes > FRAGMENT_BYTES => {
+                channel.is_sending_large = true;
+                let begin = Frame::TellBegin {
+                    channel: number,
+                    bytes: u32::try_from(bytes).expect("messages are bounded to less than 4 GiB"),
+                    context,
+                };
+                self.queue
+                    .push_large(&begin, LargeKey::Message(number), payload.into_vec())
+            }
+            // Small messages to different endpoints share one frame, once the receiver has
+            // announced that it reads such frames.
+            None if channel.key.is_endpoint && self.queue.can_share && bytes < UNCOPIED_BYTES => {
+                let message = payload.into_vec();
+                let is_queued = self.queue.push_shared(number, &message);
+                codec::recycle(message);
+                is_queued
+            }
+            None => self.queue.push_tell(number, payload),
+            Some(context) => {
+                // A receiver that shuts down reports how many of these frames it has read. An ask
+                // with a later position was certainly not handled.
+                self.queue.tells_with_context += 1;
+                position = Some(self.queue.tells_with_context);
+                self.queue.push(&Frame::TellWith {
+                    channel: number,
+                    context,
+                    payload: &payload.into_vec(),
+                })
+            }
+        };
+
+        channel.credit.spend(bytes);
+
+        // The receiver counts messages in the same way, and names this number in a nack.
+        let sequence = channel.sent;
+        channel.sent += 1;
+
+        let replies = cold.map_or_else(Vec::new, |cold| cold.replies);
+        channel.asked += u64::from(!replies.is_empty());
+        for Exported { number: ask, sink } in replies {
+            let in_flight = AskInFlight {
+                sink,
+                channel: number,
+                sequence,
+                position,
+                is_of_application: channel.key.is_of_application(),
+            };
+            self.asks.insert(ask, in_flight);
+
+            // A reply is now outstanding, so the route starts to count the checks without one.
+            self.silence.get_or_insert(0);
+        }
+    }
+
+    /// Records that a channel has waiting senders. If it lacks only queue capacity, it is added to
+    /// `waiting_for_room`.
+    pub(super) fn note_waiting(&mut self, slot: ChannelId) {
+        let channel = self.channel(slot);
+        if channel.can_take() && !channel.is_waiting_for_room {
+            channel.is_waiting_for_room = true;
+            self.waiting_for_room.push_back(slot);
+        }
+    }
+
+    /// Sends the first waiting message of a channel, if there is one and the channel has credit.
+    pub(super) fn serve_one(&mut self, slot: ChannelId, aftermath: &mut Aftermath) -> bool {
+        let Some(channel) = self.channels.get_mut(slot) else {
+            return false;
+        };
+        if !channel.can_take() {
+            return false;
+        }
+        let Some(waiting) = channel.line.pop_front() else {
+            return false;
+        };
+        self.send(slot, waiting.outgoing);
+        aftermath.wakers.extend(waiting.ticket.settle(Ok(())));
+        true
+    }
+
+    /// Sends a channel's waiting messages while there is credit and queue capacity.
+    pub(super) fn serve_channel(
+        &mut self,
+        slot: ChannelId,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) {
+        while self.has_room_for_first(slot, config) {
+            if !self.serve_one(slot, aftermath) {
+                return;
+            }
+        }
+        if self
+            .channels
+            .get(slot)
+            .is_some_and(|channel| !channel.line.is_empty())
+        {
+            self.note_waiting(slot);
+        }
+    }
+
+    /// Sends waiting messages round-robin across channels while the queue has capacity.
+    pub(super) fn serve_those_who_wait_for_room(
+        &mut self,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) {
+        // The number of channels that were skipped since a message was last sent.
+        let mut in_vain = 0;
+        while in_vain < self.waiting_for_room.len() {
+            let Some(slot) = self.waiting_for_room.pop_front() else {
+                return;
+            };
+            if let Some(channel) = self.channels.get_mut(slot) {
+                channel.is_waiting_for_room = false;
+            }
+            if !self.has_room_for_first(slot, config) {
+                self.note_waiting(slot);
+                in_vain += 1;
+            } else if self.serve_one(slot, aftermath) {
+                in_vain = 0;
+                if !self.channel(slot).line.is_empty() {
+                    self.note_waiting(slot);
+                }
+            }
+        }
+    }
+
+    /// Returns whether the queue has capacity for a channel's first waiting message, or `true` if
+    /// no message is waiting.
+    fn has_room_for_first(&self, slot: ChannelId, config: &LinkConfig) -> bool {
+        let channel = self.channels.get(slot);
+        let first = channel.and_then(|channel| channel.line.front());
+        first.is_none_or(|waiting| self.has_room(waiting.outgoing.payload.len(), config))
+    }
+
+    /// Resumes a channel after the writer has taken the last fragment of its large message.
+    pub(super) fn resume_after_large(
+        &mut self,
+        number: u32,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) {
+        // A refused channel has already been removed.
+        let Some(&slot) = self.slot_of_number.get(&number) else {
+            return;
+        };
+        self.channel(slot).is_sending_large = false;
+        self.close_if_flushing(slot);
+        self.serve_channel(slot, config, aftermath);
+    }
+
+    /// Closes a refused channel, so that the next message opens a new one. Returns the number of
+    /// messages that were sent on it.
+    pub(super) fn close_refused(
+        &mut self,
+        number: u32,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) -> u64 {
+        let Some(&slot) = self.slot_of_number.get(&number) else {
+            return 0;
+        };
+        let channel = self.channel(slot);
+        let nacked = channel.sent;
+        if !channel.is_closing {
+            self.slot_of_number.remove(&number);
+            self.queue.cancel_large(number);
+            self.queue.push(&Frame::Close { channel: number });
+            self.reset_channel(slot, config, aftermath);
+        }
+        nacked
+    }
+
+    /// Fails the asks to endpoints as not handled if the link has never opened, so that their callers
+    /// can safely send them to another node.
+    pub(super) fn return_unsent_asks(&mut self, aftermath: &mut Aftermath) {
+        if !matches!(self.phase, Phase::Dialing) {
+            return;
+        }
+        for ask in std::mem::take(&mut self.asks).into_values() {
+            let slot = self.slot_of_number.get(&ask.channel);
+            let error = match slot.and_then(|slot| self.channels.get(*slot)) {
+                Some(channel) if channel.key.is_endpoint => AskError::CrashedBeforeHandling,
+                _ => AskError::Disconnected,
+            };
+            let note = (error == AskError::Disconnected).then_some(RemoteAskError::NotConnected);
+            aftermath.failed.push((ask.sink, error, note));
+        }
+    }
+
+    /// Clears all state that depended on the link, and returns the monitors to notify.
+    pub(super) fn clear(
+        &mut self,
+        cause: Unsent,
+        aftermath: &mut Aftermath,
+    ) -> Vec<Arc<MonitorInbox>> {
+        // This comes first, because it reads the counts of the channels that are reset below.
+        self.note_unconfirmed();
+
+        self.slot_of_number.clear();
+        self.waiting_for_room.clear();
+        for channel in self.channels.values_mut() {
+            channel.number = None;
+            channel.is_closing = false;
+            channel.credit = SendCredit::new();
+            channel.sent = 0;
+            channel.is_waiting_for_room = false;
+            channel.is_sending_large = false;
+            channel.return_waiting(cause, aftermath);
+        }
+
+        self.idle.clear();
+        self.answers.clear();
+
+        // A channel without a reference was kept only because it was open on the link.
+        self.channels
+            .retain(|channel| channel.target.strong_count() > 0);
+        self.slot_of_key
+            .retain(|_, slot| self.channels.get(*slot).is_some());
+
+        // These asks may have been handled, so they fail with `Disconnected`. Only the waiting
+        // senders above, whose messages were never queued, get `cause`.
+        let asks = std::mem::take(&mut self.asks);
+        let failed = asks
+            .into_values()
+            .map(|ask| (ask.sink, AskError::Disconnected, None));
+        aftermath.failed.extend(failed);
+        std::mem::take(&mut self.monitors).into_values().collect()
+    }
+}
+
+impl Channel {
+    /// Returns the messages of the waiting senders to them.
+    pub(super) fn return_waiting(&mut self, cause: Unsent, aftermath: &mut Aftermath) {
+        for waiting in self.line.drain(..) {
+            aftermath.handed_back.push(waiting.outgoing);
+            aftermath.wakers.extend(waiting.ticket.settle(Err(cause)));
+        }
+    }
+
+    fn can_take(&self) -> bool {
+        !self.is_closing && !self.is_sending_large && self.credit.is_left()
+    }
+}
+
+impl Aftermath {
+    pub(super) fn settle(self) {
+        for outgoing in self.handed_back {
+            outgoing.disarm();
+        }
+        for (sink, error, note) in self.failed {
+            sink.fail(error, note);
+        }
+        self.wakers.into_iter().for_each(Waker::wake);
+    }
+}

@@ -1,0 +1,65 @@
+//! [`Ticket`]: a position in the queue of senders that wait for credit or capacity on a link.
+
+use std::{
+    sync::{Arc, Mutex},
+    task::{Poll, Waker},
+};
+
+use treewarden_base::sync::MutexExt;
+
+use crate::message::Outgoing;
+
+/// Why a message cannot be sent now, or ever.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unsent {
+    /// The channel has no credit, or the link's queue is full.
+    Full,
+    /// The limit of pending asks is reached.
+    TooManyAsks,
+    /// The link was lost or failed to connect.
+    Disconnected,
+    NodeDown,
+    ShutDown,
+}
+
+/// A waiting sender and its encoded message.
+pub(crate) struct Waiting {
+    pub(crate) ticket: Arc<Ticket>,
+    pub(crate) outgoing: Outgoing,
+}
+
+/// The state that a waiting sender polls for its outcome.
+#[derive(Debug)]
+pub(crate) struct Ticket(Mutex<State>);
+
+#[derive(Debug)]
+enum State {
+    Waiting(Option<Waker>),
+    Settled(Result<(), Unsent>),
+}
+
+impl Ticket {
+    pub(crate) fn new() -> Arc<Self> {
+        Arc::new(Self(Mutex::new(State::Waiting(None))))
+    }
+
+    /// Stores the outcome. The caller must wake the returned waker after releasing its locks.
+    #[must_use]
+    pub(crate) fn settle(&self, outcome: Result<(), Unsent>) -> Option<Waker> {
+        match std::mem::replace(&mut *self.0.locked(), State::Settled(outcome)) {
+            State::Waiting(waker) => waker,
+            State::Settled(_) => None,
+        }
+    }
+
+    pub(crate) fn poll(&self, waker: &Waker) -> Poll<Result<(), Unsent>> {
+        match &mut *self.0.locked() {
+            State::Settled(outcome) => Poll::Ready(*outcome),
+            State::Waiting(Some(known)) if known.will_wake(waker) => Poll::Pending,
+            State::Waiting(known) => {
+                *known = Some(waker.clone());
+                Poll::Pending
+            }
+        }
+    }
+}

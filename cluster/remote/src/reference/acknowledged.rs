@@ -1,0 +1,334 @@
+//! Acknowledged messages, which are resent until the receiver reports that the handler returned
+//! `Ok`, or until the deadline.
+//!
+//! An acknowledged message is an ask with an empty reply. An ask already has a number and a
+//! deadline, fails when the link is lost, and reports whether the request was certainly not
+//! handled. A delivery adds a number that all attempts share, and a receipt that the run loop
+//! signals when the handler has returned. A numbered stream that resumes after a reconnect would
+//! keep the order, but one message that cannot be handled would block all later messages.
+
+use std::{
+    fmt,
+    future::{Future, IntoFuture},
+    pin::Pin,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use tokio::{
+    sync::oneshot,
+    time::{Instant, sleep, timeout_at},
+};
+use treewarden_runtime::{AskError, MessageContext};
+
+use crate::{
+    error::{RemoteAskError, RemoteTellError},
+    frame::WireDelivery,
+    inbound::deliveries::DeliveryId,
+    message::{Cold, Exported, Note, Outgoing, RemoteMessage, Sink, hand_over, next_number},
+    outbound::{
+        peer::Target,
+        ticket::{Ticket, Unsent},
+    },
+};
+
+/// The default timeout of a delivery.
+const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
+
+/// A message that is resent until it is acknowledged, created by
+/// [`RemoteRef::deliver`](crate::RemoteRef::deliver). Nothing is sent before it is awaited.
+///
+/// The delivery succeeds when the actor's handler has returned `Ok` for the message. Until then it
+/// is retried with backoff if the link is lost, the actor is not exposed, its mailbox rejects the
+/// message, or its handler fails or panics. Resent messages have no order among each other.
+///
+/// One boot of the receiving node drops duplicates of a message that is in the mailbox or has been
+/// handled. It therefore handles the message successfully at most once, even if the sending node
+/// rejoins under a new boot in the meantime. Another boot of the receiver does not know the
+/// message, but a reference never outlives the boot of its node.
+///
+/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), the delivery is retried
+/// for 30 seconds. The message must not contain a [`Reply`](treewarden_runtime::Reply).
+///
+/// # Cancel safety
+///
+/// Dropping the future stops the retries. An attempt that is in flight may still be handled.
+#[must_use = "a delivery is not sent until it is awaited"]
+pub struct RemoteDelivery<'a, M> {
+    target: &'a Arc<Target>,
+    message: M,
+    context: Option<MessageContext>,
+    deadline: Option<Instant>,
+}
+
+impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
+    pub(crate) fn new(target: &'a Arc<Target>, message: M) -> Self {
+        Self {
+            target,
+            message,
+            context: None,
+            deadline: None,
+        }
+    }
+
+    /// Stops retrying after `timeout` from now.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        let now = Instant::now();
+        // If the sum overflows, one year stands in for no deadline.
+        let year = Duration::from_secs(365 * 24 * 3600);
+        self.deadline(now.checked_add(timeout).unwrap_or(now + year))
+    }
+
+    /// Stops retrying at `deadline`.
+    pub fn deadline(mut self, deadline: Instant) -> Self {
+        self.deadline = Some(deadline);
+        self
+    }
+
+    /// Sends `context` with the message. Its deadline, if any, also applies to the delivery.
+    pub fn context(mut self, context: MessageContext) -> Self {
+        self.deadline = self.deadline.or(context.deadline());
+        self.context = Some(context);
+        self
+    }
+
+    /// Sends attempts with backoff until one is acknowledged, an error is permanent, or the next
+    /// attempt would start after the deadline.
+    async fn run(self) -> Result<(), DeliveryError> {
+        let deadline = self
+            .deadline
+            .unwrap_or_else(|| Instant::now() + TIMEOUT_DEFAULT);
+        let peer = &self.target.peer;
+        let context = self.context.unwrap_or_default().with_deadline(deadline);
+
+        let message = self.message;
+
+        // The message is encoded without a context and a note, because each attempt adds its own.
+        let encoded = self.target.encode(&message, None, None);
+        let payload = match encoded {
+            Ok(outgoing) if outgoing.replies().is_empty() => {
+                // Only the encoded bytes are needed from here on.
+                hand_over(message);
+                outgoing.payload.into_vec()
+            }
+            Ok(outgoing) => {
+                // A reply can be used only once, so the message could not be resent.
+                outgoing.disarm();
+                return Err(DeliveryError::HasReply);
+            }
+            Err(error) => {
+                // Only the kind of the error is needed, so `()` stands in for the message.
+                let reason = match RemoteTellError::from_encode((), error) {
+                    RemoteTellError::TooLarge { bytes_max, .. } => {
+                        RemoteAskError::TooLarge { bytes_max }
+                    }
+                    error => RemoteAskError::Unencodable {
+                        error: error.to_string(),
+                    },
+                };
+                return Err(DeliveryError::NotHandled {
+                    attempts: 0,
+                    reason,
+                });
+            }
+        };
+
+        // All attempts have the same ID, by which the receiver recognizes a repeat.
+        let delivery = peer.next_delivery();
+        let mut attempts = 0;
+        let mut may_have_been_handled = false;
+        loop {
+            let context = context.clone().with_attempt(attempts);
+            let outcome = attempt(self.target, &payload, context, delivery, deadline).await;
+            let Err(reason) = outcome.map_err(RemoteAskError::without_not_connected) else {
+                return Ok(());
+            };
+
+            // Doubt is never cleared: a later refusal says nothing about an earlier attempt.
+            attempts += 1;
+            may_have_been_handled |= !reason.is_safe_to_retry();
+
+            // A reference belongs to one boot and each attempt has the same bytes, so these errors
+            // would recur.
+            let is_final = match &reason {
+                RemoteAskError::NodeDown
+                | RemoteAskError::ShutDown
+                | RemoteAskError::TooLarge { .. }
+                | RemoteAskError::Undecodable => true,
+                RemoteAskError::NotOpened(refusal) => !refusal.may_pass(),
+                _ => false,
+            };
+
+            let pause = peer.pause(attempts);
+            if is_final || Instant::now() + pause >= deadline {
+                return Err(if may_have_been_handled {
+                    DeliveryError::Unknown { attempts, reason }
+                } else {
+                    DeliveryError::NotHandled { attempts, reason }
+                });
+            }
+            sleep(pause).await;
+        }
+    }
+}
+
+/// Sends the message once, and waits for the outcome.
+async fn attempt(
+    target: &Arc<Target>,
+    payload: &[u8],
+    context: MessageContext,
+    delivery: DeliveryId,
+    deadline: Instant,
+) -> Result<(), RemoteAskError> {
+    let peer = &target.peer;
+
+    // If the attempt fails with an error that `AskError` cannot express, the peer stores that error
+    // here.
+    let note: Note = Arc::new(OnceLock::new());
+    let (answered, answer) = oneshot::channel();
+
+    // The acknowledgement is the reply to this number, which is new for each attempt.
+    let number = next_number();
+    let sink = Sink::new(
+        Box::new(move |outcome| {
+            // The receiver is gone if the delivery was dropped.
+            let _ = answered.send(outcome);
+        }),
+        note.clone(),
+    );
+
+    let outgoing = Outgoing {
+        payload: payload.to_vec().into(),
+        cold: Some(Box::new(Cold {
+            context: Some(context),
+            replies: vec![Exported { number, sink }],
+            delivery: Some(WireDelivery {
+                boot: delivery.boot.0,
+                delivery: delivery.number,
+                number,
+            }),
+        })),
+    };
+
+    // The guard unregisters the attempt when this function returns or is cancelled. A timeout in
+    // the wait queue is `Expired`, because the message was certainly not sent.
+    let in_flight = InFlight { target, number };
+    match target.send(outgoing) {
+        // `None` means that the message is queued for the link. With `Some`, it waits for credit or
+        // queue capacity.
+        Ok(None) => {}
+        Ok(Some(place)) => {
+            let waiting = Waiting { target, place };
+            match timeout_at(deadline, waiting.settled()).await {
+                Ok(Ok(())) => {}
+                Ok(Err(unsent)) => return Err(peer.ask_error(unsent)),
+                Err(_) => return Err(AskError::Expired.into()),
+            }
+        }
+        Err((unsent, outgoing)) => {
+            // The error is returned here, so the sink must not report another when it is dropped.
+            outgoing.disarm();
+            return Err(peer.ask_error(unsent));
+        }
+    }
+
+    let outcome = timeout_at(deadline, answer).await;
+    drop(in_flight);
+    match outcome {
+        Ok(Ok(Ok(_acknowledged))) => Ok(()),
+        Ok(Ok(Err(error))) => Err(note.get().cloned().unwrap_or(error.into())),
+        Ok(Err(_)) => Err(AskError::NoReply.into()),
+        Err(_) => Err(AskError::Timeout.into()),
+    }
+}
+
+/// A guard that unregisters an attempt when its caller stops waiting.
+struct InFlight<'a> {
+    target: &'a Target,
+    number: u64,
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        self.target.peer.forget_ask(self.number);
+    }
+}
+
+/// A position in the channel's wait queue. Dropping it leaves the queue.
+struct Waiting<'a> {
+    target: &'a Target,
+    place: Arc<Ticket>,
+}
+
+impl Waiting<'_> {
+    async fn settled(&self) -> Result<(), Unsent> {
+        std::future::poll_fn(|cx| self.place.poll(cx.waker())).await
+    }
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        // This has no effect if the message was already sent or has failed.
+        self.target.cancel(&self.place);
+    }
+}
+
+impl<'a, M: RemoteMessage> IntoFuture for RemoteDelivery<'a, M> {
+    type Output = Result<(), DeliveryError>;
+    type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(self.run())
+    }
+}
+
+impl<M> fmt::Debug for RemoteDelivery<'_, M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RemoteDelivery")
+            .field("target", &self.target)
+            .field("deadline", &self.deadline)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The reason why a delivery ended without an acknowledgement.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum DeliveryError {
+    /// The message contains a reply, which can be sent only once. Nothing was sent.
+    #[error(
+        "a message that contains a reply cannot be resent, so it was not sent; use `ask` instead"
+    )]
+    HasReply,
+    /// The message was not handled. It is safe to send it again, to any actor.
+    #[error("the message was not handled by attempt {attempts}: {reason}")]
+    NotHandled {
+        /// The number of attempts.
+        attempts: u32,
+        /// The error of the last attempt.
+        reason: RemoteAskError,
+    },
+    /// The message may have been handled, or may still be. Its link was lost, its handler failed,
+    /// or the deadline passed before the acknowledgement arrived. Sending it to another boot or
+    /// another actor is safe only if it may be handled twice.
+    #[error(
+        "the message was not acknowledged by attempt {attempts}, and may have been handled: {reason}"
+    )]
+    Unknown {
+        /// The number of attempts.
+        attempts: u32,
+        /// The error of the last attempt.
+        reason: RemoteAskError,
+    },
+}
+
+impl DeliveryError {
+    /// Returns `true` if the message was certainly not handled.
+    #[must_use]
+    pub fn is_safe_to_retry(&self) -> bool {
+        match self {
+            Self::HasReply | Self::NotHandled { .. } => true,
+            Self::Unknown { .. } => false,
+        }
+    }
+}
