@@ -36,7 +36,7 @@
 //!    └─ card provider [breaker] forced open for 0 s, calls 0, failed 0, slow 0, opened 0
 //! ```
 //!
-#![doc = include_str!("../docs/protection.md")]
+#![doc = include_str!("../../docs/protection.md")]
 
 mod adjust;
 
