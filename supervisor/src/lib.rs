@@ -130,70 +130,47 @@
 // A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]
 
-mod action;
-mod cell;
 mod child;
 #[cfg(feature = "config")]
 pub mod config;
-mod core;
+mod driver;
 mod error;
-
-mod inbox;
+mod events;
 #[cfg(feature = "unstable-machines")]
 pub mod machine;
 #[cfg(not(feature = "unstable-machines"))]
 #[allow(unreachable_pub, dead_code, unused_imports)]
 mod machine;
-mod need;
-mod occurrence;
-mod partition;
-mod plan;
+mod policy;
 mod pool;
 mod program;
-mod reading;
-mod recycle;
-mod repeats;
-mod report;
 #[cfg(feature = "signal")]
 mod run;
-mod setup;
-mod shell;
 mod siblings;
-#[cfg(feature = "signal")]
-mod signal;
 mod spawn;
-mod supervisor;
-#[cfg(feature = "cancellation")]
-mod token;
+mod spec;
 mod tree;
-mod tree_log;
-mod tuning;
-mod turns;
 
-#[allow(deprecated)]
-pub use child::ChildPlace;
-pub use child::{BlockingContext, Child, ChildContext, ChildKind, Found, Kept, TaskContext};
+pub use child::{BlockingContext, Kept, TaskContext};
 #[cfg(all(unix, feature = "process"))]
 pub use child::{GroupKilled, Output, Process, ProcessFailed};
-pub use error::{CallError, GaveUp, StartError, TreeFailed};
+pub use error::{CallError, GaveUp, SiblingError, StartError, TreeFailed};
+pub use events::report::{ShutdownReport, Stall, TreeEvent};
 pub use machine::{
     AdminError, AutoShutdown, Backoff, Changed, ChildCounts, ChildInfo, ChildKey, ChildRole, Due,
     Escalation, Exceeded, Limit, QueueFate, Report, Resolution, Restart, Shutdown, SpecError,
     Status, Target,
 };
-pub use need::Need;
-pub use partition::{PartitionSupervisor, Partitions};
-pub use plan::{PhaseReport, PlanReport, ShutdownPlan};
+pub use policy::{Need, Recycle};
+pub use pool::partition::{PartitionSupervisor, Partitions};
 pub use pool::{Autoscale, Pool, Workers};
-pub use recycle::Recycle;
-pub use report::{ShutdownReport, Stall, TreeEvent};
 #[cfg(feature = "signal")]
-pub use run::run;
-pub use siblings::{SiblingError, Siblings, Using};
-#[cfg(feature = "signal")]
-pub use signal::{Signal, terminated};
+pub use run::{Signal, run, terminated};
+pub use siblings::{Siblings, Using};
 #[cfg(feature = "server")]
 pub use spawn::Listener;
 pub use spawn::{Outcome, Spawned};
-pub use supervisor::Supervisor;
-pub use tree::{ChildHandle, Tree};
+#[allow(deprecated)]
+pub use spec::ChildPlace;
+pub use spec::{Child, ChildContext, ChildKind, Found, Supervisor};
+pub use tree::{ChildHandle, PhaseReport, PlanReport, ShutdownPlan, Tree};

@@ -11,7 +11,7 @@ use treewarden_runtime::{
     Actor, AddressState, DeadLetterReason, Failure, Init, NodeReading, TreeSnapshot,
 };
 
-use super::{ChildContext, ChildKind, Found};
+use crate::spec::{ChildContext, ChildKind, Found};
 
 pub(super) struct ActorKind<M> {
     host: HostHandle,

@@ -21,8 +21,8 @@ use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
 use super::incarnation::IncarnationReporter;
-use super::kind::never_started;
-use super::{ChildContext, ChildKind};
+use crate::spec::kind::never_started;
+use crate::spec::{ChildContext, ChildKind};
 
 type Function = dyn Fn(&BlockingContext) -> Result<(), Failure> + Send + Sync;
 

@@ -7,8 +7,8 @@ use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, TreeSnapshot};
 
-use super::{ChildContext, ChildKind, Found};
 use crate::machine::{Restart, Shutdown};
+use crate::spec::{ChildContext, ChildKind, Found};
 
 /// Forwards every call, and reports a panic against the child.
 pub(super) struct CustomKind {

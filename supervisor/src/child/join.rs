@@ -15,8 +15,8 @@ use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::{IncarnationReporter, next_command};
-use super::kind::never_started;
-use super::{ChildContext, ChildKind};
+use crate::spec::kind::never_started;
+use crate::spec::{ChildContext, ChildKind};
 
 pub(super) type Handle<E> = JoinHandle<Result<(), E>>;
 type Spawner<E> = dyn FnMut() -> Handle<E> + Send;

@@ -1,9 +1,8 @@
-//! Children: their specification, and the kinds of children.
+//! The kinds of children, and the constructors of [`Child`] for them.
 //!
-//! A [`Child`] is a specification plus a blueprint that builds the child. Each kind has its own
-//! file and implements [`ChildKind`]: `actor.rs`, `task.rs`, `blocking.rs`, `join.rs`,
-//! `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` holds actor state that survives restarts,
-//! and `custom.rs` isolates the kinds that users implement.
+//! Each kind has its own file and implements [`ChildKind`]: `actor.rs`, `task.rs`, `blocking.rs`,
+//! `join.rs`, `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` holds actor state that survives
+//! restarts, and `custom.rs` isolates the kinds that users implement.
 
 mod actor;
 mod blocking;
@@ -12,7 +11,6 @@ mod custom;
 mod incarnation;
 mod join;
 mod kept;
-mod kind;
 #[cfg(all(unix, feature = "process"))]
 mod process;
 #[cfg(feature = "ractor")]
@@ -20,111 +18,20 @@ mod ractor;
 mod supervisor;
 mod task;
 
-use std::fmt;
 use std::future::Future;
-use std::panic::Location;
-use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::plumbing::{Contained, Owner};
-use treewarden_runtime::{Actor, Dispatcher, Failure, HandlerBudget, Init, Mailbox, Panic};
+use treewarden_runtime::{Actor, Failure, Init};
 
 pub use self::blocking::BlockingContext;
 pub use self::kept::Kept;
-pub(crate) use self::kind::ChildOptions;
-#[allow(deprecated)]
-pub use self::kind::ChildPlace;
-pub use self::kind::{ChildContext, ChildKind, Found};
 #[cfg(all(unix, feature = "process"))]
 pub use self::process::{GroupKilled, Output, Process, ProcessFailed};
 pub use self::task::TaskContext;
 pub(crate) use self::task::{TaskFactory, TaskFuture, TaskKind};
-use crate::machine::{Backoff, ChildSpec, QueueFate, Restart, Shutdown};
-use crate::need::Need;
-use crate::recycle::Recycle;
-use crate::siblings::ChildSite;
-use crate::supervisor::Supervisor;
-use crate::tree_log::Blame;
-
-type Blueprint =
-    Arc<dyn Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync>;
-
-/// The owner of the values in a blueprint: the first child that was built from it, or else its ID.
-struct BlueprintOwner {
-    id: Arc<str>,
-    child: OnceLock<Blame>,
-}
-
-impl Owner for BlueprintOwner {
-    fn blame(&self, panic: Panic) {
-        match self.child.get() {
-            Some(child) => child.blame(panic),
-            None => self.id.blame(panic),
-        }
-    }
-}
-
-/// Wraps a blueprint, so that the user's values in it can be dropped anywhere.
-fn contained<F>(spec: &ChildSpec, build: F) -> Blueprint
-where
-    F: Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure>
-        + Send
-        + Sync
-        + 'static,
-{
-    let owner = BlueprintOwner {
-        id: spec.id.clone(),
-        child: OnceLock::new(),
-    };
-    let build = Contained::new(build, owner);
-    Arc::new(move |context, place| {
-        let child = &build.owner().child;
-        child.get_or_init(|| context.log.blame(&context.path));
-        (*build)(context, place)
-    })
-}
-
-/// The specification of a child: what to run, and how to supervise it.
-///
-/// The defaults are those of OTP: the child is always restarted, without delay, and has five
-/// seconds to stop (a supervisor has no limit). Queued messages survive the child's own restart,
-/// and become dead letters if it is restarted because a sibling failed.
-///
-/// ```
-/// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
-/// # #[tokio::main(flavor = "current_thread", start_paused = true)]
-/// # async fn main() -> Result<(), Failure> {
-/// # let system = System::new("demo");
-/// use std::time::Duration;
-/// use treewarden_supervisor::{Backoff, Child, Restart, Shutdown, Supervisor};
-///
-/// let child = Child::actor("counter", |_| async { Ok(Counter(0)) })
-///     .restart(Restart::Transient)
-///     .shutdown(Shutdown::Timeout(Duration::from_secs(1)))
-///     .backoff(Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10)));
-/// let tree = Supervisor::one_for_one("app").child(child).start(&system).await?;
-///
-/// let counter = tree.actor::<Msg>("counter")?;
-/// counter.tell(Msg::Add(5)).await?;
-/// assert_eq!(counter.ask(Msg::Total).await?, 5);
-///
-/// // The supervisor restarts the child with fresh state, and the reference stays valid.
-/// counter.kill();
-/// assert_eq!(counter.ask(Msg::Total).await?, 0);
-/// # Ok(())
-/// # }
-/// ```
-///
-#[doc = include_str!("../../docs/children.md")]
-#[doc(alias = "child_spec", alias = "Props")]
-#[derive(Clone)]
-#[must_use = "a child does nothing until a supervisor starts it"]
-pub struct Child {
-    pub(crate) spec: ChildSpec,
-    pub(crate) options: ChildOptions,
-    pub(crate) blueprint: Blueprint,
-}
+use crate::machine::ChildSpec;
+use crate::spec::{Child, ChildContext, ChildKind, ChildOptions, Supervisor, contained};
 
 impl Child {
     /// Creates an actor child. `factory` builds the instance for each incarnation, so every restart
@@ -487,26 +394,6 @@ impl Child {
         })
     }
 
-    /// Like `custom`, but the blueprint also receives the child's position among its siblings.
-    #[track_caller]
-    pub(crate) fn placed<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self
-    where
-        F: Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure>
-            + Send
-            + Sync
-            + 'static,
-    {
-        let spec = ChildSpec::worker(id);
-        Child {
-            blueprint: contained(&spec, blueprint),
-            spec,
-            options: ChildOptions {
-                specified_at: Some(Location::caller()),
-                ..ChildOptions::default()
-            },
-        }
-    }
-
     pub(crate) fn supervisor(supervisor: Supervisor) -> Self {
         let spec = ChildSpec::supervisor(supervisor.id.clone());
         Child {
@@ -517,195 +404,11 @@ impl Child {
             options: ChildOptions::default(),
         }
     }
-
-    /// Sets when the child is restarted. By default, it is always restarted.
-    pub fn restart(mut self, restart: Restart) -> Self {
-        self.spec.restart = restart;
-        self
-    }
-
-    /// Sets how the child is stopped. By default, it is asked to stop and is killed after five
-    /// seconds. A supervisor has no time limit by default. For a [spawned](Self::spawned) child,
-    /// see [`Spawned::shutdown`](crate::Spawned::shutdown).
-    pub fn shutdown(mut self, shutdown: Shutdown) -> Self {
-        self.spec.set_shutdown(shutdown);
-        self
-    }
-
-    /// Declares that this child brings in new work, like a listener or the consumer of a queue.
-    ///
-    /// Such a child is stopped first, wherever it is in the start order. The supervisor then drains
-    /// its [one-shot futures](crate::Tree::spawn_once), and only then stops the other children.
-    pub fn intake(mut self) -> Self {
-        self.spec.extras_mut().is_intake = true;
-        self
-    }
-
-    /// Sets the delay before a restart. By default, there is no delay.
-    pub fn backoff(mut self, backoff: Backoff) -> Self {
-        self.spec.backoff = Some(Arc::new(backoff));
-        self
-    }
-
-    /// Delays restarts of this child while a dependency is unavailable. The dependency is a
-    /// sibling's ID or a [probe](Need::probe). Call it once for each dependency. By default there
-    /// are none.
-    ///
-    /// While the child waits, it uses up neither the [intensity](Supervisor::intensity) nor its
-    /// [backoff](Self::backoff), and its messages stay queued. The dependency is checked again
-    /// within a second. Events and snapshots name the missing dependency.
-    ///
-    /// Only restarts wait: the first start fails if a dependency is missing, and a running child is
-    /// not stopped when one becomes unavailable.
-    ///
-    /// ```
-    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
-    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
-    /// # async fn main() -> Result<(), Failure> {
-    /// # let system = System::new("demo");
-    /// # use std::time::Duration;
-    /// # use treewarden_supervisor::{Child, Supervisor};
-    /// # let connect = std::future::pending::<()>;
-    /// let tree = Supervisor::one_for_one("app")
-    ///     .child(Child::future("database", connect))
-    ///     .child(Child::actor("counter", |_| async { Ok(Counter(0)) }).waits_for("database"))
-    ///     .start(&system)
-    ///     .await?;
-    /// let counter = tree.actor::<Msg>("counter")?;
-    ///
-    /// // The counter is not restarted while the database is stopped.
-    /// tree.terminate_child("database").await?;
-    /// counter.kill();
-    /// assert!(counter.ask(Msg::Total).timeout(Duration::from_secs(60)).await.is_err());
-    ///
-    /// tree.restart_child("database").await?;
-    /// assert_eq!(counter.ask(Msg::Total).await?, 0);
-    /// # Ok(())
-    /// # }
-    /// ```
-    pub fn waits_for(mut self, need: impl Into<Need>) -> Self {
-        self.spec.extras_mut().needs.push(need.into());
-        self
-    }
-
-    /// Restarts a healthy child periodically: at a given age, after a number of messages, or when
-    /// it uses too much memory. By default, a child is never recycled.
-    ///
-    /// - **Nothing is lost.** An actor finishes its current message, waits for its
-    ///   [tasks](treewarden_runtime::Context::pipe), and exits. Queued and stashed messages are
-    ///   kept for the next incarnation. A task is [notified](TaskContext::cancelled) and has no
-    ///   deadline. A plain future is dropped at its next await, so do not recycle one that must
-    ///   finish its work.
-    /// - **A supervisor recycles one child at a time**, and the ages vary by up to 10%. All but one
-    ///   of a pool's workers therefore stay available.
-    /// - Recycling does not count as a restart, or toward any limit.
-    pub fn recycle(mut self, recycle: Recycle) -> Self {
-        self.spec.extras_mut().recycle = Some(recycle);
-        self
-    }
-
-    /// Sets whether this child's exit can shut down the supervisor; see
-    /// [`AutoShutdown`](crate::AutoShutdown). The default is `false`.
-    pub fn significant(mut self, significant: bool) -> Self {
-        self.spec.significant = significant;
-        self
-    }
-
-    /// Sets how long a start may take. After this timeout the child is killed and its start fails.
-    /// By default there is no limit, as in OTP.
-    pub fn start_timeout(mut self, timeout: Duration) -> Self {
-        self.spec.start_timeout = Some(timeout);
-        self
-    }
-
-    /// Sets what happens to queued messages after this child fails. By default, they are kept.
-    pub fn queue_on_own_restart(mut self, fate: QueueFate) -> Self {
-        self.spec.queue_on_own_restart = fate;
-        self
-    }
-
-    /// Sets what happens to queued messages when this child is restarted because a sibling failed.
-    /// By default, they become dead letters.
-    pub fn queue_on_group_restart(mut self, fate: QueueFate) -> Self {
-        self.spec.queue_on_group_restart = fate;
-        self
-    }
-
-    /// Sets the mailbox of an actor. Other kinds have no mailbox. The default is bounded.
-    pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
-        self.options.mailbox = mailbox;
-        self
-    }
-
-    /// Sets where an actor or task runs. The default is the tokio runtime that started the tree.
-    pub fn dispatcher(mut self, dispatcher: Dispatcher) -> Self {
-        self.options.dispatcher = dispatcher;
-        self
-    }
-
-    /// Where an actor or task runs.
-    #[deprecated(since = "0.1.0", note = "renamed to `dispatcher`")]
-    pub fn placement(self, dispatcher: Dispatcher) -> Self {
-        self.dispatcher(dispatcher)
-    }
-
-    /// Sets whether an actor that is asked to stop first handles its queued messages, while
-    /// rejecting new ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default
-    /// is `false`.
-    pub fn drain(mut self, drain: bool) -> Self {
-        self.options.drain = drain;
-        self
-    }
-
-    /// Sets how long an actor's handler may take, and what happens if it takes longer. Other kinds
-    /// have no handlers. By default there is no limit, and handlers are not monitored.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use treewarden_runtime::{Actor, Context, Failure};
-    /// # struct Mill;
-    /// # impl Actor for Mill {
-    /// #     type Msg = ();
-    /// #     type Error = Failure;
-    /// #     async fn handle(&mut self, _: (), _: &mut Context<Self>) -> Result<(), Failure> { Ok(()) }
-    /// # }
-    /// use treewarden_runtime::HandlerBudget;
-    /// use treewarden_supervisor::Child;
-    ///
-    /// let child = Child::actor("mill", |_| async { Ok(Mill) })
-    ///     .handler_budget(HandlerBudget::cancel(Duration::from_secs(2)));
-    /// ```
-    pub fn handler_budget(mut self, budget: HandlerBudget) -> Self {
-        self.options.budget = Some(budget);
-        self
-    }
-
-    /// Replaces the whole state machine specification, for tests that read it from a script.
-    #[cfg(feature = "unstable-machines")]
-    pub fn with_spec(mut self, spec: ChildSpec) -> Self {
-        self.spec = spec;
-        self
-    }
-
-    /// Returns the child's ID.
-    #[must_use]
-    pub fn id(&self) -> &Arc<str> {
-        &self.spec.id
-    }
 }
 
 impl From<Supervisor> for Child {
     /// Converts a supervisor into a permanent child with no shutdown timeout.
     fn from(supervisor: Supervisor) -> Self {
         Child::supervisor(supervisor)
-    }
-}
-
-impl fmt::Debug for Child {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Child")
-            .field("spec", &self.spec)
-            .field("options", &self.options)
-            .finish_non_exhaustive()
     }
 }

@@ -20,9 +20,9 @@ use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::{IncarnationReporter, next_command};
-use super::kind::never_started;
 use super::task::poll_caught;
-use super::{ChildContext, ChildKind};
+use crate::spec::kind::never_started;
+use crate::spec::{ChildContext, ChildKind};
 
 pub(super) type RactorFuture = Pin<Box<dyn Future<Output = Result<ActorCell, Failure>> + Send>>;
 type RactorFactory = dyn FnMut(ActorCell) -> RactorFuture + Send;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use treewarden_runtime::{AddressState, Failure};
 
-use super::{ChildContext, ChildKind, Found};
-use crate::cell::SupervisorCell;
-use crate::siblings::ChildSite;
-use crate::supervisor::Supervisor;
+use crate::driver::ChildSite;
+use crate::driver::SupervisorCell;
+use crate::spec::Supervisor;
+use crate::spec::{ChildContext, ChildKind, Found};
 
 pub(super) struct SupervisorKind {
     cell: Arc<SupervisorCell>,

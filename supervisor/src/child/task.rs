@@ -20,8 +20,8 @@ use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
-use super::kind::never_started;
-use super::{ChildContext, ChildKind};
+use crate::spec::kind::never_started;
+use crate::spec::{ChildContext, ChildKind};
 
 type FallibleFuture<T> = Pin<Box<dyn Future<Output = Result<T, Failure>> + Send>>;
 pub(crate) type TaskFuture = FallibleFuture<()>;

@@ -8,11 +8,8 @@ use treewarden_base::{
     duration,
 };
 
-use crate::{
-    child::Child,
-    machine::{Backoff, ChildRole, Shutdown},
-    supervisor::Supervisor,
-};
+use crate::machine::{Backoff, ChildRole, Shutdown};
+use crate::spec::{Child, Supervisor};
 
 /// The upper bound of a count.
 const MANY: u64 = 1 << 30;

@@ -101,7 +101,9 @@ use treewarden_runtime::System;
 pub use self::place::{ConfigError, Origin};
 pub use self::sources::Sources;
 use self::{document::Places, rules::Rule, tuner::Tuner};
-use crate::{error::StartError, supervisor::Supervisor, tree};
+use crate::error::StartError;
+use crate::spec::Supervisor;
+use crate::tree;
 
 /// The configuration of a program and its tree, as returned by [`Sources::read`].
 ///

@@ -18,12 +18,9 @@ use super::{
     place::{ConfigError, Origin},
     rules::Rule,
 };
-use crate::{
-    child::Child,
-    machine::{ChildRole, Strategy},
-    supervisor::Supervisor,
-    tuning::Tune,
-};
+use crate::machine::{ChildRole, Strategy};
+use crate::spec::tuning::Tune;
+use crate::spec::{Child, Supervisor};
 
 #[derive(Debug)]
 pub(super) struct Tuner {

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::{ChildSpec, Machine, Reason, Shutdown, Status, Strategy};
 use crate::machine::ChildKey;
-use crate::need::Need;
-use crate::recycle::Recycle;
+use crate::policy::Need;
+use crate::policy::Recycle;
 
 /// Rarely used settings of a child.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -26,7 +26,7 @@ use super::supervisor::AfterGroupStop;
 use super::{
     ChildKey, ChildSpec, Command, Machine, Reason, Report, SpecError, Status, Strategy, Timer,
 };
-use crate::need::Need;
+use crate::policy::Need;
 
 /// The longest interval between checks. Up to half of it is jitter, so that waiting children do not
 /// all restart at once.

@@ -20,7 +20,7 @@ use super::supervisor::Activity;
 use super::{
     ChildKey, ChildSpec, Command, ExitClass, Machine, Mark, Reason, Report, Restart, Status, Timer,
 };
-use crate::recycle::Recycle;
+use crate::policy::Recycle;
 
 /// The longest interval between checks of a child's message count, memory and turn to be renewed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);

@@ -11,6 +11,7 @@
 //! other workers as usual.
 
 mod autoscale;
+pub(crate) mod partition;
 mod shown;
 
 use std::fmt;
@@ -26,11 +27,11 @@ use treewarden_runtime::{
 };
 
 use self::autoscale::Scaler;
-use crate::child::Child;
+use self::partition::{PartitionSupervisor, actors_by_number};
 use crate::error::CallError;
 use crate::machine::{AdminError, Restart};
-use crate::partition::{PartitionSupervisor, actors_by_number};
-use crate::supervisor::Supervisor;
+use crate::spec::Child;
+use crate::spec::Supervisor;
 use crate::tree::Tree;
 
 pub use self::autoscale::Autoscale;

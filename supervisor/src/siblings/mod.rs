@@ -5,8 +5,7 @@
 //! |---|---|
 //! | `mod` | [`Siblings`]: how dependencies are named, and their reference types |
 //! | `using` | [`Using`]: the kinds of children that receive dependencies |
-//! | `view` | the names that are visible from a child's position |
-//! | `error` | the error for an unresolved dependency |
+//! | `resolving` | the lookup of the dependencies at each start |
 //!
 //! Rules:
 //!
@@ -19,20 +18,19 @@
 //! - A start resolves them in the child's own task, where no supervisor is locked. While a tree is
 //!   built, they are resolved directly in the locked cores.
 
-mod error;
+mod resolving;
 mod using;
-mod view;
 
 use std::sync::Arc;
 
 use treewarden_runtime::{ActorRef, LookupError};
 
-pub use self::error::SiblingError;
 pub use self::using::Using;
-pub(crate) use self::view::{Building, ChildSite, View};
-use crate::child::Child;
-use crate::partition::{PartitionSupervisor, Partitions};
+use crate::driver::View;
+use crate::error::SiblingError;
+use crate::pool::partition::{PartitionSupervisor, Partitions};
 use crate::pool::{Pool, Workers};
+use crate::spec::Child;
 use crate::tree::Tree;
 
 impl Child {

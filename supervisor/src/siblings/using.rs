@@ -8,7 +8,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Actor, Failure, Init};
 
 use super::Siblings;
-use crate::child::{BlockingContext, Child, TaskContext, TaskFuture};
+use crate::child::{BlockingContext, TaskContext, TaskFuture};
+use crate::spec::Child;
 
 /// A builder for a child with dependencies, whose methods select the kind of child. See
 /// [`Child::using`].

@@ -17,9 +17,9 @@ use tokio::time::{Instant, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 
-use super::control::{Control, Wait};
-use crate::cell::SupervisorCell;
 use crate::child::{TaskContext, TaskFuture};
+use crate::driver::SupervisorCell;
+use crate::driver::control::{Control, Wait};
 
 pub(super) const GRACE: Duration = Duration::from_secs(5);
 

@@ -11,11 +11,12 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::{Owner, contain, when_unlocked};
 use treewarden_runtime::{AddressState, ExitReason, Failure};
 
-use super::control::{Control, Wait};
 use super::grace;
-use crate::child::{ChildContext, ChildKind, TaskContext, TaskFactory, TaskFuture, TaskKind};
-use crate::siblings::ChildSite;
-use crate::tree_log::{Blame, TreeLog};
+use crate::child::{TaskContext, TaskFactory, TaskFuture, TaskKind};
+use crate::driver::ChildSite;
+use crate::driver::control::{Control, Wait};
+use crate::events::tree_log::{Blame, TreeLog};
+use crate::spec::{ChildContext, ChildKind};
 
 /// How a spawned future learns that it should return.
 #[derive(Clone, Copy, PartialEq, Eq)]

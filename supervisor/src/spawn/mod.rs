@@ -4,7 +4,6 @@
 //! |---|---|
 //! | `mod` | the public methods, and the [`Spawned`] handle |
 //! | `outcome` | the permitted output types |
-//! | `control` | the state that a child shares with its handle and its supervisor |
 //! | `grace` | how long a future runs after a stop command |
 //! | `kind` | the child kind, which reports its exit to the handle |
 //! | `once` | the task of a one-shot future |
@@ -14,7 +13,6 @@
 //! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
 //! is removed from the tree.
 
-mod control;
 mod grace;
 mod kind;
 mod once;
@@ -35,17 +33,17 @@ use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Failure};
 
-use self::control::Requests;
-pub(crate) use self::control::{Control, Wait};
 pub(crate) use self::grace::GracePeriod;
 use self::kind::{Ending, Recipe, SpawnedKind, Stops};
 pub(crate) use self::once::{OneShot, as_source};
 pub use self::outcome::Outcome;
 #[cfg(feature = "server")]
 pub use self::server::Listener;
-use crate::child::{Child, TaskContext, TaskFuture};
-use crate::core::Message;
+use crate::child::{TaskContext, TaskFuture};
+use crate::driver::control::{Control, Requests};
+use crate::driver::core::Message;
 use crate::machine::{Backoff, Restart, Shutdown};
+use crate::spec::Child;
 use crate::tree::Tree;
 
 /// The delays between restarts of a child that keeps failing.

@@ -1,7 +1,8 @@
 //! The task of a one-shot future; see [`Tree::spawn_once`](crate::Tree::spawn_once).
 //!
 //! A server starts one for each connection, so it bypasses the state machine. It only has a slot in
-//! its supervisor's [table](crate::core::one_shots), and it enforces its own shutdown timeout.
+//! its supervisor's [table](crate::driver::core::one_shots), and it enforces its own shutdown
+//! timeout.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -17,14 +18,14 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::plumbing::{Contained, contain, log_drop_panic};
 
-use super::Control;
 use super::kind::not_started;
-use crate::cell::SupervisorCell;
 use crate::child::TaskFuture;
-use crate::core::Core;
+use crate::driver::SupervisorCell;
+use crate::driver::control::Control;
+use crate::driver::core::Core;
+use crate::driver::turns::Guard;
+use crate::events::report::TreeEvent;
 use crate::machine::{Report, Shutdown};
-use crate::report::TreeEvent;
-use crate::turns::Guard;
 
 tokio::task_local! {
     /// The child that the current task runs.

@@ -16,9 +16,10 @@ use treewarden_base::sync::MutexExt;
 use super::kind::{Recipe, SpawnedKind, Stops};
 use super::once::{self, Setting};
 use super::{Outcome, Spawned};
-use crate::cell::SupervisorCell;
-use crate::child::{Child, TaskContext, TaskFuture};
-use crate::core::Core;
+use crate::child::{TaskContext, TaskFuture};
+use crate::driver::SupervisorCell;
+use crate::driver::core::Core;
+use crate::spec::Child;
 use crate::tree::Tree;
 
 /// The delay after a failed accept. It does not grow, because file descriptors are available again

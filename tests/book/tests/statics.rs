@@ -16,8 +16,8 @@ const EXEMPT: [&str; 7] = [
     "state/persistence/src/pool/lane.rs: LANES",
     "state/persistence/src/pool/timer.rs: TIMERS",
     "state/postgres/src/error.rs: LOGGED",
-    "supervisor/src/run.rs: BEGUN",
-    "supervisor/src/signal.rs: FIRST",
+    "supervisor/src/run/mod.rs: BEGUN",
+    "supervisor/src/run/signal.rs: FIRST",
 ];
 
 /// Returns the names of the statics in `code` that have a mutex or a seed, and are not per process.

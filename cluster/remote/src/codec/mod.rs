@@ -167,7 +167,7 @@ impl Payload {
     /// # Errors
     ///
     /// Returns an error if the value exceeds the size limit, is nested deeper than
-    /// [`DEPTH_MAX`](crate::DEPTH_MAX), or fails to serialize.
+    /// [`DEPTH_MAX`], or fails to serialize.
     #[inline]
     pub fn postcard(&mut self, value: &impl Serialize) -> Result<(), CodecError> {
         codec::to_flavor(value, Appending(self)).map_err(|error| match error {
@@ -258,7 +258,7 @@ pub(crate) fn recycle(bytes: Vec<u8>) {
 /// # Errors
 ///
 /// Returns [`CodecError::Failed`] if the bytes are not exactly one `T`, or if the value is nested
-/// deeper than [`DEPTH_MAX`](crate::DEPTH_MAX).
+/// deeper than [`DEPTH_MAX`].
 #[inline]
 pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     match codec::take_from_bytes(bytes) {
@@ -287,7 +287,7 @@ fn undecodable(error: &codec::Error) -> CodecError {
 /// # Errors
 ///
 /// Returns [`CodecError::Failed`] if the bytes are not a `T`, or if the value is nested deeper than
-/// [`DEPTH_MAX`](crate::DEPTH_MAX).
+/// [`DEPTH_MAX`].
 #[inline]
 pub fn from_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     codec::named::from_bytes(bytes).map_err(|error| undecodable(&error))

@@ -1,8 +1,8 @@
 //! The writing half of a link: the task that writes what is queued.
 //!
 //! The [`Queue`] of an inbound link is stored in a [`Pipe`], under a dedicated lock. The queue of
-//! an outgoing link is under the lock of its [peer](crate::outbound::peer), so that a message is charged and
-//! queued atomically.
+//! an outgoing link is under the lock of its [peer](crate::outbound::peer), so that a message is
+//! charged and queued atomically.
 
 use std::{
     future::poll_fn,

@@ -43,8 +43,8 @@ use self::reaper::Reaper;
 use self::run::{Begin, run};
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::IncarnationReporter;
-use super::{ChildContext, ChildKind};
 use crate::machine::{Restart, Shutdown};
+use crate::spec::{ChildContext, ChildKind};
 
 type CommandFactory = dyn FnMut() -> Command + Send;
 type Readiness = Arc<dyn Fn(&str) -> bool + Send + Sync>;

@@ -1,7 +1,7 @@
 //! The receiving side of a channel, which carries one node's messages to one local mailbox.
 //!
 //! The reader of a link passes each message to its channel and never waits for a mailbox. If the
-//! mailbox is full, the message goes to the backlog of a [forwarder](forwarder), which the sender's
+//! mailbox is full, the message goes to the backlog of a [forwarder], which the sender's
 //! credit bounds. A slow actor therefore fills only its own window.
 //!
 //! Messages stay in order because there is one reader, and it bypasses the backlog only when no

@@ -1,0 +1,522 @@
+//! The shared state of a supervisor: its position in the tree, its inbox, and lookups below it.
+
+use std::any::Any;
+use std::borrow::Cow;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, Weak};
+
+use tokio::runtime::Handle;
+use tokio::sync::{oneshot, watch};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::host::{HostHandle, Life, Observer};
+use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::{
+    Action, ExitReason, HealthProblem, Root, RootAttachment, Setup, System, TotalsByGroup,
+};
+
+use super::ChildSite;
+use super::core::{ChildEntry, Core, End, Message};
+use super::inbox::Inbox;
+use super::turns::FairMutex;
+use crate::error::{CallError, StartError};
+use crate::events::occurrence;
+use crate::events::report::{ShutdownReport, TreeEvent};
+use crate::events::tree_log::TreeLog;
+use crate::machine::{
+    AdminError, Answer, ChildKey, Exceeded, Machine, Report, Request, Restart, Strategy,
+};
+use crate::spawn::GracePeriod;
+use crate::spec::Found;
+use crate::spec::Supervisor;
+use crate::spec::tuning::tuned;
+use crate::tree::Tree;
+
+/// The runbook names this target, so it does not follow the path of the module.
+const LOG_TARGET: &str = "treewarden_supervisor::cell";
+
+/// The lifecycle state of a supervisor.
+#[derive(Clone, Debug)]
+pub(crate) enum State {
+    Starting,
+    Running,
+    Ended(End),
+}
+
+/// The state of a supervisor, shared between its task and its handles.
+pub(crate) struct SupervisorCell {
+    pub(crate) path: Arc<str>,
+    pub(crate) system: System,
+    pub(crate) log: TreeLog,
+    /// The runtime of the supervisor's tasks, and the default runtime of its children.
+    pub(crate) runtime: Handle,
+    pub(crate) core: FairMutex<Core>,
+    pub(crate) inbox: Inbox,
+    /// The reference through which children report to this supervisor.
+    pub(crate) myself: Weak<SupervisorCell>,
+    strategy: Strategy,
+    state: watch::Sender<State>,
+    /// The parent's observer, or `None` for a root.
+    parent: Option<Arc<dyn Observer>>,
+    /// The parent's cell, through which children resolve the actors that they use.
+    pub(crate) above: Weak<SupervisorCell>,
+    /// The incarnation number that the parent assigned.
+    incarnation: AtomicU64,
+    /// The registration with the system. It is set only while a root is running.
+    attachment: Mutex<Option<RootAttachment>>,
+    /// The number of handler budget overruns among the children. It is atomic because the watchdog
+    /// increments it without locking the core.
+    pub(crate) overruns: AtomicU64,
+    /// Set once the program shuts this incarnation down, or has learned that it ends.
+    pub(crate) grace: Mutex<Option<Arc<GracePeriod>>>,
+    /// Whether the parent is stopping this incarnation because of a failure.
+    pub(crate) parent_has_failure: AtomicBool,
+    /// Whether no incarnation can follow this one.
+    pub(crate) is_last: AtomicBool,
+    /// Each of these cancels a token of the program when it is dropped.
+    pub(crate) token_guards: Mutex<Vec<Box<dyn Send>>>,
+    /// A copy of the setting, which descendants read without locking the core.
+    pub(crate) abandons_hung: AtomicBool,
+}
+
+impl SupervisorCell {
+    /// Builds the supervisor and all its descendants without starting them.
+    ///
+    /// `parent` is `None` for a root. Otherwise it has the observer that receives this supervisor's
+    /// start and exit, and this supervisor's position among the parent's children.
+    pub(crate) fn build(
+        supervisor: &Supervisor,
+        path: Arc<str>,
+        system: System,
+        log: TreeLog,
+        parent: Option<(Arc<dyn Observer>, &ChildSite<'_>)>,
+    ) -> Result<Arc<SupervisorCell>, StartError> {
+        let supervisor = tuned(log.tune(), &path, supervisor);
+
+        // The jitter seed only has to differ between supervisors and between processes.
+        let seed = path.bytes().fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
+            (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3)
+        });
+        let seed = seed ^ system.seed();
+
+        let (parent, place) = parent.unzip();
+        let above = place.map(ChildSite::supervisor).unwrap_or_default();
+        let cell = Arc::new_cyclic(|myself| SupervisorCell {
+            path,
+            system,
+            log,
+            runtime: Handle::current(),
+            core: FairMutex::new(Core::new(Machine::new(supervisor.flags.clone(), seed))),
+            inbox: Inbox::default(),
+            myself: myself.clone(),
+            strategy: supervisor.flags.strategy,
+            state: watch::Sender::new(State::Starting),
+            is_last: AtomicBool::new(parent.is_none()),
+            token_guards: Mutex::default(),
+            parent,
+            above,
+            incarnation: AtomicU64::new(0),
+            attachment: Mutex::new(None),
+            overruns: AtomicU64::new(0),
+            grace: Mutex::default(),
+            parent_has_failure: AtomicBool::new(false),
+            abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
+        });
+
+        // The children need the cell. If one cannot be built, the addresses of the others are
+        // closed.
+        let view = place.and_then(|place| place.view.as_ref());
+        let added = cell
+            .core
+            .locked()
+            .add_initial(&cell, &supervisor.children, view);
+        if let Err(error) = added {
+            cell.core.locked().retire();
+            return Err(error);
+        }
+
+        // Nothing restarts a root, so callers must not wait for its children once it has exited.
+        if cell.is_root() {
+            cell.set_own_restart(Restart::Temporary);
+        }
+        Ok(cell)
+    }
+
+    pub(crate) fn path_of(&self, id: &str) -> Arc<str> {
+        format!("{}/{id}", self.path).into()
+    }
+
+    /// Returns the last part of `path`, if it is directly below this supervisor.
+    pub(crate) fn name_of_child<'p>(&self, path: &'p str) -> Option<&'p str> {
+        let name = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
+        (!name.contains('/')).then_some(name)
+    }
+
+    pub(crate) fn is_dynamic(&self) -> bool {
+        self.strategy == Strategy::Dynamic
+    }
+
+    pub(crate) fn is_root(&self) -> bool {
+        self.parent.is_none()
+    }
+
+    /// Starts this supervisor as a root.
+    pub(crate) fn start_as_root(self: &Arc<Self>) {
+        let weak: Weak<dyn Root> = self.myself.clone();
+        *self.attachment.locked() = Some(self.system.attach_root(weak));
+        self.system
+            .emit_event(|| occurrence::tree_starting(&self.path));
+        crate::driver::shell::spawn(self.clone());
+        if self.system.is_closed() {
+            self.order_shutdown();
+        }
+    }
+
+    /// Starts this supervisor as a child.
+    pub(crate) fn start_as_child(self: &Arc<Self>, incarnation: u64) {
+        self.incarnation.store(incarnation, Ordering::Relaxed);
+        crate::driver::shell::spawn(self.clone());
+    }
+
+    pub(crate) fn set_state(&self, state: State) {
+        // The state is set even if the waker of a caller panics.
+        let _ = contain(|| self.state.send_replace(state));
+    }
+
+    /// Reports that all children have started.
+    pub(crate) fn announce_start(&self) {
+        self.set_state(State::Running);
+        if self.is_root() {
+            self.system
+                .emit_event(|| occurrence::tree_started(&self.path));
+        }
+        if let Some(parent) = &self.parent {
+            parent.on_life(Life::Started {
+                incarnation: self.incarnation.load(Ordering::Relaxed),
+            });
+        }
+    }
+
+    /// Reports that the supervisor has exited. No child is running at this point.
+    pub(crate) fn announce_end(&self, end: End) {
+        *self.attachment.locked() = None;
+        let reason = end.reason.clone();
+        self.cancel_tokens();
+        if self.is_root() {
+            // The exit must be announced even if a log subscriber panics.
+            let _ = contain(|| self.log.repeats().summarize());
+        }
+        self.log.end_shutdown(&self.path);
+        self.set_state(State::Ended(end));
+        if self.is_root() {
+            self.system
+                .emit_event(|| occurrence::tree_ended(&self.path, &reason));
+        }
+        if let Some(parent) = &self.parent {
+            // Before `Started` this counts as a failed start.
+            let incarnation = self.incarnation.load(Ordering::Relaxed);
+            parent.on_life(Life::Exited {
+                incarnation,
+                reason,
+                suspect: None,
+            });
+        }
+    }
+
+    pub(crate) fn record(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
+        if self.is_root()
+            && matches!(
+                event.report,
+                Report::LimitExceeded { .. } | Report::AutoShutdown { .. }
+            )
+        {
+            self.log.begin_shutdown(&self.path);
+            if matches!(event.report, Report::AutoShutdown { .. }) {
+                self.begin_grace_period();
+            }
+        }
+        self.log.record_with(event, exceeded);
+    }
+
+    /// Makes the system unready because this supervisor has crashed, until it is restarted. A root
+    /// is never restarted.
+    pub(crate) fn fail_health(&self) {
+        let problem = HealthProblem::not_ready(&*self.path, "the supervisor has crashed");
+        let subtree = (!self.is_root()).then(|| self.myself.clone());
+        self.system.health().add(move || {
+            let is_down = match &subtree {
+                Some(subtree) => subtree.upgrade()?.has_ended(),
+                None => true,
+            };
+            is_down.then(|| vec![problem.clone()])
+        });
+    }
+
+    /// Returns this supervisor and its ancestors.
+    pub(crate) fn lineage(self: Arc<Self>) -> impl Iterator<Item = Arc<Self>> {
+        std::iter::successors(Some(self), |cell| cell.above.upgrade())
+    }
+
+    /// Records that the program has begun to shut this supervisor down.
+    pub(crate) fn begin_grace_period(&self) {
+        let new = || Arc::new(GracePeriod::new());
+        self.grace.locked().get_or_insert_with(new);
+    }
+
+    /// Returns the grace period of the outermost shutdown that includes this supervisor, if any.
+    pub(crate) fn grace_period(&self) -> Option<Arc<GracePeriod>> {
+        let lineage = self.myself.upgrade()?.lineage();
+        lineage
+            .filter_map(|cell| cell.grace.locked().clone())
+            .last()
+    }
+
+    /// Cancels the program's tokens. Its futures have then been asked to return, so they get their
+    /// time even after a failure.
+    pub(crate) fn cancel_tokens(&self) {
+        let guards = std::mem::take(&mut *self.token_guards.locked());
+        if !guards.is_empty() {
+            self.begin_grace_period();
+        }
+    }
+
+    // Commands and requests.
+
+    pub(crate) fn order_shutdown(&self) {
+        self.inbox.send(Message::Shutdown);
+    }
+
+    pub(crate) fn order_kill(&self) {
+        self.inbox.send(Message::Kill);
+    }
+
+    /// Sets the restart policy that the parent applies to this supervisor.
+    pub(crate) fn set_own_restart(&self, restart: Restart) {
+        self.core.locked().set_own_restart(self, restart);
+    }
+
+    /// Sends a message that has no reply. Drops it and returns `false` if the supervisor has
+    /// exited.
+    pub(crate) fn post(&self, message: Message) -> bool {
+        // Check and send under the lock, as `ask_for` does. A rejected message is dropped after the
+        // lock is released.
+        let core = self.core.locked();
+        if core.is_running() {
+            self.inbox.send(message);
+            return true;
+        }
+        drop(core);
+        false
+    }
+
+    pub(crate) async fn call(&self, request: Request<ChildEntry>) -> Result<Answer, CallError> {
+        self.ask(|reply| Message::Call { request, reply }).await
+    }
+
+    pub(crate) async fn ask(
+        &self,
+        message: impl FnOnce(oneshot::Sender<Result<Answer, CallError>>) -> Message,
+    ) -> Result<Answer, CallError> {
+        self.ask_for(message).await
+    }
+
+    pub(crate) async fn ask_for<T>(
+        &self,
+        message: impl FnOnce(oneshot::Sender<Result<T, CallError>>) -> Message,
+    ) -> Result<T, CallError> {
+        let (reply, answer) = oneshot::channel();
+        let message = message(reply);
+        let left = match message {
+            Message::StartChild { .. } => crate::driver::shell::try_handle_inline(self, message),
+            // Other requests go through the inbox. This gives a child a chance to begin a message
+            // that was just sent to it before a stop command overtakes that message.
+            _ => Some(message),
+        };
+        if let Some(message) = left {
+            // Hold the lock, so that no call enters the inbox of a supervisor that has just exited.
+            let core = self.core.locked();
+            if !core.is_running() {
+                return Err(AdminError::ShuttingDown);
+            }
+            self.inbox.send(message);
+        }
+        answer.await.unwrap_or(Err(AdminError::ShuttingDown))
+    }
+
+    /// Resolves when the supervisor has started, or failed to.
+    pub(crate) async fn started(&self) -> Result<(), StartError> {
+        let mut states = self.state.subscribe();
+        let state = states
+            .wait_for(|state| !matches!(state, State::Starting))
+            .await;
+        match state.as_deref() {
+            Ok(State::Ended(End {
+                start_error: Some(error),
+                ..
+            })) => Err(error.clone()),
+            Ok(State::Ended(End { reason, .. })) => Err(StartError::Interrupted {
+                path: self.path.clone(),
+                reason: reason.clone(),
+            }),
+            // The cell holds the sender, so there is no error.
+            Ok(_) | Err(_) => Ok(()),
+        }
+    }
+
+    /// Returns the name of the lifecycle state.
+    pub(crate) fn state(&self) -> &'static str {
+        match &*self.state.borrow() {
+            State::Starting => "starting",
+            State::Running => "running",
+            State::Ended(_) => "ended",
+        }
+    }
+
+    fn has_ended(&self) -> bool {
+        matches!(&*self.state.borrow(), State::Ended(_))
+    }
+
+    /// Waits for the supervisor to exit, and returns the reason. For a supervisor that is not a
+    /// root, this is the exit of one incarnation.
+    pub(crate) async fn ended(&self) -> ExitReason {
+        let mut states = self.state.subscribe();
+        loop {
+            if let State::Ended(end) = &*states.borrow_and_update() {
+                return end.reason.clone();
+            }
+            // The cell holds the sender, so there is no error.
+            let _ = states.changed().await;
+        }
+    }
+
+    pub(crate) async fn shut_down(&self) -> ShutdownReport {
+        if !self.has_ended() {
+            self.log.begin_shutdown(&self.path);
+            self.begin_grace_period();
+            if self.is_root() {
+                self.system
+                    .emit_event(|| occurrence::tree_stopping(&self.path));
+            }
+        }
+        let _reader = self.log.await_report(&self.path, self.is_root());
+        self.order_shutdown();
+        let reason = self.ended().await;
+        self.log.shutdown_report(&self.path, reason)
+    }
+
+    // Lookups and inspection.
+
+    pub(crate) fn find_below(self: &Arc<Self>, path_below: &str) -> Option<Found> {
+        if path_below.is_empty() {
+            return Some(Found::other(
+                Box::new(Tree { cell: self.clone() }),
+                "a supervisor",
+            ));
+        }
+        let (id, rest) = path_below.split_once('/').unwrap_or((path_below, ""));
+        self.core.locked().find(id)?.kind.find(rest)
+    }
+
+    /// Calls `with` on the child at this path, if that child's supervisor is running.
+    fn with_child<T>(
+        self: &Arc<Self>,
+        path: &str,
+        with: impl FnOnce(&mut ChildEntry) -> T,
+    ) -> Option<T> {
+        let below = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
+        let (parent, id) = below.rsplit_once('/').unwrap_or(("", below));
+        let parent = self.find_below(parent)?.downcast::<Tree>().ok()?;
+        let mut core = parent.cell.core.locked();
+        let key = core.key_of(id)?;
+        core.machine.handle_mut(key).map(with)
+    }
+
+    pub(crate) fn find_child(&self, key: ChildKey) -> Option<Found> {
+        self.core
+            .locked()
+            .machine
+            .child(key)?
+            .handle()
+            .kind
+            .find("")
+    }
+
+    pub(crate) fn path_of_child(&self, key: ChildKey) -> Option<Arc<str>> {
+        self.core
+            .locked()
+            .machine
+            .child(key)
+            .map(|child| child.handle().path().clone())
+    }
+
+    /// Applies `order` to every child of a supervisor that is not running.
+    pub(crate) fn for_each_child(&self, order: impl Fn(&mut ChildEntry)) {
+        let mut core = self.core.locked();
+        let keys: Vec<_> = core
+            .machine
+            .children_in_start_order()
+            .map(|(key, _)| key)
+            .collect();
+        for key in keys {
+            if let Some(entry) = core.machine.handle_mut(key) {
+                order(entry);
+            }
+        }
+    }
+
+    pub(crate) fn kind(&self) -> Cow<'static, str> {
+        match self.strategy {
+            Strategy::OneForOne => "supervisor (one_for_one)".into(),
+            Strategy::OneForAll => "supervisor (one_for_all)".into(),
+            Strategy::RestForOne => "supervisor (rest_for_one)".into(),
+            Strategy::Dynamic => "supervisor (dynamic)".into(),
+        }
+    }
+}
+
+impl Root for SupervisorCell {
+    fn setups(self: Arc<Self>) -> Vec<Setup> {
+        self.setups_of_tree()
+    }
+
+    fn totals(self: Arc<Self>) -> TotalsByGroup {
+        self.removed_totals()
+    }
+
+    fn found_at(&self) -> Option<Arc<str>> {
+        Some(self.path.clone())
+    }
+
+    fn find(self: Arc<Self>, path: &str) -> Option<(Box<dyn Any + Send>, &'static str)> {
+        let below = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
+        self.find_below(below).map(Found::into_parts)
+    }
+
+    fn actions(self: Arc<Self>, path: &str) -> Vec<Action> {
+        let below = path.strip_prefix(&*self.path);
+        match below.and_then(|below| below.strip_prefix('/')) {
+            Some(below) => self.actions_below(below),
+            None => Vec::new(),
+        }
+    }
+
+    fn host(self: Arc<Self>, path: &str) -> Option<HostHandle> {
+        self.with_child(path, |entry| entry.kind.host())?
+    }
+
+    fn kill(self: Arc<Self>, path: &str) -> bool {
+        // The supervisor did not request this kill, so the exit counts as a failure.
+        self.with_child(path, |entry| entry.kind.kill()).is_some()
+    }
+
+    fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(async move {
+            let report = self.shut_down().await;
+            if !report.is_clean() {
+                let report = occurrence::in_words(|| report.to_string());
+                tracing::warn!(target: LOG_TARGET, path = %self.path, "{report}");
+            }
+        })
+    }
+}

@@ -1,0 +1,315 @@
+//! The driver's state for each child, and the observer that forwards the child's reports.
+
+use std::borrow::Cow;
+use std::num::NonZeroU64;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+
+use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::plumbing::Contained;
+use treewarden_runtime::{ExitReason, Failure, Panic, Suspect};
+
+use super::numbers::number_in;
+use super::{Core, Message};
+use crate::driver::SupervisorCell;
+use crate::driver::{Building, ChildSite};
+use crate::events::report::TreeEvent;
+use crate::events::tree_log::TreeLog;
+use crate::machine::{ChildKey, ChildRole, NO_CHILD, Report, Strategy};
+use crate::spec::{Child, ChildContext, ChildKind};
+use crate::tree::Tree;
+
+/// The driver's state for one child. It is kept small, because there may be a million children.
+///
+/// Dropping it retires the child, which was either removed or rejected.
+pub(crate) struct ChildEntry {
+    pub(crate) kind: Box<dyn ChildKind>,
+    pub(super) observer: Arc<ChildObserver>,
+    /// The number at the end of a dynamic child's path.
+    number: Option<NonZeroU64>,
+    /// The message that the latest incarnation was handling when it exited. Kept until it is
+    /// reported.
+    pub(super) suspect: Option<Box<Suspect>>,
+    /// Whether the latest incarnation was killed because it had not stopped in time.
+    pub(super) is_overdue: bool,
+    /// Whether its handlers have a budget.
+    pub(crate) is_watched: bool,
+    /// The exit reason of an overdue incarnation. Kept until it is reported.
+    pub(super) late_exit: Option<Box<ExitReason>>,
+}
+
+impl ChildEntry {
+    /// Records the exit of an incarnation.
+    pub(super) fn note_exit(&mut self, reason: &ExitReason, suspect: Option<Suspect>) {
+        self.suspect = suspect.map(Box::new);
+        if self.is_overdue {
+            self.late_exit = Some(Box::new(reason.clone()));
+        }
+    }
+
+    pub(crate) fn path(&self) -> &Arc<str> {
+        &self.observer.path
+    }
+
+    /// Returns the child's cell if the child is a supervisor.
+    pub(crate) fn supervisor(&self) -> Option<Arc<SupervisorCell>> {
+        let tree: Tree = self.kind.find("")?.downcast().ok()?;
+        Some(tree.cell)
+    }
+}
+
+impl Drop for ChildEntry {
+    fn drop(&mut self) {
+        self.kind.retire();
+        let kind = std::mem::replace(&mut self.kind, Box::new(Dropped));
+        drop(Contained::new(kind, self.observer.log.blame(self.path())));
+    }
+}
+
+/// Takes the place of a kind that an entry has moved out in order to drop it.
+struct Dropped;
+
+impl ChildKind for Dropped {
+    fn kind(&self) -> Cow<'static, str> {
+        "dropped".into()
+    }
+
+    fn start(&mut self, _: u64) {}
+
+    fn stop(&mut self) {}
+
+    fn kill(&mut self) {}
+}
+
+impl std::fmt::Debug for ChildEntry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "ChildEntry({})", self.path())
+    }
+}
+
+/// Forwards the reports of a child to its supervisor.
+pub(super) struct ChildObserver {
+    /// The bits of the child's key, or [`NO_CHILD`]. It is set when the machine admits the child,
+    /// which is before the first start.
+    child: AtomicU64,
+    cell: Weak<SupervisorCell>,
+    path: Arc<str>,
+    log: TreeLog,
+}
+
+impl Observer for ChildObserver {
+    fn on_life(&self, life: Life) {
+        if let Life::Overran {
+            incarnation: generation,
+            overrun,
+        } = life
+        {
+            let cell = self.cell.upgrade();
+            if let Some(cell) = &cell {
+                cell.overruns.fetch_add(1, Ordering::Relaxed);
+            }
+            // Bypass the inbox: the supervisor's task may be stuck on the same blocked worker
+            // thread.
+            let id = self.id(cell.as_deref());
+            return self.log.record(TreeEvent {
+                path: self.path.clone(),
+                report: Report::Overran {
+                    id,
+                    generation,
+                    overrun,
+                },
+                suspect: None,
+            });
+        }
+        if let Some((cell, message)) = self.message(life) {
+            cell.inbox.send(message);
+        }
+    }
+
+    fn on_life_at_rest(&self, life: Life) {
+        if let Some((cell, message)) = self.message(life) {
+            crate::driver::shell::handle_inline(&cell, message);
+        }
+    }
+
+    fn may_abandon(&self) -> bool {
+        let mut supervisors = self
+            .cell
+            .upgrade()
+            .into_iter()
+            .flat_map(SupervisorCell::lineage);
+        supervisors.any(|cell| cell.abandons_hung.load(Ordering::Relaxed))
+    }
+}
+
+impl ChildObserver {
+    /// Returns `None` if the child has no key yet, or if the supervisor was dropped.
+    fn message(&self, life: Life) -> Option<(Arc<SupervisorCell>, Message)> {
+        let child = ChildKey::from_bits(self.child.load(Ordering::Acquire))?;
+        Some((self.cell.upgrade()?, Message::Life { child, life }))
+    }
+
+    /// Sets the child's key. Returns `false` if it was already set.
+    fn learn(&self, child: ChildKey) -> bool {
+        let bits = child.to_bits();
+        self.child
+            .compare_exchange(NO_CHILD, bits, Ordering::Release, Ordering::Relaxed)
+            .is_ok()
+    }
+
+    /// Derives the child's ID from its path. The ID is rarely needed, so it is not stored.
+    fn id(&self, supervisor: Option<&SupervisorCell>) -> Arc<str> {
+        let below = |cell: &SupervisorCell| {
+            let name = self.path.strip_prefix(&*cell.path)?.strip_prefix('/')?;
+            if cell.is_dynamic() {
+                Some(name.rsplit_once('#')?.0)
+            } else {
+                Some(name)
+            }
+        };
+        let last = || self.path.rsplit('/').next();
+        supervisor
+            .and_then(below)
+            .or_else(last)
+            .unwrap_or_default()
+            .into()
+    }
+}
+
+/// Returns `{supervisor}/{id}#{number}`. `path` is a reused buffer, because millions of children
+/// may be started.
+fn path_of_dynamic(path: &mut String, supervisor: &str, id: &str, number: u64) -> Arc<str> {
+    let mut digits = [0; 20];
+    let mut first = digits.len();
+    let mut left = number;
+    while first == digits.len() || left > 0 {
+        first -= 1;
+        digits[first] = b'0' + (left % 10) as u8;
+        left /= 10;
+    }
+    let digits = digits[first..].iter().map(|digit| char::from(*digit));
+    path.clear();
+    path.push_str(supervisor);
+    path.push('/');
+    path.push_str(id);
+    path.push('#');
+    path.extend(digits);
+    path.as_str().into()
+}
+
+impl Core {
+    /// Gives a child's observer its key, after the machine has admitted the child.
+    pub(super) fn assign_key(&mut self, child: ChildKey) {
+        if let Some(entry) = self.machine.handle_mut(child)
+            && entry.observer.learn(child)
+            && let Some(number) = entry.number
+        {
+            self.numbers.insert(number.get(), child);
+        }
+    }
+
+    /// Drops the entry of a removed child, and adds its counters to the retained totals.
+    pub(super) fn remove_entry(
+        &mut self,
+        child: ChildKey,
+        entry: ChildEntry,
+        restarts: u64,
+        role: ChildRole,
+    ) {
+        if let Some(number) = entry.number {
+            self.numbers.remove(number.get());
+        }
+        let totals = entry.totals(restarts, role);
+        self.removed_totals.add(child, totals);
+        self.announce_vacancy();
+    }
+
+    /// Returns the child with this name, which is the last segment of its path.
+    pub(crate) fn find(&self, name: &str) -> Option<&ChildEntry> {
+        Some(self.machine.child(self.key_of(name)?)?.handle())
+    }
+
+    /// Returns the key of the child whose path ends with this name.
+    pub(crate) fn key_of(&self, name: &str) -> Option<ChildKey> {
+        if !self.is_dynamic() {
+            return self.machine.child_by_id(name);
+        }
+        let Some(number) = number_in(name) else {
+            let listed = self.listed.get(name).copied();
+            return listed.filter(|key| self.machine.child(*key).is_some());
+        };
+        let key = self.numbers.get(number)?;
+        let entry = self.machine.child(key)?.handle();
+        (entry.path().rsplit('/').next() == Some(name)).then_some(key)
+    }
+
+    pub(crate) fn is_dynamic(&self) -> bool {
+        self.machine.flags().strategy == Strategy::Dynamic
+    }
+
+    /// Builds a child without starting it. `built` is set while the whole tree is being built.
+    pub(super) fn make(
+        &mut self,
+        cell: &SupervisorCell,
+        child: &Child,
+        built: Option<Building<'_>>,
+    ) -> Result<ChildEntry, Failure> {
+        // Dynamic children may share an ID, so a number from 1 upward makes each path unique.
+        let number = self.is_dynamic().then(|| {
+            self.dynamic_children_made += 1;
+            self.dynamic_children_made
+        });
+        let path = match number {
+            Some(number) => {
+                path_of_dynamic(&mut self.last_path, &cell.path, &child.spec.id, number)
+            }
+            None => cell.path_of(&child.spec.id),
+        };
+
+        let observer = Arc::new(ChildObserver {
+            // The child has no key until the machine admits it. `assign_key` sets the key then.
+            child: AtomicU64::new(NO_CHILD),
+            cell: cell.myself.clone(),
+            path: Arc::clone(&path),
+            log: cell.log.clone(),
+        });
+        let context = ChildContext {
+            system: cell.system.clone(),
+            path,
+            observer: observer.clone(),
+            options: child.options.clone(),
+            log: cell.log.clone(),
+        };
+
+        // The blueprint may be the user's code. Its panic rejects only this child.
+        let place = ChildSite::new(cell, self, built);
+        let made = catch_unwind(AssertUnwindSafe(|| (child.blueprint)(context, &place)));
+        let panicked = |payload| Err(Failure::msg(Panic::from_payload(payload).to_string()));
+        let kind = made.unwrap_or_else(panicked)?;
+
+        Ok(ChildEntry {
+            kind,
+            observer,
+            number: number.and_then(NonZeroU64::new),
+            suspect: None,
+            is_overdue: false,
+            is_watched: child.options.budget.is_some(),
+            late_exit: None,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::path_of_dynamic;
+
+    #[test]
+    fn the_path_of_a_dynamic_child_ends_with_its_number() {
+        let mut last = String::new();
+        for number in [0, 7, 10, u64::MAX, 1_000_000] {
+            let path = path_of_dynamic(&mut last, "/app/workers", "w", number);
+            assert_eq!(*path, *format!("/app/workers/w#{number}"));
+        }
+    }
+}

@@ -1,0 +1,326 @@
+//! Executes the machine's commands, and computes how a supervisor ends.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::{ExitReason, Failure, NodeReading, Panic};
+
+use super::{ChildEntry, Core, Message};
+use crate::driver::SupervisorCell;
+use crate::error::{GaveUp, StartError};
+use crate::events::occurrence::in_words;
+use crate::events::report::{TreeEvent, state_of};
+use crate::machine::{
+    Answer, ChildKey, Command, DrainCommand, Escalation, ExitCause, Mark, Output, Report, Restart,
+};
+use crate::policy::Memory;
+
+impl Core {
+    /// Executes the machine's commands, then applies pending changes.
+    pub(super) fn execute(&mut self, cell: &SupervisorCell) {
+        self.execute_commands(cell);
+        self.make_changes(cell);
+    }
+
+    /// Executes the machine's commands without applying pending changes.
+    pub(super) fn execute_commands(&mut self, cell: &SupervisorCell) {
+        while let Some(output) = self.machine.poll_output() {
+            let command = match output {
+                Output::Command(command) => command,
+                Output::Drain(command) => {
+                    self.execute_drain(cell, command);
+                    continue;
+                }
+            };
+
+            match command {
+                Command::Start { child, generation } => self.start(child, generation),
+                Command::Stop { child, .. } => self.stop(cell, child),
+                Command::Kill { child, .. } => self.with(child, |entry| entry.kind.kill()),
+                Command::SetOwnRestart { child, restart } => self.with(child, |entry| {
+                    if let Some(supervisor) = entry.supervisor() {
+                        supervisor.set_own_restart(restart);
+                    }
+                }),
+                Command::Look { child, generation } => self.look(cell, child, generation),
+                Command::Renew { child, .. } => self.with(child, |entry| entry.kind.renew()),
+                Command::Measure { child, generation } => self.measure(cell, child, generation),
+                Command::Mark { child, mark } => self.mark(cell, child, mark),
+                Command::DiscardQueue { child } => {
+                    self.with(child, |entry| entry.kind.discard_queue())
+                }
+                Command::Remove {
+                    child,
+                    handle,
+                    restarts,
+                    role,
+                } => {
+                    self.release_specification(cell, child);
+                    self.remove_entry(child, handle, restarts, role);
+                }
+                Command::SetTimer { timer } => {
+                    self.timers.insert((timer.at, timer.sequence), timer);
+                }
+                Command::CancelTimer { timer } => {
+                    self.timers.remove(&(timer.at, timer.sequence));
+                }
+                Command::Reply { call, mut result } => {
+                    // One-shot futures bypass the machine, so its counts omit them.
+                    if let Ok(Answer::Counts(counts)) = &mut result {
+                        counts.active += self.one_shots.len();
+                        counts.workers += self.one_shots.len();
+                    }
+                    let position = self.calls.iter().position(|(waiting, _)| *waiting == call);
+                    if let Some((_, reply)) = position.and_then(|at| self.calls.remove(at)) {
+                        // The call takes effect even if the caller has stopped waiting.
+                        let _ = reply.send(result);
+                    }
+                }
+                Command::Ready => cell.announce_start(),
+                Command::Report { child, report } => self.report(cell, child, report),
+                // One-shot futures may still be running, so the cause is only recorded. `end`
+                // completes the exit once they are gone.
+                Command::Exit(cause) => {
+                    self.cause = Some(cause);
+                    return;
+                }
+            }
+        }
+    }
+
+    fn execute_drain(&mut self, cell: &SupervisorCell, command: DrainCommand) {
+        match command {
+            DrainCommand::StopWork => {
+                // The tokens come first, because they decide whether the work gets its time.
+                cell.cancel_tokens();
+                self.release_removed(cell);
+                self.stop_work(cell);
+            }
+            DrainCommand::AwaitWork => self.await_work(cell),
+            DrainCommand::DropWork => self.drop_work(),
+            DrainCommand::CancelRestart { child } => self.note_unfinished(cell, child),
+        }
+    }
+
+    /// Sets the restart policy that applies when this supervisor exits.
+    pub(crate) fn set_own_restart(&mut self, cell: &SupervisorCell, restart: Restart) {
+        self.machine.set_own_restart(restart);
+        self.execute_commands(cell);
+    }
+
+    pub(super) fn with(&mut self, child: ChildKey, order: impl FnOnce(&mut ChildEntry)) {
+        if let Some(entry) = self.machine.handle_mut(child) {
+            order(entry);
+        }
+    }
+
+    fn mark(&mut self, cell: &SupervisorCell, child: ChildKey, mark: Mark) {
+        // The release comes first, so that the handle of a spawned child learns of a panic in it.
+        if mark == Mark::Stopped {
+            self.release_if_last(cell, child);
+        }
+        self.with(child, |entry| entry.kind.mark(state_of(mark)));
+    }
+
+    fn start(&mut self, child: ChildKey, generation: u64) {
+        if generation == 1 {
+            self.assign_key(child);
+        }
+        let spec = self.machine.child(child).map(|child| child.spec());
+        let (restart, shutdown) = spec
+            .map(|spec| (spec.restart, spec.shutdown))
+            .unwrap_or_default();
+        self.with(child, |entry| {
+            entry.is_overdue = false;
+            let ordered = catch_unwind(AssertUnwindSafe(|| {
+                entry.kind.configure(restart, shutdown);
+                entry.kind.start(generation);
+            }));
+            let reason = match ordered {
+                // The address may have been dropped with its dispatcher's runtime. If the host has
+                // also reported that, the first report counts.
+                Ok(()) => entry.kind.is_gone().then_some(ExitReason::Killed),
+                Err(payload) => Some(ExitReason::Panicked(Panic::from_payload(payload))),
+            };
+            if let Some(reason) = reason {
+                entry.observer.on_life(Life::StartFailed {
+                    incarnation: generation,
+                    reason,
+                });
+            }
+        });
+        self.confirm_start_of_spawned(child, generation);
+    }
+
+    fn measure(&self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
+        let Some(measured) = self.machine.child(child) else {
+            return;
+        };
+        let extras = measured.spec().extras.as_ref();
+        let recycle = extras.and_then(|extras| extras.recycle.as_ref());
+        let kind = &measured.handle().kind;
+        let memory = match recycle.and_then(|recycle| recycle.memory.as_ref()) {
+            // This is user code, so it may panic.
+            Some((_, Memory::Measured(measure))) => contain(|| measure()).ok(),
+            Some((_, Memory::Own)) => kind.memory(),
+            None => None,
+        };
+        let mut node = NodeReading::new(measured.handle().path().clone(), "", "");
+        kind.figures(&mut node);
+        cell.inbox.send(Message::Measured {
+            child,
+            generation,
+            handled: node.totals.handled,
+            memory,
+        });
+    }
+
+    /// Runs a child's dependency probes sequentially, in a dedicated task.
+    fn look(&self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
+        let extras = self.machine.child(child).map(|child| &child.spec().extras);
+        let Some(extras) = extras.cloned().flatten() else {
+            return;
+        };
+        let supervisor = cell.myself.clone();
+        cell.system.spawn_task(&cell.runtime, async move {
+            let mut missing = None;
+            for need in &extras.needs {
+                if !need.is_there().await {
+                    missing = Some(need.name().clone());
+                    break;
+                }
+            }
+            if let Some(supervisor) = supervisor.upgrade() {
+                supervisor.inbox.send(Message::Looked {
+                    child,
+                    generation,
+                    missing,
+                });
+            }
+        });
+    }
+
+    /// Counts a report of the machine, adds the child's path, and publishes it as a tree event.
+    fn report(&mut self, cell: &SupervisorCell, child: ChildKey, report: Report<ExitReason>) {
+        let Some(entry) = self.machine.handle_mut(child) else {
+            return;
+        };
+
+        // The *suspect* is the message that the child was handling when it exited. The machine does
+        // not know it, so the entry has kept it for the report of that exit.
+        let suspect = match report {
+            Report::Exited { .. } | Report::Stopped { .. } | Report::StoppedBadly { .. } => {
+                entry.suspect.take().map(|suspect| *suspect)
+            }
+            _ => None,
+        };
+        let path = entry.path().clone();
+
+        match &report {
+            Report::Exited { reason, .. }
+            | Report::StartFailed { reason, .. }
+            | Report::StoppedBadly { reason, .. } => self.outcomes.exits.note(reason),
+            Report::Escalated { .. } => self.outcomes.escalations += 1,
+            _ => {}
+        }
+
+        // Later reports and the supervisor's own exit refer to what is recorded here.
+        match report {
+            Report::Stalled {
+                starting: false, ..
+            } => entry.is_overdue = true,
+            Report::Stopped { .. } if entry.is_overdue => {
+                // Without a recorded reason, the child declined to start, which counts as an
+                // orderly exit. It may also have stopped gracefully just at the deadline.
+                let late_exit = entry.late_exit.take();
+                let reason = late_exit.map_or(ExitReason::Shutdown, |reason| *reason);
+                cell.log.stopped_late(&path, &reason, suspect.as_ref());
+            }
+            Report::StartFailed { .. } => self.blamed = Some((path.clone(), None)),
+            Report::LimitExceeded { exceeded, .. } => {
+                self.blamed = Some((path.clone(), Some(exceeded)));
+            }
+            _ => {}
+        }
+
+        // The machine reports `LimitExceeded` just before `Escalated`. Only the former has the
+        // configured values, which the log line of the escalation shows.
+        let exceeded = match report {
+            Report::Escalated { .. } => self.blamed.as_ref().and_then(|(_, exceeded)| *exceeded),
+            _ => None,
+        };
+        let event = TreeEvent {
+            path,
+            report,
+            suspect,
+        };
+        cell.record(event, exceeded);
+    }
+
+    /// Returns how the supervisor ends, once the machine has commanded its exit and the one-shot
+    /// futures are gone.
+    pub(crate) fn end(&mut self, cell: &SupervisorCell) -> Option<End> {
+        // The order matters: `finish_drain` stops the remaining one-shot futures, so it must not
+        // run before the exit. The cause stays in place until the drain is complete.
+        if self.cause.is_none() || !self.finish_drain(cell) {
+            return None;
+        }
+
+        let cause = self.cause.take()?;
+        let blamed = self.blamed.take();
+        // Prefer the recorded path to the ID, because dynamic children may share an ID.
+        let path_of = |id: &str| {
+            blamed
+                .as_ref()
+                .map_or_else(|| cell.path_of(id), |(path, _)| path.clone())
+        };
+
+        Some(match cause {
+            ExitCause::Shutdown | ExitCause::AutoShutdown { .. } => End::of(ExitReason::Shutdown),
+            ExitCause::Killed => End::of(ExitReason::Killed),
+            ExitCause::StartFailed { id, reason } => {
+                let error = StartError::Child {
+                    path: path_of(&id),
+                    reason,
+                };
+                End {
+                    reason: ExitReason::Failed(Failure::passed_on(error.clone())),
+                    start_error: Some(error),
+                }
+            }
+            ExitCause::Escalated { id, limit, reason } => match self.machine.flags().escalation {
+                // With this setting, giving up is an orderly exit, as in OTP.
+                Escalation::Shutdown => End::of(ExitReason::Shutdown),
+                Escalation::Escalated => {
+                    let gave_up = GaveUp {
+                        child: path_of(&id),
+                        limit,
+                        reason,
+                    };
+                    let text = in_words(|| match &blamed {
+                        Some((_, Some(exceeded))) => gave_up.text(exceeded),
+                        _ => gave_up.to_string(),
+                    });
+                    End::of(ExitReason::Escalated(Failure::with_text(gave_up, text)))
+                }
+            },
+        })
+    }
+}
+
+/// How a supervisor ended.
+#[derive(Clone, Debug)]
+pub(crate) struct End {
+    pub(crate) reason: ExitReason,
+    pub(crate) start_error: Option<StartError>,
+}
+
+impl End {
+    pub(crate) fn of(reason: ExitReason) -> Self {
+        End {
+            reason,
+            start_error: None,
+        }
+    }
+}

@@ -1,0 +1,584 @@
+//! The mutable state of a running supervisor: its machine, children, timers and pending calls.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `mod` | [`Core`]: its messages, incarnations and timers |
+//! | `entry` | the state and the observer of each child |
+//! | `execute` | execution of the machine's commands |
+//! | `change` | changes of settings and specifications |
+//! | `numbers` | finding dynamic children by their path |
+//! | `spawned` | the requests of spawned children's handles, and how those children are stopped |
+//! | `one_shots` | the table of one-shot futures, and their drain |
+//! | `release` | dropping the values of children that will not start again |
+
+mod change;
+mod entry;
+mod execute;
+mod numbers;
+pub(crate) mod one_shots;
+mod release;
+mod spawned;
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
+use std::task::Waker;
+
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+use treewarden_runtime::host::Life;
+use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::{ExitReason, Failure, Panic, Totals};
+
+pub(crate) use self::entry::ChildEntry;
+pub(crate) use self::execute::End;
+use self::numbers::Numbers;
+use self::one_shots::OneShots;
+use super::SupervisorCell;
+use super::control::Control;
+use super::reading::RemovedTotals;
+use super::{Building, View};
+use crate::error::{CallError, StartError};
+use crate::machine::{
+    AdminError, Answer, CallId, Changed, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass,
+    Machine, Reason, Request, Timer,
+};
+use crate::spec::Child;
+use crate::spec::Supervisor;
+
+impl Reason for ExitReason {
+    fn class(&self) -> ExitClass {
+        match self {
+            ExitReason::Normal => ExitClass::Normal,
+            ExitReason::Shutdown => ExitClass::Shutdown,
+            ExitReason::Killed => ExitClass::Killed,
+            _ => ExitClass::Failure,
+        }
+    }
+
+    fn is_permanent(&self) -> bool {
+        matches!(self, ExitReason::Failed(failure) if failure.is_permanent())
+    }
+}
+
+/// The maximum number of messages that are handled while the core is locked once.
+const BATCH: usize = 64;
+
+/// A message in a supervisor's inbox.
+pub(crate) enum Message {
+    /// The supervisor's task has started.
+    Begin,
+    /// A lifecycle event of a child.
+    Life { child: ChildKey, life: Life },
+    /// A request to add and start a child.
+    StartChild { child: Box<Child>, reply: Reply },
+    /// The message count and memory usage of a child that is recycled.
+    Measured {
+        child: ChildKey,
+        generation: u64,
+        handled: u64,
+        memory: Option<u64>,
+    },
+    /// The result of a child's dependency probes.
+    Looked {
+        child: ChildKey,
+        generation: u64,
+        missing: Option<Arc<str>>,
+    },
+    /// A request to spawn a child. It has no reply.
+    Spawn(Box<Child>),
+    /// The handle of a spawned child has changed its requests.
+    Requested(Arc<Control>),
+    /// A request to apply new settings and child specifications.
+    Change {
+        supervisor: Box<Supervisor>,
+        reply: ChangeReply,
+    },
+    /// Any other administration call.
+    Call {
+        request: Request<ChildEntry>,
+        reply: Reply,
+    },
+    /// A command to shut down gracefully.
+    Shutdown,
+    /// A command to kill all children and exit.
+    Kill,
+}
+
+pub(crate) type Reply = oneshot::Sender<Result<Answer, CallError>>;
+pub(crate) type ChangeReply = oneshot::Sender<Result<Changed, CallError>>;
+
+/// The mutable state of a supervisor.
+pub(crate) struct Core {
+    pub(crate) machine: Machine<ChildEntry, ExitReason>,
+    /// The children of the specification in start order, with their keys unless they were deleted.
+    initial: Vec<(Child, Option<ChildKey>)>,
+    numbers: Numbers,
+    /// The listed children of a dynamic supervisor, which are also found by their ID.
+    listed: HashMap<Arc<str>, ChildKey>,
+    /// Takes over from `initial` in the supervisor's last incarnation; see `release`.
+    unreleased: HashMap<ChildKey, Child>,
+    /// The servers that wait until the supervisor is no longer full.
+    pub(crate) waiting_servers: Vec<Waker>,
+    pub(crate) one_shots: OneShots,
+    /// The counters of removed children.
+    pub(crate) removed_totals: RemovedTotals,
+    /// Counters of child exits and of this supervisor's escalations.
+    pub(crate) outcomes: Totals,
+    /// Pending calls in arrival order, which is usually also the order of their replies.
+    calls: VecDeque<(CallId, Reply)>,
+    /// Changes that wait until the machine is idle.
+    changes: VecDeque<(Box<Supervisor>, ChangeReply)>,
+    calls_made: u64,
+    dynamic_children_made: u64,
+    /// A reused buffer for building the path of a dynamic child.
+    last_path: String,
+    timers: BTreeMap<(std::time::Duration, u64), Timer>,
+    epoch: Instant,
+    /// The time until which the supervisor's task sleeps, unless it is woken.
+    sleeps_until: Option<Instant>,
+    is_running: bool,
+    /// The path of the last child that failed to start or exceeded a limit, and that limit.
+    blamed: Option<(Arc<str>, Option<Exceeded>)>,
+    /// The cause of the exit, kept until the supervisor's task takes it.
+    cause: Option<ExitCause<ExitReason>>,
+    /// The first panic of this incarnation's own code.
+    pub(crate) crash: Option<Panic>,
+    /// Whether the machine cannot even kill the children after a crash.
+    pub(crate) is_broken: bool,
+}
+
+impl Core {
+    pub(crate) fn new(machine: Machine<ChildEntry, ExitReason>) -> Self {
+        Core {
+            machine,
+            initial: Vec::new(),
+            numbers: Numbers::default(),
+            listed: HashMap::new(),
+            unreleased: HashMap::new(),
+            waiting_servers: Vec::new(),
+            one_shots: OneShots::default(),
+            removed_totals: RemovedTotals::default(),
+            outcomes: Totals::default(),
+            calls: VecDeque::new(),
+            changes: VecDeque::new(),
+            calls_made: 0,
+            dynamic_children_made: 0,
+            last_path: String::new(),
+            timers: BTreeMap::new(),
+            epoch: Instant::now(),
+            sleeps_until: None,
+            is_running: false,
+            blamed: None,
+            cause: None,
+            crash: None,
+            is_broken: false,
+        }
+    }
+
+    /// The time since the epoch of the machine.
+    pub(crate) fn now(&self) -> std::time::Duration {
+        self.epoch.elapsed()
+    }
+
+    /// Cleans up after the incarnation has exited: drops pending calls, changes and timers.
+    pub(crate) fn close(&mut self, cell: &SupervisorCell) {
+        // Dropping a reply sender wakes its caller. The core is locked, so no new call can arrive.
+        self.is_running = false;
+        self.cause = None;
+        self.timers.clear();
+        self.cut_one_shots();
+        self.one_shots = OneShots::default();
+        self.machine.set_has_work(false);
+        if self.is_beyond_restart() {
+            self.abandon();
+        }
+        cell.inbox.clear();
+        self.calls.clear();
+        self.changes.clear();
+    }
+
+    /// Runs the supervisor's own code. The values of users cannot make it panic, but a waker, a log
+    /// subscriber or a bug can. The state is then no longer reliable, so the supervisor is killed.
+    pub(crate) fn guarded(&mut self, cell: &SupervisorCell, work: impl FnOnce(&mut Self)) {
+        if let Err(panic) = contain(|| work(self)) {
+            self.is_broken = self.crash.is_some() || self.machine.has_ended();
+            self.crash.get_or_insert(panic);
+            cell.inbox.send(Message::Kill);
+        }
+    }
+
+    /// Returns whether a crash has left the machine in a state from which it cannot start again.
+    pub(crate) fn is_beyond_restart(&self) -> bool {
+        self.is_broken && !self.machine.has_ended()
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.is_running
+    }
+
+    /// Returns whether a new message would be the next one handled. The caller holds the core's
+    /// lock, so the result stays valid.
+    pub(crate) fn is_free(&self, cell: &SupervisorCell) -> bool {
+        self.is_running
+            && self.crash.is_none()
+            && !self.machine.has_ended()
+            && cell.inbox.is_empty()
+    }
+
+    /// Adds the children of the specification, before the first start.
+    pub(crate) fn add_initial(
+        &mut self,
+        cell: &SupervisorCell,
+        children: &[Child],
+        above: Option<&View<'_>>,
+    ) -> Result<(), StartError> {
+        for (index, child) in children.iter().enumerate() {
+            let rest = &children[index..];
+            let key = self.add(cell, child, Some(Building { rest, above }))?;
+            self.initial.push((child.clone(), Some(key)));
+        }
+        Ok(())
+    }
+
+    fn add(
+        &mut self,
+        cell: &SupervisorCell,
+        child: &Child,
+        built: Option<Building<'_>>,
+    ) -> Result<ChildKey, StartError> {
+        let refused = |error| StartError::Invalid {
+            path: cell.path.clone(),
+            error,
+        };
+        // Validate first, so that nothing is built that would have to be undone.
+        self.machine.check(&child.spec).map_err(refused)?;
+        let entry = self
+            .make(cell, child, built)
+            .map_err(|failure| StartError::Impossible {
+                path: cell.path_of(&child.spec.id),
+                failure,
+            })?;
+        let key = self
+            .machine
+            .add(child.spec.clone(), entry)
+            .map_err(refused)?;
+        self.assign_key(key);
+        if self.is_dynamic() && self.key_of(&child.spec.id).is_none() {
+            self.listed.insert(child.spec.id.clone(), key);
+        }
+        Ok(key)
+    }
+
+    /// Prepares the next incarnation of the supervisor. Returns `false` if it is already running.
+    pub(crate) fn begin(&mut self, cell: &SupervisorCell) -> bool {
+        if std::mem::replace(&mut self.is_running, true) {
+            return false;
+        }
+
+        self.crash = None;
+        self.is_broken = false;
+        // Messages that arrived after the previous incarnation exited are not meant for this one.
+        cell.inbox.clear();
+
+        // A restart restores the specification: removed children return, and added ones are
+        // removed.
+        if self.machine.has_ended() {
+            // A child is lost if it has no key, or if the machine has removed it. The flags are
+            // collected first, because adding a child borrows all of `self`.
+            let lost: Vec<_> = self
+                .initial
+                .iter()
+                .map(|(_, key)| key.and_then(|key| self.machine.child(key)))
+                .map(|child| child.is_none())
+                .collect();
+            for (index, lost) in lost.into_iter().enumerate() {
+                if lost {
+                    let child = self.initial[index].0.clone();
+                    // Adding this child succeeded before. If it fails now, treat the child as
+                    // deleted.
+                    self.initial[index].1 = self.add(cell, &child, None).ok();
+                }
+            }
+
+            let keep: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
+            self.machine.renew(&keep);
+            self.execute_removals();
+        }
+
+        self.timers.clear();
+        cell.inbox.send(Message::Begin);
+        true
+    }
+
+    /// Permanently closes all addresses in the subtree.
+    pub(crate) fn retire(&mut self) {
+        if !self.machine.has_ended() {
+            self.machine.handle(Event::Shutdown, self.epoch.elapsed());
+        }
+        if !self.machine.has_ended() {
+            self.abandon();
+        }
+        self.release_specifications();
+        self.machine.renew(&[]);
+        self.execute_removals();
+    }
+
+    /// Kills the children after this supervisor's runtime was dropped. This reaches children on
+    /// other runtimes and threads, but does not wait for them.
+    fn abandon(&mut self) {
+        let children = self.machine.children_in_start_order();
+        let children: Vec<_> = children.map(|(key, _)| key).collect();
+        for child in children {
+            self.with(child, |entry| {
+                entry.kind.kill();
+                entry.kind.retire();
+            });
+        }
+    }
+
+    /// Executes only the `Remove` commands of a machine that is not running.
+    fn execute_removals(&mut self) {
+        while let Some(command) = self.machine.poll_command() {
+            if let Command::Remove {
+                child,
+                handle,
+                restarts,
+                role,
+            } = command
+            {
+                self.remove_entry(child, handle, restarts, role);
+            }
+        }
+    }
+
+    /// Handles one batch of inbox messages, then fires the due timers.
+    pub(crate) fn take_turn(&mut self, cell: &SupervisorCell) {
+        // Commands are left over if one of them panicked while it ran inline in a child's task.
+        self.execute(cell);
+        for _ in 0..BATCH {
+            let Some(message) = cell.inbox.next() else {
+                break;
+            };
+            if !self.machine.has_ended() {
+                self.handle(cell, message);
+            } else if matches!(message, Message::Kill) {
+                // Only one-shot futures are left. Any other message is dropped, which fails its
+                // call.
+                self.cut_one_shots();
+            }
+        }
+        if !self.machine.has_ended() {
+            self.fire_due_timers(cell);
+            self.advance_drain(cell);
+        }
+        if !cell.inbox.is_empty() {
+            cell.inbox.wake();
+        }
+    }
+
+    /// Passes a message to the machine, and executes the resulting commands.
+    pub(crate) fn handle(&mut self, cell: &SupervisorCell, message: Message) {
+        self.tell_machine(cell, message);
+        self.execute(cell);
+    }
+
+    /// Passes a message to the machine, without executing the resulting commands.
+    fn tell_machine(&mut self, cell: &SupervisorCell, message: Message) {
+        let event = match message {
+            Message::Life { child, life } => match self.event_of_life(child, life) {
+                Some(event) => event,
+                None => return,
+            },
+
+            // These two do not correspond to a single event of the machine.
+            Message::Requested(control) => return self.apply_requests(&control),
+            // A change waits until the machine is idle; see `make_changes`.
+            Message::Change { supervisor, reply } => {
+                self.changes.push_back((supervisor, reply));
+                return;
+            }
+
+            // The machine does no I/O, so it gets a call ID and the reply channel stays here.
+            Message::Call { request, reply } => Event::Call {
+                call: self.register(reply),
+                request,
+            },
+            Message::StartChild { mut child, reply } => match self.make_tuned(cell, &mut child) {
+                Ok(handle) => {
+                    let call = self.register(reply);
+                    let spec = Box::new(child.spec);
+                    let request = Request::StartChild { spec, handle };
+                    Event::Call { call, request }
+                }
+                Err(failure) => {
+                    // The machine never learns of this child, so it cannot send the reply.
+                    let _ = reply.send(Err(AdminError::StartFailed(ExitReason::Failed(failure))));
+                    return;
+                }
+            },
+            Message::Spawn(child) => match self.make_spawned(cell, *child) {
+                Some(request) => self.detached_call(request),
+                None => return,
+            },
+
+            // The results of the machine's own `Measure` and `Look` commands.
+            Message::Measured {
+                child,
+                generation,
+                handled,
+                memory,
+            } => Event::Measured {
+                child,
+                generation,
+                handled,
+                memory,
+            },
+            Message::Looked {
+                child,
+                generation,
+                missing,
+            } => Event::Looked {
+                child,
+                generation,
+                missing,
+            },
+
+            Message::Begin => Event::Begin,
+            Message::Shutdown => Event::Shutdown,
+            Message::Kill => {
+                // The machine does not know the one-shot futures, so it cannot kill them.
+                self.cut_one_shots();
+                Event::Kill
+            }
+        };
+
+        self.machine.handle(event, self.epoch.elapsed());
+    }
+
+    /// Builds a child that is added at run time, with its configured overrides.
+    fn make_tuned(
+        &mut self,
+        cell: &SupervisorCell,
+        child: &mut Child,
+    ) -> Result<ChildEntry, Failure> {
+        if let Some(tune) = cell.log.tune() {
+            tune.child(&cell.path_of(&child.spec.id), child);
+        }
+        self.make(cell, child, None)
+    }
+
+    fn register(&mut self, reply: Reply) -> CallId {
+        let call = self.next_call();
+        self.calls.push_back((call, reply));
+        call
+    }
+
+    fn next_call(&mut self) -> CallId {
+        self.calls_made += 1;
+        CallId(self.calls_made)
+    }
+
+    /// Creates a call whose reply is discarded.
+    fn detached_call(&mut self, request: Request<ChildEntry>) -> Event<ChildEntry, ExitReason> {
+        let call = self.next_call();
+        Event::Call { call, request }
+    }
+
+    /// Builds a spawned child with a unique ID, because several may be spawned under one name.
+    fn make_spawned(
+        &mut self,
+        cell: &SupervisorCell,
+        mut child: Child,
+    ) -> Option<Request<ChildEntry>> {
+        let name = child.spec.id.clone();
+        while self.machine.child_by_id(&child.spec.id).is_some() {
+            self.dynamic_children_made += 1;
+            child.spec.id = format!("{name}#{}", self.dynamic_children_made).into();
+        }
+        // If building fails, the child's handle reports the failure.
+        let handle = self.make(cell, &child, None).ok()?;
+        let spec = Box::new(child.spec);
+        Some(Request::StartChild { spec, handle })
+    }
+
+    /// Converts a lifecycle event. Returns `None` if it is irrelevant to the machine.
+    fn event_of_life(
+        &mut self,
+        child: ChildKey,
+        life: Life,
+    ) -> Option<Event<ChildEntry, ExitReason>> {
+        Some(match life {
+            // The child's observer has already recorded the overrun, without the inbox.
+            Life::Overran { .. } => return None,
+            Life::Started {
+                incarnation: generation,
+            } => Event::Started { child, generation },
+            Life::Ignored {
+                incarnation: generation,
+            } => Event::Ignored { child, generation },
+
+            Life::StartFailed {
+                incarnation: generation,
+                reason,
+            } => {
+                self.with(child, |entry| entry.note_exit(&reason, None));
+                Event::StartFailed {
+                    child,
+                    generation,
+                    reason,
+                }
+            }
+
+            Life::Exited {
+                incarnation: generation,
+                reason,
+                suspect,
+            } => {
+                // A child may react to the end of the program before its supervisor does. The
+                // machine must know that before it handles the exit, or it would restart the child.
+                if reason.is_orderly() && crate::program::ends() {
+                    self.machine.wind_down();
+                }
+
+                // The event has no field for the suspect, so the entry keeps it.
+                self.with(child, |entry| entry.note_exit(&reason, suspect));
+                Event::Exited {
+                    child,
+                    generation,
+                    reason,
+                }
+            }
+        })
+    }
+
+    fn fire_due_timers(&mut self, cell: &SupervisorCell) {
+        let now = self.epoch.elapsed();
+        while let Some(entry) = self.timers.first_entry()
+            && entry.key().0 <= now
+        {
+            let timer = entry.remove();
+            self.machine.handle(Event::TimerFired { timer }, now);
+        }
+        self.execute(cell);
+    }
+
+    /// Records and returns the time until which the supervisor's task sleeps, unless it is woken.
+    pub(crate) fn sleep(&mut self) -> Option<Instant> {
+        self.sleeps_until = self.next_timer();
+        self.sleeps_until
+    }
+
+    /// Returns whether the supervisor's task must be woken, to exit or for an earlier timer.
+    pub(crate) fn needs_its_task(&self) -> bool {
+        let is_due_sooner = |timer| self.sleeps_until.is_none_or(|sleeps| timer < sleeps);
+        self.cause.is_some() || self.next_timer().is_some_and(is_due_sooner)
+    }
+
+    /// Returns `None` if there is no timer, or if its deadline overflows `Instant`.
+    fn next_timer(&self) -> Option<Instant> {
+        let first = self.timers.keys().next();
+        let of_machine = first.filter(|_| !self.machine.has_ended());
+        let of_machine = of_machine.and_then(|(at, _)| self.epoch.checked_add(*at));
+        of_machine.into_iter().chain(self.drain_timer()).min()
+    }
+}

@@ -1,0 +1,70 @@
+//! Drops the values of a child that will not start again, and reports the work that it leaves.
+//!
+//! A sibling may be waiting for a channel to close whose sender is in the child's closure. That
+//! closure has three owners: the child's kind, the supervisor's specification, and the
+//! specifications of all supervisors above. A specification is needed only to restart its
+//! supervisor, so it is dropped piece by piece during that supervisor's last incarnation.
+
+use std::sync::atomic::Ordering;
+
+use super::Core;
+use crate::driver::SupervisorCell;
+use crate::machine::{ChildKey, Restart};
+
+impl Core {
+    /// Returns whether a child that stops now can never start again.
+    pub(super) fn is_last_stop(&self, cell: &SupervisorCell, key: ChildKey) -> bool {
+        let Some(child) = self.machine.child(key) else {
+            return false;
+        };
+        let is_removed = self.is_dynamic() || child.spec().restart == Restart::Temporary;
+        let returns_with_supervisor = child.is_specified && !cell.is_last.load(Ordering::SeqCst);
+        (is_removed || self.machine.is_finished_with(key)) && !returns_with_supervisor
+    }
+
+    /// Drops the values of a child that is not running, if it can never start again.
+    pub(super) fn release_if_last(&mut self, cell: &SupervisorCell, key: ChildKey) {
+        if self.machine.is_finished_with(key) && self.is_last_stop(cell, key) {
+            // The kind goes last, so that it contains and reports a panic of the closure's drop.
+            self.release_specification(cell, key);
+            self.with(key, |entry| entry.kind.release());
+            self.machine.note_release();
+        }
+    }
+
+    /// Drops the specification of a child, unless a restart of the supervisor may need it.
+    pub(super) fn release_specification(&mut self, cell: &SupervisorCell, key: ChildKey) {
+        self.release_removed(cell);
+        if !self.unreleased.is_empty() {
+            self.unreleased.remove(&key);
+        }
+    }
+
+    /// Drops the specifications of all children, after the supervisor's last incarnation.
+    pub(crate) fn release_specifications(&mut self) {
+        self.initial.clear();
+        self.unreleased.clear();
+    }
+
+    /// In the last incarnation, drops the specifications of removed children, and indexes the rest.
+    pub(super) fn release_removed(&mut self, cell: &SupervisorCell) {
+        if self.initial.is_empty() || !cell.is_last.load(Ordering::SeqCst) {
+            return;
+        }
+        for (child, key) in std::mem::take(&mut self.initial) {
+            if let Some(key) = key.filter(|key| self.machine.child(*key).is_some()) {
+                self.unreleased.insert(key, child);
+            }
+        }
+    }
+
+    /// Adds a child that gets no chance to finish to the shutdown report, unless it has no work.
+    pub(super) fn note_unfinished(&self, cell: &SupervisorCell, key: ChildKey) {
+        if let Some(child) = self.machine.child(key)
+            && child.spec().has_time_to_finish()
+            && child.handle().kind.may_have_work()
+        {
+            cell.log.note_unfinished(child.handle().path());
+        }
+    }
+}

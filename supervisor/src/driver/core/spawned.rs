@@ -1,0 +1,102 @@
+//! Applies the requests of [`Spawned`](crate::Spawned) handles, and decides whether the supervisor
+//! waits for a spawned future that it stops.
+
+use std::sync::atomic::Ordering;
+
+use treewarden_base::sync::MutexExt;
+
+use super::Core;
+use crate::driver::SupervisorCell;
+use crate::driver::control::{Control, Wait};
+use crate::machine::{ChildKey, ChildRole, Event, ExitCause, Request, Target};
+
+impl Core {
+    /// Executes a stop command. A spawned future or a subtree first learns why it is stopped.
+    pub(super) fn stop(&mut self, cell: &SupervisorCell, key: ChildKey) {
+        let Some(child) = self.machine.child(key) else {
+            return;
+        };
+
+        if let Some(control) = child.handle().kind.spawned() {
+            // Only a future without a token uses this, once the stop below reaches it. After a
+            // failure, nothing has asked such a future to return, so it is not awaited.
+            let wait = if control.requests.locked().is_aborted {
+                Wait::No
+            } else if self.stops_for_failure(cell) {
+                Wait::Interrupted {
+                    had_time: child.spec().has_time_to_finish(),
+                }
+            } else if child.spec().has_own_deadline() {
+                Wait::UntilKilled
+            } else {
+                Wait::IfRecentlyWoken
+            };
+            control.set_wait(wait);
+        } else if child.spec().role == ChildRole::Supervisor
+            && let Some(subtree) = child.handle().supervisor()
+        {
+            // The subtree sees an ordinary shutdown, and needs the cause to stop its own futures.
+            let is_failure = self.stops_for_failure(cell);
+            subtree
+                .parent_has_failure
+                .store(is_failure, Ordering::SeqCst);
+            // If the subtree never starts again, its children's values can be dropped as they stop.
+            if self.is_last_stop(cell, key) {
+                subtree.is_last.store(true, Ordering::SeqCst);
+                self.release_specification(cell, key);
+            }
+        }
+
+        self.with(key, |entry| entry.kind.stop());
+    }
+
+    /// Returns whether the supervisor is stopping its children because of a failure that the
+    /// program does not know of. Nothing has then asked the futures without a token to return.
+    pub(super) fn stops_for_failure(&self, cell: &SupervisorCell) -> bool {
+        let is_failure = match self.machine.stop_cause() {
+            None => self.machine.is_stopping_group(),
+            Some(ExitCause::Shutdown) => cell.parent_has_failure.load(Ordering::SeqCst),
+            Some(ExitCause::Escalated { .. } | ExitCause::StartFailed { .. }) => true,
+            Some(ExitCause::Killed | ExitCause::AutoShutdown { .. }) => false,
+        };
+        is_failure && cell.grace_period().is_none()
+    }
+
+    /// Counts a child of `Tree::spawn` as started as soon as its task exists. Otherwise the next
+    /// spawn would wait for that task, and a shutdown in the meantime would reject it.
+    pub(super) fn confirm_start_of_spawned(&mut self, key: ChildKey, generation: u64) {
+        let child = self.machine.child(key);
+        let control = child.and_then(|child| child.handle().kind.spawned());
+        let Some(control) = control.filter(|control| control.has_handle).cloned() else {
+            return;
+        };
+        let started = Event::Started {
+            child: key,
+            generation,
+        };
+        if control.key.set(key).is_ok() {
+            self.apply_requests(&control);
+        }
+        self.machine.handle(started, self.now());
+    }
+
+    /// Applies the requests of a handle, unless its child has not started yet or is gone.
+    pub(super) fn apply_requests(&mut self, control: &Control) {
+        let Some(&key) = control.key.get() else {
+            return;
+        };
+        let requests = *control.requests.locked();
+        if requests.shutdown.is_some() || requests.is_intake {
+            self.machine.change_stop(key, self.now(), |spec| {
+                spec.extras_mut().is_intake |= requests.is_intake;
+                if let Some(shutdown) = requests.shutdown {
+                    spec.set_shutdown(shutdown);
+                }
+            });
+        }
+        if requests.is_aborted {
+            let call = self.detached_call(Request::TerminateChild(Target::Key(key)));
+            self.machine.handle(call, self.now());
+        }
+    }
+}

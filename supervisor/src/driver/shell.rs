@@ -1,0 +1,147 @@
+//! The driver of one supervisor. It passes events to the state machine and executes its commands.
+//!
+//! Rules:
+//!
+//! - A running supervisor is one tokio task ([`spawn`]). The task starts and ends the incarnation,
+//!   and waits for the [inbox](crate::driver::inbox) and for timers.
+//! - Any holder of the [core](crate::driver::core)'s lock may pass events to the machine. Besides
+//!   the task, two callers do. An actor's run loop reports inline while it is idle
+//!   ([`handle_inline`]), so a crash and the restart need no task switch. A caller that starts a
+//!   child avoids a task switch in the same way. Both do so only if the lock is free and the inbox
+//!   is empty, so all messages are handled in a single order.
+//! - The inbox is unbounded. It needs no bound, because a child has at most two events in flight
+//!   and a caller has one call.
+//! - Commands are sent to children with the core locked. They only wake tasks, so any response goes
+//!   to the inbox and does not re-enter the core. Locks are always taken from parent to child.
+//! - The values of users are dropped after the core is unlocked, and their panics are reported
+//!   against their child. If the supervisor itself panics, it kills its children and exits.
+//! - The children of a subtree outlive its incarnations. A restarted supervisor's children keep
+//!   their addresses, so references into the subtree stay valid.
+//!
+//! Without inline handling, a crash would wake the supervisor's task, which would then wake the
+//! actor's task again. With two worker threads that also wakes the other thread, which takes longer
+//! than the panic itself. As a side effect of inline handling, an actor on another dispatcher is
+//! restarted even while its supervisor's runtime is blocked.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use tokio::task::coop::consume_budget;
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::ExitReason;
+use treewarden_runtime::plumbing::contain;
+
+use super::SupervisorCell;
+use super::cell::State;
+use super::core::{End, Message};
+
+/// Spawns the task for the next incarnation of a supervisor, unless it is already running.
+pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
+    if cell.core.locked().is_beyond_restart() {
+        return cell.announce_end(End::of(ExitReason::Killed));
+    }
+    if !cell.core.locked().begin(&cell) {
+        return;
+    }
+    *cell.grace.locked() = None;
+    cell.parent_has_failure.store(false, Ordering::SeqCst);
+    cell.set_state(State::Starting);
+    let mut incarnation = Incarnation {
+        cell: Some(cell.clone()),
+    };
+    cell.system
+        .spawn_named_task(&cell.runtime, &cell.path, async move {
+            let end = incarnation.run().await;
+            incarnation.finish(end);
+        });
+}
+
+/// Handles a message in the caller's task if the supervisor is free, and otherwise queues it.
+pub(crate) fn handle_inline(cell: &SupervisorCell, message: Message) {
+    if let Some(message) = try_handle_inline(cell, message) {
+        cell.inbox.send(message);
+    }
+}
+
+/// Like `handle_inline`, but returns the message if the supervisor is not free.
+pub(crate) fn try_handle_inline(cell: &SupervisorCell, message: Message) -> Option<Message> {
+    let Some(mut core) = cell.core.try_locked().filter(|core| core.is_free(cell)) else {
+        return Some(message);
+    };
+    // The caller may be on another runtime or on a plain thread.
+    let _runtime = cell.runtime.enter();
+    core.guarded(cell, |core| core.handle(cell, message));
+    if core.needs_its_task() {
+        cell.inbox.wake();
+    }
+    // Unlocking drops values of users, which may need the runtime.
+    drop(core);
+    None
+}
+
+/// A running supervisor. If its runtime drops it before it exits, it counts as killed.
+struct Incarnation {
+    /// `None` after the exit.
+    cell: Option<Arc<SupervisorCell>>,
+}
+
+impl Incarnation {
+    async fn run(&self) -> End {
+        let Some(cell) = &self.cell else {
+            return End::of(ExitReason::Killed);
+        };
+        let mut next_timer = None;
+        loop {
+            tokio::select! {
+                biased;
+                () = cell.inbox.woken() => {}
+                () = sleep_until(next_timer) => {}
+            }
+            // Yield to the scheduler eventually, even if the task is woken continuously.
+            consume_budget().await;
+            let mut core = cell.core.locked();
+            let mut end = None;
+            core.guarded(cell, |core| {
+                core.take_turn(cell);
+                end = core.end(cell);
+            });
+            match (&core.crash, end) {
+                (Some(panic), end) if end.is_some() || core.is_broken => {
+                    cell.fail_health();
+                    return End::of(ExitReason::Panicked(panic.clone()));
+                }
+                (_, Some(end)) => return end,
+                (_, None) => next_timer = core.sleep(),
+            }
+        }
+    }
+
+    fn finish(&mut self, end: End) {
+        let Some(cell) = self.cell.take() else {
+            return;
+        };
+        {
+            let mut core = cell.core.locked();
+            // After a crash these may panic too, and the exit must still be announced.
+            let _ = contain(|| core.close(&cell));
+            if cell.is_root() {
+                let _ = contain(|| core.retire());
+            }
+        }
+        cell.announce_end(end);
+    }
+}
+
+impl Drop for Incarnation {
+    fn drop(&mut self) {
+        self.finish(End::of(ExitReason::Killed));
+    }
+}
+
+async fn sleep_until(at: Option<Instant>) {
+    match at {
+        Some(at) => tokio::time::sleep_until(at).await,
+        None => std::future::pending().await,
+    }
+}

@@ -1,0 +1,259 @@
+//! The events of a tree, and the report of a shutdown. [`tree_log`](super::tree_log) records them.
+
+use std::collections::{HashMap, HashSet};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use treewarden_base::plural::counted;
+use treewarden_runtime::{ExitReason, Suspect};
+
+use super::repeats::without_numbers;
+use crate::machine::{Exceeded, Mark, Report};
+
+/// The number of children of one name that a report's text lists for each kind of problem.
+const NAMESAKES_MAX: usize = 3;
+
+/// A lifecycle event of a child in a tree.
+#[derive(Clone, Debug)]
+#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+pub struct TreeEvent {
+    /// The path of the child, for example `/app/pipeline/parser`.
+    pub path: Arc<str>,
+    /// What happened.
+    pub report: Report<ExitReason>,
+    /// The message that the child was handling, if it exited inside a handler.
+    pub suspect: Option<Suspect>,
+}
+
+impl fmt::Display for TreeEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ", self.path)?;
+
+        match &self.report {
+            Report::Started { generation, .. } => write!(f, "started, incarnation {generation}"),
+            Report::Ignored { .. } => f.write_str("declined to start"),
+            Report::StartFailed { reason, .. } => write!(f, "failed to start: {reason}"),
+            Report::Exited { reason, .. } => write_exit(f, reason, self.suspect.as_ref()),
+
+            Report::Restarting { after, .. } if after.is_zero() => f.write_str("restarts"),
+            Report::Restarting {
+                after,
+                failures_in_a_row,
+                ..
+            } => {
+                let failures = counted((*failures_in_a_row).into(), "failure", "failures");
+                write!(f, "restarts after {after:?}, {failures} in a row")
+            }
+            Report::Waiting { need, .. } => write!(f, "is restarted when {need} is available"),
+            Report::WaitOver { need, .. } => write!(f, "restarts: {need} is available"),
+            Report::Renewing { due, .. } => write!(f, "is recycled: {due}"),
+
+            Report::Stopped { .. } => f.write_str("stopped"),
+            Report::StoppedBadly { reason, .. } => {
+                write!(f, "was stopped, but exited abnormally: {reason}")
+            }
+
+            Report::Stalled {
+                waited,
+                starting: true,
+                ..
+            } => write!(f, "did not start within {waited:?}; killed"),
+            Report::Stalled { waited, .. } => write!(f, "did not stop within {waited:?}; killed"),
+            Report::Hung {
+                abandoned: true, ..
+            } => f.write_str("was killed and did not end; left behind"),
+            Report::Hung { .. } => {
+                f.write_str("was killed and did not end yet; it blocks its thread")
+            }
+            Report::Overran { overrun, .. } => write!(f, "{overrun}"),
+
+            Report::LimitExceeded { exceeded, .. } => {
+                write!(f, "was restarted too often: {exceeded}")
+            }
+            Report::Escalated { limit, reason, .. } => f.write_str(&escalation(limit, reason)),
+            Report::AutoShutdown { .. } => {
+                f.write_str("was significant and ended; its supervisor ends with it")
+            }
+        }
+    }
+}
+
+/// Formats an exit, with the source location and the message that caused it if they are known.
+fn write_exit(
+    f: &mut fmt::Formatter<'_>,
+    reason: &ExitReason,
+    suspect: Option<&Suspect>,
+) -> fmt::Result {
+    write!(f, "exited: {reason}")?;
+    if let ExitReason::Failed(failure) = reason
+        && let Some(location) = failure.user_location()
+    {
+        write!(f, " (at {location})")?;
+    }
+    if let Some(suspect) = suspect {
+        write!(f, "; it was handling {}", suspect.label)?;
+    }
+    Ok(())
+}
+
+/// Formats an escalation. `limit` describes the exceeded limit.
+pub(crate) fn escalation(limit: &dyn fmt::Display, reason: &ExitReason) -> String {
+    let hint = if reason.is_orderly() {
+        // This is a common mistake, so add a hint.
+        "; a permanent child is restarted also when it is done, see Restart::Transient"
+    } else {
+        ""
+    };
+    format!("was restarted too often: {limit}; its supervisor gives up; last: {reason}{hint}")
+}
+
+/// A child that did not stop in time.
+#[derive(Clone, Debug)]
+#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+pub struct Stall {
+    /// Its path.
+    pub path: Arc<str>,
+    /// How long the supervisor waited before killing the child.
+    pub waited: Duration,
+    /// The label of the message that the child was handling when it was killed, if any.
+    pub handling: Option<&'static str>,
+    /// The exit reason after the kill, or `None` if the child did not exit and was abandoned.
+    pub reason: Option<ExitReason>,
+}
+
+/// The result of a tree's shutdown.
+///
+/// It lists only the stalls since the root began to shut down. An earlier stall, for example in the
+/// automatic shutdown of a nested supervisor, appears only in the log and the events.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ShutdownReport {
+    /// Why the tree ended. `Shutdown`, unless it had already exited for another reason.
+    pub reason: ExitReason,
+    /// How long the shutdown took.
+    pub took: Duration,
+    /// The children that did not stop in time, in the order in which their deadlines expired.
+    pub stalled: Vec<Stall>,
+    /// The children that exited with an unexpected reason during the shutdown, with that reason.
+    pub ended_badly: Vec<(Arc<str>, ExitReason)>,
+    /// The children that made a supervisor give up, each with the exceeded limit. They explain an
+    /// exit of the tree that was not requested.
+    pub gave_up: Vec<(Arc<str>, Exceeded)>,
+    /// The [spawned](crate::Tree::spawn) futures that were dropped before they had completed. One
+    /// that should have completed is also in [`stalled`](Self::stalled) or
+    /// [`unfinished`](Self::unfinished). The others do not make the report unclean.
+    pub dropped: Vec<Arc<str>>,
+    /// The children that did not get their shutdown time, so that their work may be lost. Each was
+    /// waiting for its restart, or was dropped because of a failure or a kill.
+    pub unfinished: Vec<Arc<str>>,
+}
+
+impl ShutdownReport {
+    /// Returns whether all children got their time, and stopped within it and with the expected
+    /// reason. Whether the tree was asked to stop is in [`reason`](Self::reason).
+    #[must_use]
+    pub fn is_clean(&self) -> bool {
+        self.stalled.is_empty() && self.ended_badly.is_empty() && self.unfinished.is_empty()
+    }
+}
+
+impl fmt::Display for ShutdownReport {
+    /// Writes a line for each problem, and summarizes many children of one name.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ended ({}) after {:?}", self.reason, self.took)?;
+
+        let mut namesakes = Namesakes::default();
+        for stall in self
+            .stalled
+            .iter()
+            .filter(|stall| namesakes.admit(&stall.path))
+        {
+            write!(f, "\n{} did not stop within {:?}", stall.path, stall.waited)?;
+            if let Some(handling) = stall.handling {
+                write!(f, "; it was handling {handling}")?;
+            }
+            match &stall.reason {
+                Some(reason) => write!(f, "; {reason}")?,
+                None => write!(f, "; it blocks its thread, and was left behind")?,
+            }
+        }
+        namesakes.summarize(f, "did not stop in time")?;
+
+        for (path, reason) in self
+            .ended_badly
+            .iter()
+            .filter(|(path, _)| namesakes.admit(path))
+        {
+            write!(f, "\n{path} exited abnormally: {reason}")?;
+        }
+        namesakes.summarize(f, "exited abnormally")?;
+
+        for (path, exceeded) in &self.gave_up {
+            write!(f, "\n{path} was restarted too often: {exceeded}")?;
+        }
+
+        // An unfinished child was either dropped or waiting for its restart. Only the former is
+        // also in `dropped`.
+        let dropped: HashSet<_> = self.dropped.iter().collect();
+        for path in self.unfinished.iter().filter(|path| namesakes.admit(path)) {
+            if dropped.contains(path) {
+                write!(f, "\n{path} was dropped without its shutdown time")?;
+            } else {
+                write!(
+                    f,
+                    "\n{path} was waiting for its restart, and did not finish its work"
+                )?;
+            }
+        }
+        namesakes.summarize(f, "did not finish")?;
+
+        // Each child is named only once.
+        let stalled = self.stalled.iter().map(|stall| &stall.path);
+        let named: HashSet<_> = stalled.chain(&self.unfinished).collect();
+        for path in &self.dropped {
+            if !named.contains(path) && namesakes.admit(path) {
+                write!(f, "\n{path} was dropped")?;
+            }
+        }
+        namesakes.summarize(f, "dropped")
+    }
+}
+
+/// Counts the children of each name in one section of a report.
+#[derive(Default)]
+struct Namesakes {
+    counts: HashMap<String, usize>,
+    /// The names with omitted children, in the order of the report.
+    frequent: Vec<String>,
+}
+
+impl Namesakes {
+    /// Counts a child, and returns whether it gets a line.
+    fn admit(&mut self, path: &str) -> bool {
+        let name = without_numbers(path);
+        let count = self.counts.entry(name.clone()).or_default();
+        *count += 1;
+        if *count == NAMESAKES_MAX + 1 {
+            self.frequent.push(name);
+        }
+        *count <= NAMESAKES_MAX
+    }
+
+    /// Writes the numbers of the omitted children, and begins the next section.
+    fn summarize(&mut self, f: &mut fmt::Formatter<'_>, what: &str) -> fmt::Result {
+        let section = std::mem::take(self);
+        for name in &section.frequent {
+            let omitted = section.counts[name] - NAMESAKES_MAX;
+            write!(f, "\n{name}: {omitted} more {what}")?;
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn state_of(mark: Mark) -> treewarden_runtime::AddressState {
+    match mark {
+        Mark::Restarting => treewarden_runtime::AddressState::Restarting,
+        Mark::Stopped => treewarden_runtime::AddressState::Stopped,
+    }
+}

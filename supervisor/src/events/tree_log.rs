@@ -1,0 +1,397 @@
+//! Distributes the events of a tree to subscribers, the log, the system's event sink and shutdown
+//! reports. All supervisors of a tree share this state, so it also holds their configuration
+//! overrides.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::Duration;
+
+use tokio::sync::broadcast;
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::{Owner, contain, log_drop_panic};
+use treewarden_runtime::{ExitReason, Panic, Suspect, System};
+
+use super::occurrence;
+use super::repeats::Repeats;
+use super::report::{ShutdownReport, Stall, TreeEvent, escalation};
+use crate::machine::{Exceeded, Report};
+use crate::spec::tuning::Tune;
+
+/// The runbook names this target, so it does not follow the path of the module.
+const LOG_TARGET: &str = "treewarden_supervisor::tree_log";
+
+/// The number of events by which a subscriber can lag before it misses some.
+const FEED_CAPACITY: usize = 1024;
+
+/// The events of one tree, shared by all its supervisors.
+#[derive(Clone)]
+pub(crate) struct TreeLog(Arc<Inner>);
+
+struct Inner {
+    system: System,
+    /// Overrides from the external configuration.
+    tune: Option<Arc<dyn Tune>>,
+    /// Created at the first subscription. Until then, an event costs only one check.
+    feed: OnceLock<broadcast::Sender<TreeEvent>>,
+    /// The shutdowns that need a report, by supervisor path.
+    shutdowns: Mutex<HashMap<Arc<str>, ShutdownRecord>>,
+    repeats: Repeats,
+}
+
+/// The record of a running or completed shutdown of a tree or subtree.
+struct ShutdownRecord {
+    /// The number of callers that wait for the report.
+    readers: usize,
+    since: Instant,
+    /// The duration, once the shutdown is complete.
+    took: Option<Duration>,
+    stalled: Vec<Stall>,
+    ended_badly: Vec<(Arc<str>, ExitReason)>,
+    gave_up: Vec<(Arc<str>, Exceeded)>,
+    dropped: Vec<Arc<str>>,
+    unfinished: Vec<Arc<str>>,
+}
+
+impl ShutdownRecord {
+    fn note(&mut self, event: &TreeEvent) {
+        match &event.report {
+            Report::Stalled { waited, .. } => self.stalled.push(Stall {
+                path: event.path.clone(),
+                waited: *waited,
+                handling: None,
+                reason: None,
+            }),
+            Report::StoppedBadly { reason, .. } => {
+                let had_stalled = self.end_stall(&event.path, reason, event.suspect.as_ref());
+                let ended_badly = (!had_stalled).then(|| (event.path.clone(), reason.clone()));
+                self.ended_badly.extend(ended_badly);
+            }
+            Report::LimitExceeded { exceeded, .. } => {
+                self.gave_up.push((event.path.clone(), *exceeded));
+            }
+            _ => {}
+        }
+    }
+
+    /// Records the exit of a stalled child. Returns `false` if the child was not recorded as
+    /// stalled.
+    fn end_stall(
+        &mut self,
+        path: &Arc<str>,
+        reason: &ExitReason,
+        suspect: Option<&Suspect>,
+    ) -> bool {
+        let is_it = |stall: &&mut Stall| stall.path == *path && stall.reason.is_none();
+        let Some(stall) = self.stalled.iter_mut().rev().find(is_it) else {
+            return false;
+        };
+        stall.reason = Some(reason.clone());
+        stall.handling = suspect.map(|suspect| suspect.label);
+        true
+    }
+}
+
+impl TreeLog {
+    pub(crate) fn new(system: System, tune: Option<Arc<dyn Tune>>) -> Self {
+        Self(Arc::new(Inner {
+            system,
+            tune,
+            feed: OnceLock::new(),
+            shutdowns: Mutex::default(),
+            repeats: Repeats::default(),
+        }))
+    }
+
+    /// Returns the configuration overrides of the tree, if any.
+    pub(crate) fn tune(&self) -> Option<&Arc<dyn Tune>> {
+        self.0.tune.as_ref()
+    }
+
+    pub(crate) fn subscribe(&self) -> broadcast::Receiver<TreeEvent> {
+        self.0
+            .feed
+            .get_or_init(|| broadcast::channel(FEED_CAPACITY).0)
+            .subscribe()
+    }
+
+    pub(crate) fn record(&self, event: TreeEvent) {
+        self.record_with(event, None);
+    }
+
+    /// Records an event. `exceeded` adds the limit's values to the log line of an escalation.
+    pub(crate) fn record_with(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
+        // Formatting the user's error may panic, which must not crash the supervisor.
+        let logged = contain(|| {
+            if self.admit_to_log(&event) {
+                log(&event, exceeded);
+            }
+        });
+        if logged.is_err() {
+            tracing::error!(target: LOG_TARGET, path = %event.path, "its failure cannot be shown: the `Display` of the error panicked");
+        }
+        if self.0.system.has_event_sink()
+            && let Some(occurrence) = occurrence::of_event(&event, exceeded)
+        {
+            self.0.system.emit_event(|| occurrence);
+        }
+        self.note_trouble(&event);
+        if let Some(feed) = self.0.feed.get() {
+            // This fails only if there are no subscribers.
+            let _ = feed.send(event);
+        }
+    }
+
+    pub(crate) fn repeats(&self) -> &Repeats {
+        &self.0.repeats
+    }
+
+    /// Counts a warning about a numbered child, and returns whether the event is logged.
+    fn admit_to_log(&self, event: &TreeEvent) -> bool {
+        let what = match &event.report {
+            Report::Exited { reason, .. } | Report::StoppedBadly { reason, .. } => match reason {
+                // Ordinary errors, such as resets, must not hide a panic.
+                ExitReason::Panicked(_) => "panicked",
+                reason if reason.is_orderly() => return true,
+                _ => "exited abnormally",
+            },
+            Report::StartFailed { .. } => "failed to start",
+            Report::Stalled { .. } => "exceeded its time",
+            Report::Hung { .. } => "hung",
+            _ => return true,
+        };
+        !event.path.contains('#') || self.repeats().admit(&event.path, what)
+    }
+
+    /// Starts recording the shutdown of the supervisor at this path, whether or not it was
+    /// requested. Later problems in its subtree go into the report.
+    pub(crate) fn begin_shutdown(&self, path: &Arc<str>) {
+        let mut shutdowns = self.0.shutdowns.locked();
+        let is_over = |record: &ShutdownRecord| record.took.is_some();
+        if shutdowns.get(path).is_none_or(is_over) {
+            let record = ShutdownRecord {
+                readers: 0,
+                since: Instant::now(),
+                took: None,
+                stalled: Vec::new(),
+                ended_badly: Vec::new(),
+                gave_up: Vec::new(),
+                dropped: Vec::new(),
+                unfinished: Vec::new(),
+            };
+            shutdowns.insert(path.clone(), record);
+        }
+    }
+
+    /// Records that the supervisor at this path has exited.
+    pub(crate) fn end_shutdown(&self, path: &Arc<str>) {
+        if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
+            record.took.get_or_insert_with(|| record.since.elapsed());
+        }
+    }
+
+    /// Registers a caller that waits for this shutdown's report. A root's report lives as long as
+    /// its log.
+    pub(crate) fn await_report(&self, path: &Arc<str>, is_root: bool) -> ReportReader {
+        if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
+            record.readers += 1;
+        }
+        ReportReader {
+            log: self.clone(),
+            path: path.clone(),
+            is_root,
+        }
+    }
+
+    fn note_trouble(&self, event: &TreeEvent) {
+        // Most events are irrelevant to a report, and take no lock.
+        if let Report::Stalled {
+            starting: false, ..
+        }
+        | Report::StoppedBadly { .. }
+        | Report::LimitExceeded { .. } = event.report
+        {
+            self.for_each_shutdown_above(&event.path, |record| record.note(event));
+        }
+    }
+
+    /// Records that a stalled child stopped gracefully after all, just as its deadline expired.
+    pub(crate) fn stopped_late(
+        &self,
+        path: &Arc<str>,
+        reason: &ExitReason,
+        suspect: Option<&Suspect>,
+    ) {
+        self.for_each_shutdown_above(path, |record| {
+            record.end_stall(path, reason, suspect);
+        });
+    }
+
+    /// Records that a spawned future was dropped before it had completed.
+    pub(crate) fn note_dropped(&self, path: &Arc<str>) {
+        self.for_each_shutdown_above(path, |record| record.dropped.push(path.clone()));
+    }
+
+    /// Records that a child did not get its shutdown time.
+    pub(crate) fn note_unfinished(&self, path: &Arc<str>) {
+        self.for_each_shutdown_above(path, |record| record.unfinished.push(path.clone()));
+    }
+
+    /// Returns the owner of the user's values in the child at this path.
+    pub(crate) fn blame(&self, path: &Arc<str>) -> Blame {
+        Blame {
+            log: Arc::downgrade(&self.0),
+            path: path.clone(),
+        }
+    }
+
+    /// Applies `change` to the running shutdown of each ancestor of this child.
+    fn for_each_shutdown_above(&self, path: &str, mut change: impl FnMut(&mut ShutdownRecord)) {
+        let mut shutdowns = self.0.shutdowns.locked();
+        for (end, _) in path.match_indices('/') {
+            if let Some(record) = shutdowns.get_mut(&path[..end])
+                && record.took.is_none()
+            {
+                change(record);
+            }
+        }
+    }
+
+    pub(crate) fn shutdown_report(&self, path: &Arc<str>, reason: ExitReason) -> ShutdownReport {
+        let shutdowns = self.0.shutdowns.locked();
+        let record = shutdowns.get(path);
+        ShutdownReport {
+            reason,
+            took: record.and_then(|record| record.took).unwrap_or_default(),
+            stalled: record
+                .map(|record| record.stalled.clone())
+                .unwrap_or_default(),
+            ended_badly: record
+                .map(|record| record.ended_badly.clone())
+                .unwrap_or_default(),
+            gave_up: record
+                .map(|record| record.gave_up.clone())
+                .unwrap_or_default(),
+            unfinished: record
+                .map(|record| record.unfinished.clone())
+                .unwrap_or_default(),
+            dropped: record
+                .map(|record| record.dropped.clone())
+                .unwrap_or_default(),
+        }
+    }
+}
+
+/// Reports the panic of a dropped value against a child, in the log and in shutdown reports.
+#[derive(Clone)]
+pub(crate) struct Blame {
+    /// Weak, because a specification may outlive the trees that were built from it.
+    log: Weak<Inner>,
+    path: Arc<str>,
+}
+
+impl Owner for Blame {
+    fn blame(&self, panic: Panic) {
+        log_drop_panic(&self.path, &panic);
+        if let Some(log) = self.log.upgrade() {
+            let ended = (self.path.clone(), ExitReason::Panicked(panic));
+            TreeLog(log).for_each_shutdown_above(&self.path, |record| {
+                record.ended_badly.push(ended.clone());
+            });
+        }
+    }
+}
+
+/// Keeps the report of a subtree only while a caller waits for it, because a service may start and
+/// stop any number of subtrees.
+pub(crate) struct ReportReader {
+    log: TreeLog,
+    path: Arc<str>,
+    is_root: bool,
+}
+
+impl Drop for ReportReader {
+    fn drop(&mut self) {
+        let mut shutdowns = self.log.0.shutdowns.locked();
+        if let Some(record) = shutdowns.get_mut(&self.path) {
+            record.readers = record.readers.saturating_sub(1);
+            if record.readers == 0 && !self.is_root {
+                shutdowns.remove(&self.path);
+            }
+        }
+    }
+}
+
+/// Logs one line for the event, with the path as a field. The level reflects its severity.
+fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
+    let path = &*event.path;
+    match &event.report {
+        // A crash is visible at this level, so the recovery must be too.
+        Report::Started { generation, .. } if *generation > 1 => {
+            tracing::info!(target: LOG_TARGET, path, "{event}")
+        }
+        Report::Started { .. } | Report::Ignored { .. } | Report::Stopped { .. } => {
+            tracing::debug!(target: LOG_TARGET, path, "{event}")
+        }
+
+        Report::Renewing { .. }
+        | Report::Restarting { .. }
+        | Report::WaitOver { .. }
+        | Report::AutoShutdown { .. } => {
+            tracing::info!(target: LOG_TARGET, path, "{event}")
+        }
+        Report::Exited { reason, .. } if reason.is_orderly() => {
+            tracing::info!(target: LOG_TARGET, path, "{event}")
+        }
+
+        // These are only warnings, because the supervisor can still handle them.
+        Report::Exited { reason, .. } => {
+            tracing::warn!(target: LOG_TARGET, path, reason = reason.kind(), "{event}")
+        }
+        Report::Waiting { .. }
+        | Report::StartFailed { .. }
+        | Report::StoppedBadly { .. }
+        | Report::Stalled { .. } => {
+            tracing::warn!(target: LOG_TARGET, path, "{event}")
+        }
+
+        // The watchdog has logged this already, which works even if this supervisor is stuck too.
+        Report::Overran { .. } => {}
+        // The log line of the escalation includes this.
+        Report::LimitExceeded { .. } => {}
+
+        // These are errors, because this supervisor has no remedy left.
+        Report::Escalated { limit, reason, .. } => {
+            let line = match &exceeded {
+                Some(exceeded) => escalation(exceeded, reason),
+                None => escalation(limit, reason),
+            };
+            tracing::error!(target: LOG_TARGET, path, "{path} {line}");
+        }
+        Report::Hung { .. } => tracing::error!(target: LOG_TARGET, path, "{event}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_runtime::System;
+
+    use super::*;
+    use crate::{Child, Restart, Supervisor};
+
+    #[tokio::test(start_paused = true)]
+    async fn subtree_report_is_dropped_after_its_last_reader() {
+        let tree = Supervisor::one_for_one("app").child(Supervisor::dynamic("sessions"));
+        let tree = tree.start(&System::new("test")).await.expect("it starts");
+        let sessions = tree.supervisor("sessions").expect("it is there");
+        for _ in 0..10 {
+            let session = Child::from(Supervisor::one_for_one("session"));
+            let session = sessions.start_child(session.restart(Restart::Temporary));
+            let session = session.await.expect("it starts");
+            let session = tree.supervisor(session.path()).expect("it runs");
+            let reports = tokio::join!(session.shutdown(), session.shutdown());
+            assert!(reports.0.is_clean() && reports.1.is_clean());
+        }
+        assert_eq!(tree.cell.log.0.shutdowns.locked().len(), 0);
+    }
+}

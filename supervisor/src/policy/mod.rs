@@ -1,0 +1,9 @@
+//! The settings of a child that contain the user's code: its dependencies, and when it is recycled.
+//! The [machine](crate::machine) applies them.
+
+mod need;
+mod recycle;
+
+pub use self::need::Need;
+pub(crate) use self::recycle::Memory;
+pub use self::recycle::Recycle;

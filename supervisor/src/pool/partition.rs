@@ -1,0 +1,344 @@
+//! Identical children that divide a key space between them (Elixir: `PartitionSupervisor`).
+//!
+//! Use partitions for work that is too much for one actor and can be split by key. The messages of
+//! a key always go to the same partition, in order. Keys are assigned by jump consistent hashing
+//! (Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014). A resize from
+//! `n` to `n + 1` partitions therefore moves one key in `n + 1`, and never moves a key between two
+//! existing partitions.
+//!
+//! Partitions do not migrate the state of a moved key, and do not balance by load. For load
+//! balancing, use a [pool](crate::Pool).
+
+use std::fmt;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::{Arc, RwLock};
+
+use treewarden_runtime::{ActorRef, LookupError};
+
+use crate::error::CallError;
+use crate::machine::AdminError;
+use crate::spec::Child;
+use crate::spec::Supervisor;
+use crate::spec::tuning::Equal;
+use crate::tree::Tree;
+
+/// A supervisor of identical children, where each key belongs to one child. The ID of each child is
+/// its number, counted from 0.
+///
+/// ```
+/// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+/// use treewarden_supervisor::{Child, PartitionSupervisor, Supervisor};
+///
+/// #[derive(Default)]
+/// struct Counts(std::collections::HashMap<String, u64>);
+///
+/// enum Msg {
+///     Hit(String),
+///     Hits(String, Reply<u64>),
+/// }
+///
+/// impl Actor for Counts {
+///     type Msg = Msg;
+///     type Error = Failure;
+///     async fn handle(&mut self, msg: Msg, _cx: &mut Context<Self>) -> Result<(), Failure> {
+///         match msg {
+///             Msg::Hit(page) => *self.0.entry(page).or_default() += 1,
+///             Msg::Hits(page, reply) => reply.send(self.0.get(&page).copied().unwrap_or(0)),
+///         }
+///         Ok(())
+///     }
+/// }
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Failure> {
+/// let counts = PartitionSupervisor::new("counts", 4, |number| {
+///     Child::actor(number.to_string(), |_| async { Ok(Counts::default()) })
+/// });
+/// let tree = Supervisor::one_for_one("app").child(counts.child()).start(&System::new("demo")).await?;
+/// let counts = counts.find::<Msg>(&tree)?;
+///
+/// counts.of("/index.html").tell(Msg::Hit("/index.html".into())).await?;
+/// let hits = counts.of("/index.html").ask(|reply| Msg::Hits("/index.html".into(), reply)).await?;
+/// assert_eq!(hits, 1);
+/// counts.resize(6).await?;
+/// # tree.shutdown().await;
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Clone)]
+#[must_use = "partitions do nothing until a supervisor starts them"]
+pub struct PartitionSupervisor {
+    supervisor: Supervisor,
+    partitions: usize,
+    make: Arc<dyn Fn(usize) -> Child + Send + Sync>,
+}
+
+impl PartitionSupervisor {
+    /// Creates a supervisor of `partitions` children, at least one. `make` builds each child from
+    /// its number, and the ID that it sets is ignored.
+    pub fn new(
+        id: impl Into<Arc<str>>,
+        partitions: usize,
+        make: impl Fn(usize) -> Child + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            supervisor: Supervisor::one_for_one(id).stop_together(),
+            partitions: partitions.max(1),
+            make: Arc::new(make),
+        }
+    }
+
+    /// Changes settings of the supervisor, such as its intensity. The defaults are those of
+    /// [`Supervisor::one_for_one`].
+    pub fn with(mut self, settings: impl FnOnce(Supervisor) -> Supervisor) -> Self {
+        self.supervisor = settings(self.supervisor);
+        self
+    }
+
+    /// Returns the supervisor of the partitions, to be added to a tree.
+    pub fn child(&self) -> Supervisor {
+        self.of_size(self.partitions)
+    }
+
+    pub(crate) fn id(&self) -> &str {
+        &self.supervisor.id
+    }
+
+    pub(crate) fn of_size(&self, partitions: usize) -> Supervisor {
+        let children = (0..partitions).map(|number| self.partition(number));
+        let mut supervisor = self.supervisor.clone().children(children);
+        let plan = self.clone();
+        supervisor.equal = Some(Equal(Arc::new(move |number| plan.partition(number))));
+        supervisor
+    }
+
+    pub(crate) fn partition(&self, number: usize) -> Child {
+        let mut child = (self.make)(number);
+        child.spec.id = number.to_string().into();
+        child
+    }
+
+    /// Returns a handle to the running partitions. `parent` is the supervisor to which you added
+    /// [`child`](Self::child). To resize, use only clones of one handle, because a handle does not
+    /// see resizes made through another.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the partitions do not exist, or accept another message type.
+    pub fn find<M: Send + 'static>(&self, parent: &Tree) -> Result<Partitions<M>, LookupError> {
+        self.partitions_of(parent.supervisor(&self.supervisor.id)?)
+    }
+
+    /// Returns a handle to all current partitions. A resize may have changed their number.
+    pub(crate) fn partitions_of<M: Send + 'static>(
+        &self,
+        tree: Tree,
+    ) -> Result<Partitions<M>, LookupError> {
+        let partitions = actors_by_number(&tree)?;
+        Ok(Partitions {
+            inner: Arc::new(Inner {
+                tree,
+                plan: self.clone(),
+                partitions: RwLock::new(partitions),
+                resizing: tokio::sync::Mutex::new(()),
+            }),
+        })
+    }
+}
+
+impl fmt::Debug for PartitionSupervisor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PartitionSupervisor")
+            .field("supervisor", &self.supervisor)
+            .field("partitions", &self.partitions)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Returns all children of a supervisor whose IDs are consecutive numbers from 0. There must be at
+/// least one.
+pub(crate) fn actors_by_number<M: Send + 'static>(
+    tree: &Tree,
+) -> Result<Vec<ActorRef<M>>, LookupError> {
+    let counts = tree.cell.core.locked().machine.counts();
+    let count = (counts.workers + counts.supervisors).max(1);
+    (0..count)
+        .map(|number| tree.actor(&number.to_string()))
+        .collect()
+}
+
+/// A handle to running partitions. Clones are cheap, and refer to the same partitions.
+pub struct Partitions<M> {
+    inner: Arc<Inner<M>>,
+}
+
+struct Inner<M> {
+    tree: Tree,
+    plan: PartitionSupervisor,
+    partitions: RwLock<Vec<ActorRef<M>>>,
+    /// Serializes resizes.
+    resizing: tokio::sync::Mutex<()>,
+}
+
+impl<M: Send + 'static> Partitions<M> {
+    /// Returns the partition of this key. The reference survives restarts, but a resize may move
+    /// the key to another partition.
+    #[must_use]
+    pub fn of<K: Hash + ?Sized>(&self, key: &K) -> ActorRef<M> {
+        let partitions = self.read();
+        partitions[partition_of(key, partitions.len())].clone()
+    }
+
+    /// All partitions, by number.
+    #[must_use]
+    pub fn all(&self) -> Vec<ActorRef<M>> {
+        self.read().clone()
+    }
+
+    /// Returns the number of partitions.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.read().len()
+    }
+
+    /// Changes the number of partitions, to at least one. The caller must migrate the state of keys
+    /// that move.
+    ///
+    /// - **Growing**: the new partitions are started, and then receive their keys.
+    /// - **Shrinking**: keys move to the remaining partitions. The last partitions are then stopped
+    ///   according to their specification. With [`Child::drain`] they handle their queued messages
+    ///   first. Otherwise those become dead letters.
+    ///
+    /// A restart of the supervisor itself uses the new number. A resize waits for the previous one.
+    /// It is not cancel safe: if you drop the future, keys are still routed correctly, but unused
+    /// partitions may keep running until a later resize needs them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a new partition cannot be started, or if the tree exits. [`count`](Self::count)
+    /// then returns the number of partitions to which keys are routed.
+    pub async fn resize(&self, partitions: usize) -> Result<(), CallError> {
+        let Inner { tree, plan, .. } = &*self.inner;
+        let _turn = self.inner.resizing.lock().await;
+        let before = self.count();
+        let after = partitions.max(1);
+
+        // Keys stop going to the surplus partitions before those are stopped.
+        if after < before {
+            self.write().truncate(after);
+            for number in (after..before).rev() {
+                tree.remove_child(&number.to_string()).await?;
+            }
+        }
+
+        // Update the specification that a restart of the supervisor uses. This adds the new
+        // partitions without starting them.
+        tree.change(plan.of_size(after)).await?;
+
+        // The range is empty when shrinking. Each partition receives keys only after its start.
+        for number in before..after {
+            let id = number.to_string();
+            let found = match tree.restart_child(&*id).await {
+                // A cancelled resize left this partition running.
+                Err(AdminError::Running | AdminError::Restarting) => Ok(tree.actor(&id)),
+                started => started.map(|child| child.actor()),
+            };
+            // The lookup should succeed: the child existed a moment ago, and its kind is fixed.
+            match found.and_then(|found| found.map_err(|_| AdminError::NotFound)) {
+                Ok(partition) => self.write().push(partition),
+                Err(error) => {
+                    // Roll back to the partitions that receive keys. The caller gets the original
+                    // error, so errors of the rollback are ignored.
+                    for number in (self.count()..after).rev() {
+                        let _ = tree.remove_child(&number.to_string()).await;
+                    }
+                    let _ = tree.change(plan.of_size(self.count())).await;
+                    return Err(error);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn read(&self) -> std::sync::RwLockReadGuard<'_, Vec<ActorRef<M>>> {
+        let partitions = self.inner.partitions.read();
+        partitions.unwrap_or_else(std::sync::PoisonError::into_inner)
+    }
+
+    fn write(&self) -> std::sync::RwLockWriteGuard<'_, Vec<ActorRef<M>>> {
+        let partitions = self.inner.partitions.write();
+        partitions.unwrap_or_else(std::sync::PoisonError::into_inner)
+    }
+}
+
+impl<M> Clone for Partitions<M> {
+    fn clone(&self) -> Self {
+        Partitions {
+            inner: self.inner.clone(),
+        }
+    }
+}
+
+impl<M: Send + 'static> fmt::Debug for Partitions<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "Partitions({}, {})",
+            self.inner.tree.path(),
+            self.count()
+        )
+    }
+}
+
+fn partition_of<K: Hash + ?Sized>(key: &K, partitions: usize) -> usize {
+    let mut hasher = DefaultHasher::new();
+    key.hash(&mut hasher);
+    jump(hasher.finish(), partitions)
+}
+
+/// Jump consistent hashing, as in the paper. `buckets` is at least 1.
+fn jump(mut key: u64, buckets: usize) -> usize {
+    let mut bucket = 0_i64;
+    let mut next = 0_i64;
+    while next < buckets as i64 {
+        bucket = next;
+        key = key.wrapping_mul(2_862_933_555_777_941_757).wrapping_add(1);
+        let scale = (1_u64 << 31) as f64 / ((key >> 33) + 1) as f64;
+        next = ((bucket + 1) as f64 * scale) as i64;
+    }
+    bucket as usize
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_spread_evenly_and_a_resize_moves_the_minimum() {
+        const KEYS: u64 = 10_000;
+        for partitions in 1..12 {
+            let mut sizes = vec![0; partitions];
+            let mut moved = 0;
+            for key in 0..KEYS {
+                let now = partition_of(&key, partitions);
+                let then = partition_of(&key, partitions + 1);
+                sizes[now] += 1;
+                if now != then {
+                    assert_eq!(then, partitions, "it moves to the new one or not at all");
+                    moved += 1;
+                }
+            }
+            let fair = KEYS / partitions as u64;
+            assert!(
+                sizes
+                    .iter()
+                    .all(|&size| size > fair * 8 / 10 && size < fair * 12 / 10)
+            );
+            let fair = KEYS / (partitions as u64 + 1);
+            assert!(
+                moved > fair * 8 / 10 && moved < fair * 12 / 10,
+                "{moved} of {fair}"
+            );
+        }
+    }
+}

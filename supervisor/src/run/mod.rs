@@ -1,0 +1,338 @@
+//! Runs a tree as the whole program (feature `signal`): starts it, waits for it, and shuts it down
+//! gracefully.
+//!
+//! `until_the_end` waits and stops the trees, and `End` describes the outcome.
+
+mod signal;
+
+use std::{
+    env, fmt,
+    future::Future,
+    io,
+    path::Path,
+    pin::pin,
+    process::ExitCode,
+    sync::{Arc, Mutex},
+};
+
+use tokio::task_local;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{ExitReason, Failure, plumbing::HeldRoots};
+
+pub use self::signal::{Signal, terminated};
+use crate::error::{CallError, StartError};
+use crate::events::report::ShutdownReport;
+use crate::tree::Tree;
+
+task_local! {
+    /// The trees that the program's `start` future has launched so far.
+    static BEGUN: Arc<Mutex<Vec<Tree>>>;
+}
+
+/// Records a tree that is being launched, if the caller is the program's `start` future.
+pub(crate) fn begins(tree: &Tree) {
+    // The tree may own the last handle of a node that was started before `run`. Once a tree runs,
+    // a node may belong to one of its children instead, and must release its port at a restart.
+    let is_first = BEGUN.try_with(|begun| begun.locked().is_empty()) == Ok(true);
+    if is_first && let Some(nodes) = HeldRoots::current() {
+        nodes.add_from(tree.system());
+    }
+
+    let _ = BEGUN.try_with(|begun| begun.locked().push(tree.clone()));
+}
+
+/// Runs a supervision tree as the whole program, and returns the exit code. `start` starts the tree
+/// and anything else that the program needs.
+///
+/// ```no_run
+/// use std::process::ExitCode;
+/// use treewarden_runtime::System;
+/// use treewarden_supervisor::{Supervisor, run};
+///
+/// #[tokio::main]
+/// async fn main() -> ExitCode {
+///     run(async {
+///         let system = System::new("shop");
+///         let tree = Supervisor::one_for_one("shop") /* .child(..) */;
+///         Ok(tree.start(&system).await?)
+///     })
+///     .await
+/// }
+/// ```
+///
+/// - **If `start` fails**, the trees that it started are stopped. The exit code is 2 if a setting
+///   or specification is invalid, or if the failure is [permanent](Failure::permanent). Otherwise
+///   it is 1, and another start may succeed.
+/// - **On `SIGTERM` or Ctrl-C**, a start in progress is cancelled, and all trees that `start` has
+///   started are stopped in reverse order. The exit code is 0.
+/// - **On another signal during the shutdown**, everything is killed. The exit code is 1.
+/// - **If the tree exits on its own**, the exit code is 0 for an orderly exit and 1 otherwise.
+///
+/// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
+/// if the program drops it. That applies to each node that `start` starts, and to those that the
+/// system of the first tree already has.
+///
+/// The reason for the exit is written to standard error. A `start` that returns `Ok(None)` has
+/// nothing to run: the exit code is 0.
+///
+/// Signals are handled as described for [`terminated`](crate::terminated).
+///
+/// # Panics
+///
+/// Outside a tokio runtime with I/O.
+#[cfg(feature = "signal")]
+pub async fn run<T>(start: impl Future<Output = Result<T, Failure>>) -> ExitCode
+where
+    T: Into<Option<Tree>>,
+{
+    let end = until_the_end(start, async || terminated().await.map(drop)).await;
+    let text = end.to_string();
+    if !text.is_empty() {
+        eprintln!("{}: {text}", program());
+    }
+    end.code().into()
+}
+
+/// Returns the name with which the program was invoked, without its directory.
+fn program() -> String {
+    let called = env::args_os().next().unwrap_or_default();
+    let name = Path::new(&called).file_stem().unwrap_or_default();
+    name.to_string_lossy().into_owned()
+}
+
+/// The outcome of a program. The default means that there was nothing to run.
+#[derive(Default)]
+struct End {
+    /// The error of a failed start.
+    failure: Option<Failure>,
+    /// The shutdown report of each tree.
+    reports: Vec<(Arc<str>, ShutdownReport)>,
+    is_killed: bool,
+}
+
+impl End {
+    fn code(&self) -> u8 {
+        if let Some(failure) = &self.failure {
+            return 1 + u8::from(is_for_good(failure));
+        }
+        let mut reports = self.reports.iter();
+        let is_bad = self.is_killed || reports.any(|(_, report)| !report.reason.is_orderly());
+        is_bad.into()
+    }
+}
+
+impl fmt::Display for End {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(failure) = &self.failure {
+            return write!(f, "{failure:#}");
+        }
+        for (number, (path, report)) in self.reports.iter().enumerate() {
+            let line = if number == 0 { "" } else { "\n" };
+            write!(f, "{line}{path} {report}")?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether the next start would fail in the same way.
+fn is_for_good(failure: &Failure) -> bool {
+    let is_permanent = |reason: &ExitReason| match reason {
+        ExitReason::Failed(failure) => failure.is_permanent(),
+        _ => false,
+    };
+    #[cfg(feature = "config")]
+    if failure
+        .downcast_ref::<crate::config::ConfigError>()
+        .is_some()
+    {
+        return true;
+    }
+    match (failure.downcast_ref(), failure.downcast_ref()) {
+        (Some(StartError::Invalid { .. } | StartError::Impossible { .. }), _) => true,
+        (Some(StartError::Child { reason, .. }), _) => is_permanent(reason),
+        (_, Some(CallError::Invalid(_))) => true,
+        (_, Some(CallError::StartFailed(reason))) => is_permanent(reason),
+        _ => failure.is_permanent(),
+    }
+}
+
+/// Runs the program. Each call of `signal` waits for the next termination signal.
+async fn until_the_end<T>(
+    start: impl Future<Output = Result<T, Failure>>,
+    signal: impl AsyncFn() -> io::Result<()>,
+) -> End
+where
+    T: Into<Option<Tree>>,
+{
+    // While `start` runs, `begun` collects the trees that it starts, and `nodes` holds the roots
+    // that it attaches to a system. `stop` shuts both down.
+    let begun = Arc::default();
+    let nodes = HeldRoots::default();
+    let start = nodes.during(start);
+
+    // The same future covers the start and the run, so no signal is lost between them.
+    let mut first_signal = pin!(signal());
+
+    // Poll the signal first, so that its handlers are installed before anything runs.
+    let started: Result<Option<Tree>, Failure> = tokio::select! {
+        biased;
+        received = &mut first_signal => received.map(|()| None).map_err(Failure::from),
+        started = BEGUN.scope(Arc::clone(&begun), start) => started.map(Into::into),
+    };
+
+    // A start that failed or was interrupted may have started trees too, so every case stops them.
+    let mut trees = std::mem::take(&mut *begun.locked());
+    match started {
+        Ok(Some(tree)) => {
+            tokio::select! {
+                _ = tree.wait() => {}
+                // An error is impossible here, because it would have failed the start.
+                _ = first_signal => {}
+            }
+
+            // `BEGUN` is task-local, so it lacks a tree that another task started.
+            let is_known = trees
+                .iter()
+                .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
+            trees.extend((!is_known).then_some(tree));
+            stop(trees, &nodes, &signal).await
+        }
+        // A signal interrupted the start, or the program has no tree to wait for.
+        Ok(None) => stop(trees, &nodes, &signal).await,
+        Err(failure) => End {
+            failure: Some(failure),
+            ..stop(trees, &nodes, &signal).await
+        },
+    }
+}
+
+async fn stop(
+    trees: Vec<Tree>,
+    nodes: &HeldRoots,
+    signal: &impl AsyncFn() -> io::Result<()>,
+) -> End {
+    let mut end = End::default();
+    let in_order = async {
+        for tree in trees.iter().rev() {
+            end.reports
+                .push((tree.path().clone(), tree.shutdown().await));
+        }
+        nodes.shutdown().await;
+    };
+    tokio::select! {
+        () = in_order => {}
+        Ok(()) = signal() => {
+            trees.iter().for_each(Tree::kill);
+            for tree in &trees {
+                tree.wait().await;
+            }
+            end.is_killed = true;
+        }
+    }
+    end
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use tokio::sync::Semaphore;
+    use tokio::time::{Instant, sleep};
+    use treewarden_runtime::System;
+
+    use super::*;
+    use crate::{Child, Shutdown, Supervisor};
+
+    /// Returns a child that takes one second to stop.
+    fn slow() -> Child {
+        let slow = Child::task("slow", |cx| async move {
+            cx.ready();
+            cx.cancelled().await;
+            sleep(Duration::from_secs(1)).await;
+            Ok::<(), Failure>(())
+        });
+        slow.shutdown(Shutdown::Timeout(Duration::from_secs(5)))
+    }
+
+    /// Runs a tree with this child, and sends termination signals at these times, in seconds.
+    async fn run_with(child: Child, signals: &[u64]) -> (End, Duration) {
+        let began = Instant::now();
+        let came = Arc::new(Semaphore::new(0));
+        for &seconds in signals {
+            let came = came.clone();
+            tokio::spawn(async move {
+                sleep(Duration::from_secs(seconds)).await;
+                came.add_permits(1);
+            });
+        }
+        let start = async {
+            let tree = Supervisor::one_for_one("app").child(slow()).child(child);
+            Ok(tree.start(&System::new("test")).await?)
+        };
+        let signal = async || {
+            came.acquire().await.map_err(io::Error::other)?.forget();
+            Ok(())
+        };
+        (until_the_end(start, signal).await, began.elapsed())
+    }
+
+    fn forever() -> Child {
+        Child::future("forever", std::future::pending::<()>)
+    }
+
+    fn fails(failure: Failure) -> Child {
+        Child::task("fails", move |_| std::future::ready(Err(failure.clone())))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn first_signal_stops_the_tree_and_second_kills_it() {
+        let (end, took) = run_with(forever(), &[10]).await;
+        assert_eq!((end.code(), took.as_secs()), (0, 11));
+        assert!(end.to_string().starts_with("/app ended (shutdown"), "{end}");
+        let (end, took) = run_with(forever(), &[10, 10]).await;
+        assert_eq!((end.code(), took.as_secs()), (1, 10));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn signal_cancels_the_start_and_stops_started_children() {
+        let never = Child::task("never", |cx| async move {
+            let _not_ready = cx;
+            std::future::pending::<Result<(), Failure>>().await
+        });
+        let never = never.shutdown(Shutdown::BrutalKill);
+        let (end, took) = run_with(never, &[10]).await;
+        assert_eq!((end.code(), took.as_secs()), (0, 11), "{end}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn exit_code_tells_permanent_from_retryable_start_failures() {
+        let (end, took) = run_with(fails(Failure::msg("no database")), &[]).await;
+        assert_eq!((end.code(), took.as_secs()), (1, 1), "{end}");
+        assert!(end.to_string().contains("no database"), "{end}");
+        let (end, _) = run_with(fails(Failure::permanent("no such address")), &[]).await;
+        assert_eq!(end.code(), 2, "{end}");
+        let twice = slow();
+        assert_eq!(run_with(twice, &[]).await.0.code(), 2, "two of one name");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_tree_that_gives_up_ends_the_program_with_a_failure() {
+        let crashes = Child::future("crashes", async || {
+            sleep(Duration::from_millis(1)).await;
+            panic!("always");
+        });
+        let (end, took) = run_with(crashes, &[]).await;
+        assert_eq!((end.code(), took.as_secs()), (1, 1), "{end}");
+        assert!(
+            end.to_string()
+                .contains("/app/crashes was restarted too often"),
+            "{end}"
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_program_with_nothing_to_run_ends_at_once() {
+        let end = until_the_end(async { Ok(None) }, async || std::future::pending().await).await;
+        assert_eq!((end.code(), end.to_string()), (0, String::new()));
+    }
+}

@@ -1,0 +1,194 @@
+//! Operator actions on a child of a running tree: stop, start and restart.
+//!
+//! [`offers`] is a pure function that lists the available actions and describes their effects. An
+//! action uses the same calls as a program would. It runs in a dedicated task, so it completes even
+//! if the operator disconnects after confirming it.
+
+use std::sync::Arc;
+
+use treewarden_base::task;
+use treewarden_runtime::{Action, Failure, NodeReading};
+
+use super::Tree;
+use crate::driver::SupervisorCell;
+use crate::error::CallError;
+use crate::machine::{ChildKey, ChildRole, Restart, Status};
+
+/// The properties of a child that determine its available actions.
+#[derive(Clone, Copy, Debug)]
+struct Facts {
+    status: Status,
+    role: ChildRole,
+    restart: Restart,
+    /// Whether the child's supervisor is dynamic.
+    is_dynamic: bool,
+    /// The number of queued messages.
+    queued: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Verb {
+    Start,
+    Restart,
+    Stop,
+}
+
+impl Verb {
+    fn name(self) -> &'static str {
+        match self {
+            Verb::Start => "start",
+            Verb::Restart => "restart",
+            Verb::Stop => "stop",
+        }
+    }
+}
+
+/// Returns the available actions for a child, each with a description of its effect.
+fn offers(facts: Facts) -> Vec<(Verb, String)> {
+    // A dynamic or temporary child is removed once it has stopped, so it cannot be started again.
+    let is_kept = !facts.is_dynamic && facts.restart != Restart::Temporary;
+    let with_whom = match facts.role {
+        ChildRole::Supervisor => "it and its descendants",
+        ChildRole::Worker => "it",
+    };
+    let queue = match facts.queued {
+        0 => String::new(),
+        1 => " One message waits: it is handled first if the child drains, and lost otherwise."
+            .into(),
+        queued => format!(
+            " {queued} messages wait: they are handled first if the child drains, and lost otherwise."
+        ),
+    };
+
+    if facts.status == Status::Stopped {
+        let start = (Verb::Start, format!("Starts {with_whom}."));
+        return is_kept.then_some(start).into_iter().collect();
+    }
+
+    let stop = if is_kept {
+        format!(
+            "Stops {with_whom}, in order. It stays stopped until it is started explicitly, or its supervisor restarts.{queue}"
+        )
+    } else {
+        format!("Stops {with_whom}, in order. It is then removed permanently.{queue}")
+    };
+    let restart = format!(
+        "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"
+    );
+    let restart = is_kept.then_some((Verb::Restart, restart));
+    restart.into_iter().chain([(Verb::Stop, stop)]).collect()
+}
+
+impl SupervisorCell {
+    /// Returns the actions for the child at this path, which is relative to this supervisor.
+    pub(crate) fn actions_below(self: &Arc<Self>, path_below: &str) -> Vec<Action> {
+        let (parent, id) = path_below.rsplit_once('/').unwrap_or(("", path_below));
+        let parent = self
+            .find_below(parent)
+            .map(|found| found.downcast::<Tree>());
+        let Some(Ok(parent)) = parent else {
+            return Vec::new();
+        };
+        let Some((key, path, facts)) = parent.cell.facts_of(id) else {
+            return Vec::new();
+        };
+        let offered = offers(facts).into_iter().map(|(verb, effect)| {
+            let parent = parent.clone();
+            Action::new(path.clone(), verb.name(), effect, move |_| {
+                let parent = parent.clone();
+                async move { parent.carry_out(verb, key).await }
+            })
+        });
+        offered.collect()
+    }
+
+    fn facts_of(&self, id: &str) -> Option<(ChildKey, Arc<str>, Facts)> {
+        let core = self.core.locked();
+        let key = core.key_of(id)?;
+        let child = core.machine.child(key)?;
+        let mut node = NodeReading::new(child.handle().path().clone(), "", "");
+        child.handle().kind.figures(&mut node);
+        let facts = Facts {
+            status: child.status(),
+            role: child.spec().role,
+            restart: child.spec().restart,
+            is_dynamic: core.is_dynamic(),
+            queued: node.queued.unwrap_or(0),
+        };
+        Some((key, node.path, facts))
+    }
+}
+
+impl Tree {
+    async fn carry_out(&self, verb: Verb, key: ChildKey) -> Result<String, Failure> {
+        let tree = self.clone();
+        let acting = task::spawn_on(&self.cell.runtime, async move {
+            match verb {
+                Verb::Start => tree.restart_child(key).await.map(drop),
+                Verb::Stop => tree.terminate_child(key).await,
+                Verb::Restart => {
+                    tree.terminate_child(key).await?;
+                    tree.restart_child(key).await.map(drop)
+                }
+            }
+        });
+        // The task does not panic, and is aborted only when its runtime shuts down.
+        acting.await.unwrap_or(Err(CallError::ShuttingDown))?;
+        Ok(match verb {
+            Verb::Start => "was started by hand".into(),
+            Verb::Restart => "was restarted by hand".into(),
+            Verb::Stop => "was stopped by hand".into(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const WORKER: Facts = Facts {
+        status: Status::Running,
+        role: ChildRole::Worker,
+        restart: Restart::Permanent,
+        is_dynamic: false,
+        queued: 0,
+    };
+
+    fn verbs(facts: Facts) -> Vec<&'static str> {
+        let offered = offers(facts).into_iter();
+        offered.map(|(verb, _)| verb.name()).collect()
+    }
+
+    #[test]
+    fn only_retained_children_can_be_started_again() {
+        assert_eq!(verbs(WORKER), ["restart", "stop"]);
+        let stopped = Facts {
+            status: Status::Stopped,
+            ..WORKER
+        };
+        assert_eq!(verbs(stopped), ["start"]);
+        let temporary = Facts {
+            restart: Restart::Temporary,
+            ..WORKER
+        };
+        assert_eq!(verbs(temporary), ["stop"]);
+        let dynamic = Facts {
+            is_dynamic: true,
+            ..WORKER
+        };
+        assert_eq!(verbs(dynamic), ["stop"]);
+        assert!(offers(dynamic)[0].1.contains("removed permanently"));
+    }
+
+    #[test]
+    fn effect_mentions_queued_messages_and_descendants() {
+        let busy = Facts {
+            queued: 7,
+            role: ChildRole::Supervisor,
+            ..WORKER
+        };
+        for (_, effect) in offers(busy) {
+            assert!(effect.contains("its descendants") && effect.contains("7 messages wait"));
+        }
+    }
+}
