@@ -1,4 +1,5 @@
-//! The integration tests. They share one binary, because each binary takes seconds to link.
+//! The integration tests of this crate. They share one binary, because each further binary would
+//! compile the generic code again.
 #![allow(missing_docs)]
 
 mod actor;
