@@ -2,6 +2,9 @@
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
+//! This is the layer below `treewarden::cluster`. To call an actor on another node, start there,
+//! with the client that `#[treewarden::actor(remote = "..")]` generates.
+//!
 //! A node [exposes](Links::expose) actors under names. Other nodes hold a [`RemoteRef`] to a name
 //! on one *boot* (process lifetime) of that node. Messages implement [`RemoteMessage`], which gives
 //! their type a name and a version, and are encoded with MessagePack or postcard.

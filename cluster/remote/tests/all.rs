@@ -1,3 +1,4 @@
-//! The integration tests of this crate. They share one binary, because each binary is slow to link.
+//! The integration tests of this crate. They share one binary, because each further binary would
+//! compile the generic code again.
 
 mod links;

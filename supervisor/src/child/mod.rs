@@ -160,6 +160,9 @@ impl Child {
     /// Creates a long-running task that is notified when it should stop. `factory` creates the
     /// future for each incarnation.
     ///
+    /// Use it if later siblings must not start before the task is ready. For any other loop, use
+    /// [`Tree::spawn`](crate::Tree::spawn), or [`spawned`](Self::spawned) in a list of children.
+    ///
     /// Later siblings wait until the task has started, which is when it calls
     /// [`TaskContext::ready`], drops its context, or returns `Ok`. [`TaskContext::cancelled`]
     /// resolves when the task should stop. If the task then returns `Ok`, its exit reason is
@@ -214,6 +217,9 @@ impl Child {
     /// Creates a child that runs a new plain future for each incarnation. It counts as started
     /// immediately. To stop it, the supervisor drops the future at an await, and the exit reason is
     /// `Shutdown`.
+    ///
+    /// Prefer [`Tree::spawn`](crate::Tree::spawn), or [`spawned`](Self::spawned) in a list of
+    /// children. Those also accept a future that returns a `Result` or needs time to clean up.
     pub fn future<F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
         F: FnMut() -> Fut + Send + 'static,
@@ -236,6 +242,9 @@ impl Child {
     }
 
     /// Creates a child that runs a blocking function, on a new thread for each incarnation.
+    ///
+    /// Use it for a loop that blocks its thread. For an async loop, use
+    /// [`Tree::spawn`](crate::Tree::spawn).
     ///
     /// The child counts as started when the function calls [`ready`](BlockingContext::ready),
     /// begins to take work from a channel, or returns `Ok`. To await a future in it, use
@@ -341,6 +350,9 @@ impl Child {
 
     /// Creates a child from code that spawns a task and returns its `JoinHandle`. `spawn` is called
     /// for each incarnation.
+    ///
+    /// Use it if a library spawns the task. If you have the future itself, use
+    /// [`Tree::spawn`](crate::Tree::spawn), or [`spawned`](Self::spawned) in a list of children.
     ///
     /// The child counts as started immediately, and as exited when the handle resolves. To stop it,
     /// the supervisor aborts the task, which takes effect at its next await. If other code aborts

@@ -11,7 +11,9 @@ use treewarden_runtime::{ExitReason, Failure};
 pub use self::siblings::SiblingError;
 use crate::machine::{AdminError, Limit, SpecError};
 
-/// Why an administration call failed.
+/// The error of a request to a supervisor, such as [`Tree::start_child`](crate::Tree::start_child).
+///
+/// It is not the error of a call to an actor. An ask fails with an `AskError`.
 pub type CallError = AdminError<ExitReason>;
 
 /// The error of a supervisor that did not start. None of its children is left running.

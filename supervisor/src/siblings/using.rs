@@ -86,7 +86,8 @@ impl<S> Using<S> {
         child
     }
 
-    /// Like [`Child::task`], but the factory receives the dependencies.
+    /// Like [`Child::task`], but the factory receives the dependencies. Use it for a loop that
+    /// needs references to its siblings, and that can fail or has a cleanup.
     #[track_caller]
     pub fn task<Given, F, Fut, E>(self, id: impl Into<Arc<str>>, factory: F) -> Child
     where
@@ -114,7 +115,8 @@ impl<S> Using<S> {
         })
     }
 
-    /// Like [`Child::future`], but the factory receives the dependencies.
+    /// Like [`Child::future`], but the factory receives the dependencies. Use it for a loop that
+    /// needs references to its siblings, and that has neither a result nor a cleanup.
     #[track_caller]
     pub fn future<Given, F, Fut>(self, id: impl Into<Arc<str>>, mut factory: F) -> Child
     where

@@ -71,6 +71,9 @@ impl Recipe {
 impl Child {
     /// Creates a child from the closure that [`Tree::spawn`] takes, with the same backoff.
     ///
+    /// Use it for a loop that must start in order with its siblings, restart together with them, or
+    /// return after a restart of its supervisor. For any other loop, use [`Tree::spawn`].
+    ///
     /// It counts as started immediately, and is not restarted after it has returned `Ok`. Its
     /// failures follow the supervisor's strategy and count toward its restart intensity.
     ///
@@ -127,9 +130,12 @@ impl Child {
 }
 
 impl Tree {
-    /// Runs a future as a child. It replaces `tokio::spawn`, and likewise returns immediately. The
-    /// future starts as soon as the supervisor is not starting or stopping another child. `make`
-    /// creates a new future for each restart.
+    /// Runs a future as a child, and restarts it when it fails. This is the usual way to supervise
+    /// a loop.
+    ///
+    /// It replaces `tokio::spawn`, and likewise returns immediately. The future starts as soon as
+    /// the supervisor is not starting or stopping another child. `make` creates a new future for
+    /// each restart.
     ///
     /// ```
     /// # use std::io;
@@ -183,9 +189,12 @@ impl Tree {
     }
 
     /// Spawns a future that takes a [`CancellationToken`](tokio_util::sync::CancellationToken)
-    /// (feature `cancellation`). When the tree stops, the token is cancelled, and the future has
-    /// five seconds to return, or the time that [`Spawned::shutdown`] sets. Then it is dropped, and
-    /// the report of the shutdown names it.
+    /// (feature `cancellation`). Use it instead of [`spawn`](Self::spawn) for a loop that must learn
+    /// of the shutdown in order to clean up.
+    ///
+    /// When the tree stops, the token is cancelled, and the future has five seconds to return, or
+    /// the time that [`Spawned::shutdown`] sets. Then it is dropped, and the report of the shutdown
+    /// names it.
     ///
     /// ```
     /// use tokio_util::sync::CancellationToken;
@@ -216,7 +225,9 @@ impl Tree {
         self.spawn_task(name.into(), Recipe::new(Stops::ByToken, make))
     }
 
-    /// Runs a future once, as a child that is never restarted. Use it for each connection or job.
+    /// Runs a future once, as a child that is never restarted. Use it for a job. For a loop, use
+    /// [`spawn`](Self::spawn), and for the connections of a listener, `serve` (feature `server`).
+    ///
     /// It starts immediately, and costs little more than `tokio::spawn` into a `JoinSet`.
     ///
     /// ```

@@ -74,7 +74,7 @@ impl<T: Send + 'static> Listener for mpsc::Receiver<T> {
 
 impl Tree {
     /// Accepts connections from `listener`, and runs `handler` for each of them (feature `server`).
-    /// It returns immediately.
+    /// This is the usual way to serve connections. It returns immediately.
     ///
     /// ```
     /// use tokio::net::{TcpListener, TcpStream};
@@ -127,9 +127,12 @@ impl Tree {
 }
 
 impl Child {
-    /// Creates a child from the arguments of [`Tree::serve`] (feature `server`). The listener stays
-    /// open while the child or its supervisors restart. [`shutdown`](Self::shutdown) sets the time
-    /// of the connections.
+    /// Creates a child from the arguments of [`Tree::serve`] (feature `server`). Use it below the
+    /// root, where a restart of the supervisor must restore the server. Otherwise, use
+    /// [`Tree::serve`].
+    ///
+    /// The listener stays open while the child or its supervisors restart.
+    /// [`shutdown`](Self::shutdown) sets the time of the connections.
     #[track_caller]
     pub fn server<L, F, Fut>(id: impl Into<Arc<str>>, listener: L, handler: F) -> Self
     where

@@ -45,6 +45,10 @@ use treewarden_membership::swim::NodeId;
 
 /// A reference to an actor that one boot of a node exposes under a name.
 ///
+/// To call an actor on another node, prefer the client that `#[treewarden::actor(remote = "..")]`
+/// generates, which can also follow a name to another node. Use this type directly for
+/// [`deliver`](Self::deliver), or to select a [lane](Self::on).
+///
 /// Creating a reference does not check that the actor or the node exists; the first message opens
 /// the link. The reference survives restarts of the actor and link failures, and stops working when
 /// the node's boot ends.
