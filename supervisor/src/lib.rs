@@ -136,6 +136,8 @@ pub mod config;
 mod driver;
 mod error;
 mod events;
+#[doc(hidden)]
+pub mod keys;
 #[cfg(feature = "unstable-machines")]
 pub mod machine;
 #[cfg(not(feature = "unstable-machines"))]

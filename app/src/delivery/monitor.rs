@@ -6,8 +6,9 @@ use std::sync::atomic::Ordering;
 
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
+use treewarden_operate::keys;
 use treewarden_persistence::outbox::plumbing::now_ms;
-use treewarden_runtime::{HealthProblem, MetricFamily, keys};
+use treewarden_runtime::{HealthProblem, MetricFamily};
 
 use crate::base::{add_check, add_metrics};
 use crate::entity::Functions;

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, System, keys};
+use treewarden_operate::keys;
+use treewarden_runtime::{HealthProblem, MetricFamily, System};
 use treewarden_supervisor::Child;
 
 use super::database::Database;

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, keys};
+use treewarden_operate::keys;
+use treewarden_runtime::{HealthProblem, MetricFamily};
 use treewarden_supervisor::Child;
 
 use super::calls::{ABANDONED_AFTER, OUTCOMES, Outcome};

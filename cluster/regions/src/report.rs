@@ -8,7 +8,8 @@ use std::time::{Duration, SystemTime};
 use tokio::time::Instant;
 use treewarden_base::clock;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Action, Failure, MetricFamily, System, keys};
+use treewarden_runtime::{Action, Failure, MetricFamily, System};
+use treewarden_supervisor::keys;
 
 use crate::regions::Shared;
 

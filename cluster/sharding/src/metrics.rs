@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
-use treewarden_runtime::{MetricFamily, System, keys};
+use treewarden_runtime::{MetricFamily, System};
+use treewarden_supervisor::keys;
 
 use crate::kind::Counts;
 use crate::report;

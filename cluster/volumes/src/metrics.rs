@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{MetricFamily, System, keys};
+use treewarden_runtime::{MetricFamily, System};
+use treewarden_supervisor::keys;
 
 use crate::shared::Shared;
 use crate::table::Stage;

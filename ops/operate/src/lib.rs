@@ -55,6 +55,8 @@ mod event;
 mod health;
 mod history;
 mod http;
+#[doc(hidden)]
+pub mod keys;
 pub mod logs;
 mod memory;
 pub mod metrics;

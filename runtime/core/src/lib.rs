@@ -85,118 +85,79 @@
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
-mod action;
 mod actor;
-mod ask;
-mod blocking;
-mod cell;
-mod context;
-mod coop;
-mod dead_letter;
-mod deadlock;
-mod envelope;
-mod event;
-mod exit;
+mod adapters;
+mod base;
 mod failure;
-mod failure_handle;
-mod groups;
-mod guest;
-mod health;
-#[doc(hidden)]
-pub mod host;
-#[cfg(feature = "http")]
-pub mod http;
-mod id;
-mod idle;
-#[doc(hidden)]
-pub mod injection;
-mod insertion_map;
-#[doc(hidden)]
-pub mod keys;
 mod mailbox;
-mod metric;
-mod monitor;
-mod observed;
-mod owned_task;
-mod panics;
+mod message;
+mod monitoring;
+mod patterns;
 #[doc(hidden)]
 pub mod plumbing;
-pub mod protection;
-mod receipt;
-mod recipient;
-mod reference;
-mod registry;
-mod reply;
-mod roots;
-mod router;
-mod scope;
-mod scoped;
-#[cfg(feature = "tower")]
-mod service;
-mod setup;
-mod sharded_map;
-mod shared;
-mod snapshot;
-mod stash;
-mod stream;
 mod system;
-mod task_scheduler;
-mod tasks;
-mod tell;
-mod timer;
-mod topic;
-mod watchdog;
 #[cfg(feature = "wire")]
 #[doc(hidden)]
 pub mod wire;
-mod work;
 
-pub use action::{Acting, Action, ActionInput, ActionOrder, Actions};
+#[doc(hidden)]
+pub use actor::{host, injection};
+#[cfg(feature = "http")]
+pub use adapters::http;
+#[doc(hidden)]
+pub use base::keys;
+pub use monitoring::protection;
+
 pub use actor::Actor;
-pub use ask::{Ask, AskError};
-pub use blocking::{BlockingAskError, BlockingTellError};
-pub use context::{Context, Init};
-pub use dead_letter::{DeadLetter, DeadLetterReason, DeadLetters};
-pub use envelope::{Criticality, MessageContext};
-pub use event::{EventSink, Severity, SystemEvent};
-pub use exit::{ExitReason, Panic, Suspect};
+pub use actor::ask::Ask;
+pub use actor::blocking::{BlockingAskError, BlockingTellError};
+pub use actor::context::{Context, Init};
+pub use actor::failure_handle::FailureHandle;
+pub use actor::monitor::{Monitor, MonitorEvent, MonitorHandle, Monitorable};
+pub use actor::recipient::{Deliver, Recipient, RecipientTell};
+pub use actor::reference::{ActorRef, AddressState, WeakActorRef};
+pub use actor::tell::{Tell, TellAllError, Unsent};
+pub use actor::timer::{MissedTicks, Timer};
+pub use actor::watchdog::{HandlerBudget, HandlerOverran, Measure, Overrun, OverrunLocation};
+pub use adapters::observed::Observed;
+#[cfg(feature = "tower")]
+pub use adapters::tower::AskService;
+pub use base::criticality::Criticality;
+pub use base::dead_letter_reason::DeadLetterReason;
+pub use base::id::ActorId;
 pub use failure::Failure;
-pub use failure_handle::FailureHandle;
-pub use groups::{GroupChange, GroupEvent, Groups};
-pub use health::{HealthChecks, HealthProblem};
-pub use id::ActorId;
+pub use failure::exit::{ExitReason, Panic};
+pub use failure::panics::record_panic_locations;
 pub use mailbox::{
     ByClass, Mailbox, MailboxLoad, OnFull, Overflow, OverflowPolicy, Shedding, WeighsOtherMessages,
 };
-pub use metric::{MetricFamily, MetricKind, Metrics, Sample};
-pub use monitor::{Monitor, MonitorEvent, MonitorHandle, Monitorable};
-pub use observed::Observed;
-pub use panics::record_panic_locations;
-pub use receipt::Receipt;
-pub use recipient::{Deliver, Recipient, RecipientTell};
-pub use reference::{ActorRef, AddressState, WeakActorRef};
-pub use registry::{LookupError, NameTaken, Registry};
-pub use reply::Reply;
-pub use router::{
-    Broadcast, Ejection, Gather, Gathered, Leaving, PeakEwma, RouteError, RoutedAsk,
-    RoutedAskError, Router, RouterBuilder, Routing, TooFew, WorkerLoad,
-};
-#[cfg(feature = "tower")]
-pub use service::AskService;
-pub use setup::{Setting, Setup, Setups};
-pub use shared::{Access, Shared, SharedState};
-pub use snapshot::{
+pub use message::dead_letter::{DeadLetter, DeadLetters};
+pub use message::envelope::MessageContext;
+pub use message::error::{AskError, TellError};
+pub use message::receipt::Receipt;
+pub use message::reply::Reply;
+pub use message::suspect::Suspect;
+pub use monitoring::action::{Acting, Action, ActionInput, ActionOrder, Actions};
+pub use monitoring::event::{EventSink, Severity, SystemEvent};
+pub use monitoring::health::{HealthChecks, HealthProblem};
+pub use monitoring::metric::{MetricFamily, MetricKind, Metrics, Sample};
+pub use monitoring::setup::{Setting, Setup, Setups};
+pub use monitoring::snapshot::{
     Exits, Inspect, NodeReading, Reader, Slice, Snapshot, Totals, TotalsByGroup, TreeSnapshot,
     group_of,
 };
-pub use stash::{Stash, StashFull};
-pub use stream::{ActorSink, Attachment, ReceiverStream, of_receiver};
+pub use patterns::router::{
+    Broadcast, Ejection, Gather, Gathered, Leaving, PeakEwma, RouteError, RoutedAsk,
+    RoutedAskError, Router, RouterBuilder, Routing, TooFew, WorkerLoad,
+};
+pub use patterns::shared::{Access, Shared, SharedState};
+pub use patterns::stash::{Stash, StashFull};
+pub use patterns::stream::{ActorSink, Attachment, ReceiverStream, of_receiver};
+pub use patterns::topic::{Published, SlowSubscriber, Subscription, Topic};
+pub use patterns::work::{PushError, Work, WorkCounts, WorkQueue, WorkQueueBuilder};
+pub use system::groups::{GroupChange, GroupEvent, Groups};
+pub use system::registry::{LookupError, NameTaken, Registry};
 pub use system::{Dispatcher, SpawnError, SpawnOptions, System, SystemBuilder};
-pub use tell::{Tell, TellAllError, TellError, Unsent};
-pub use timer::{MissedTicks, Timer};
-pub use topic::{Published, SlowSubscriber, Subscription, Topic};
-pub use watchdog::{HandlerBudget, HandlerOverran, Measure, Overrun, OverrunLocation};
-pub use work::{PushError, Work, WorkCounts, WorkQueue, WorkQueueBuilder};
 
 /// Internal API, re-exported under its old paths; see [`plumbing`].
 #[doc(hidden)]
@@ -222,8 +183,3 @@ pub type Occurrence = SystemEvent;
 #[doc(hidden)]
 #[deprecated(since = "0.1.0", note = "renamed to `TreeSnapshot`")]
 pub type NodeSnapshot = TreeSnapshot;
-
-/// Marks a branch as unlikely, like `std::hint::cold_path` of Rust 1.95.
-#[cold]
-#[inline(always)]
-fn cold_path() {}

@@ -17,24 +17,22 @@
 //! | [`TaskScheduler`] | test kits that choose the order in which tasks run |
 
 pub use crate::{
-    blocking::{block_on, is_async_context},
-    cell::poll_budget::YieldNow,
-    host, injection,
+    actor::{
+        blocking::{block_on, is_async_context},
+        cell::poll_budget::YieldNow,
+        host, injection,
+        monitor::{MonitorFeed, MonitorRequest},
+    },
+    base::{
+        erased,
+        task_scheduler::{Task, TaskScheduler},
+    },
+    failure::panics::contain::{
+        Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked,
+    },
     mailbox::Standing,
-    monitor::{MonitorFeed, MonitorRequest},
-    panics::contain::{Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked},
     system::{HeldRoots, Root, RootAttachment},
-    task_scheduler::{Task, TaskScheduler},
 };
-
-/// Erases the type of a task that generic code spawns outside its hot path.
-///
-/// Tokio compiles about a hundred functions for each type of task. Erased tasks share them.
-pub fn erased<T>(
-    task: impl Future<Output = T> + Send + 'static,
-) -> std::pin::Pin<Box<dyn Future<Output = T> + Send>> {
-    Box::pin(task)
-}
 
 #[cfg(feature = "wire")]
 pub use crate::wire;
@@ -42,23 +40,26 @@ pub use crate::wire;
 /// A layer that assigns span IDs calls [`announce`](spans::announce), and the creator of a span
 /// [receives](spans::announced) the ID.
 pub mod spans {
-    pub use crate::observed::own_parent::{announce, announced};
+    pub use crate::adapters::observed::own_parent::{announce, announced};
 }
 
 /// Building blocks for routers whose targets are not local actors. Implement the
 /// [targets](routing::Target) and the [router](routing::Routes), and this module provides the rest.
 /// It also exports the sans-I/O parts, for code that sends no messages.
 pub mod routing {
-    pub use crate::router::{
-        AskTerms, Balancer, Candidates, Draw, Health, Latency, Measured, Need, Outcome, Refusal,
-        RefusalOf, Routes, Target, Targets, Unrouted, UnroutedOf, ask, broadcast, choose, collect,
-        hash_of, mix, note, tell, try_tell,
+    pub use crate::{
+        base::hash::{hash_of, mix},
+        patterns::router::{
+            AskTerms, Balancer, Candidates, Draw, Health, Latency, Measured, Need, Outcome,
+            Refusal, RefusalOf, Routes, Target, Targets, Unrouted, UnroutedOf, ask, broadcast,
+            choose, collect, note, tell, try_tell,
+        },
     };
 }
 
 /// Lightweight actors whose handlers are polled inside an ordinary actor's handler. Each of their
 /// handlers gets the same runtime support as an ordinary handler.
 pub mod guest {
-    pub use crate::cell::detached::DetachedAddress;
-    pub use crate::guest::{Guest, Travelling, current, discard, refuse, reject};
+    pub use crate::actor::cell::detached::DetachedAddress;
+    pub use crate::actor::guest::{Guest, Travelling, current, discard, refuse, reject};
 }

@@ -5,7 +5,8 @@ use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
 use treewarden_base::plural::counted;
-use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System, keys};
+use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
+use treewarden_supervisor::keys;
 
 use crate::handle::{Entities, Inner};
 use crate::key::{Key, SHARDS, ShardId, abbreviated};

@@ -13,11 +13,12 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use treewarden_runtime::{NodeReading, Setup, group_of, keys};
+use treewarden_runtime::{NodeReading, Setup, group_of};
 
 use super::SupervisorCell;
 use super::core::ChildEntry;
 use super::reading::SLICE;
+use crate::keys;
 use crate::machine::{
     Backoff, ChildRole, ChildSpec, Crashes, Escalation, Flags, Restart, Shutdown, Strategy,
 };

@@ -1,4 +1,4 @@
-//! Checks the imports of `app` and `persistence` against the layers on their architecture pages.
+//! Checks the imports of crates against the layers on their architecture pages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,24 +7,41 @@ use crate::manual::{read, root};
 
 const CYCLE_FILES_MAX: usize = 10;
 
+/// The crates whose `ARCHITECTURE.md` lists their layers and their upward imports.
+const LAYERED_CRATES: [&str; 1] = ["runtime/core"];
+const TOP_LEVEL_MODULES_MAX: usize = 15;
+const UPWARD_PERCENT_MAX: usize = 10;
+
 /// The path of a module or an item below `crate`.
 type Path = Vec<String>;
 /// The tokens of each file, by its module.
 type Sources = BTreeMap<Path, Vec<String>>;
 
-/// Returns the modules in each row of the table below a heading, the lowest layer first.
-fn layer_table(page: &str, heading: &str) -> Vec<Vec<String>> {
-    let page = read(root().join(page));
-    let section = page.split_once(&format!("\n## {heading}\n")).unwrap().1;
-    let rows = section.split("\n#").next().unwrap().lines();
-    let cells = rows.filter_map(|row| row.strip_prefix("| ")?.split('|').next());
-    let modules_in = |cell: &str| {
-        let names = cell.split('`').skip(1).step_by(2);
-        names
-            .map(|name| name.trim_end_matches('/').into())
-            .collect()
+/// Returns the text of a page below a heading.
+fn section<'a>(page: &'a str, heading: &str) -> &'a str {
+    let Some((_, rest)) = page.split_once(&format!("\n## {heading}\n")) else {
+        panic!("there is no section `## {heading}` in:\n{page}");
     };
-    cells.map(modules_in).collect()
+    rest.split("\n#").next().unwrap()
+}
+
+/// Returns the names that a text has in backticks.
+fn names_in(text: &str) -> Vec<String> {
+    let names = text.split('`').skip(1).step_by(2);
+    names
+        .map(|name| name.trim_end_matches('/').into())
+        .collect()
+}
+
+/// Returns the modules in each row of a section's table, the lowest layer first.
+fn layers_in(section: &str) -> Vec<Vec<String>> {
+    let rows = section.lines().filter_map(|row| row.strip_prefix("| "));
+    let cells = rows.filter_map(|row| row.split('|').next());
+    cells.map(names_in).collect()
+}
+
+fn layer_table(page: &str, heading: &str) -> Vec<Vec<String>> {
+    layers_in(section(&read(root().join(page)), heading))
 }
 
 fn sources() -> Sources {
@@ -322,10 +339,11 @@ fn cycle_of_eleven_files_is_found() {
     assert_eq!([10, 11].map(ring), [0, 1]);
 }
 
-/// Returns the sources of `persistence` without their tests and their public re-exports.
-fn persistence_sources() -> Sources {
-    let mut sources = sources_in("state/persistence/src");
-    sources.retain(|module, _| module.last().is_some_and(|name| name != "tests"));
+/// Returns the sources in a directory without their tests and their public re-exports.
+fn production_sources(directory: &str) -> Sources {
+    let mut sources = sources_in(directory);
+    let is_test = |name: &String| name.ends_with("tests");
+    sources.retain(|module, _| !module.is_empty() && !module.iter().any(is_test));
     for tokens in sources.values_mut() {
         // Clippy ensures that no item follows the tests.
         if let Some(start) = tokens
@@ -379,7 +397,7 @@ fn forbidden_persistence_imports(sources: &Sources) -> BTreeSet<String> {
 
 #[test]
 fn persistence_keeps_its_layers_and_its_engines_apart() {
-    let found = forbidden_persistence_imports(&persistence_sources());
+    let found = forbidden_persistence_imports(&production_sources("state/persistence/src"));
     assert!(found.is_empty(), "{found:#?}");
 }
 
@@ -395,4 +413,171 @@ fn forbidden_imports_in_persistence_are_found() {
         let sources = Sources::from([(vec![layer.into(), "planted".into()], tokens(code))]);
         assert_eq!(forbidden_persistence_imports(&sources).len(), 1, "{code}");
     }
+}
+
+/// A crate of [`LAYERED_CRATES`].
+struct Layered {
+    page: String,
+    sources: Sources,
+    /// The top-level module of each item that the crate's root re-exports.
+    exported_from: BTreeMap<String, String>,
+}
+
+/// The use of a top-level module by a file outside it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Import {
+    file: Path,
+    module: String,
+}
+
+impl Layered {
+    fn read(directory: &str) -> Self {
+        let source_directory = format!("{directory}/src");
+        let all_sources = sources_in(&source_directory);
+        let exports = paths_in(&all_sources, &Path::new()).into_iter();
+        let exported_from = exports
+            .filter(|path| path.len() > 1)
+            .map(|path| (path[path.len() - 1].clone(), path[0].clone()));
+
+        Self {
+            page: read(root().join(directory).join("ARCHITECTURE.md")),
+            sources: production_sources(&source_directory),
+            exported_from: exported_from.collect(),
+        }
+    }
+
+    fn top_level_modules(&self) -> BTreeSet<&String> {
+        self.sources.keys().map(|file| &file[0]).collect()
+    }
+
+    /// Returns the imports between the top-level modules. An item that the root defines itself
+    /// belongs to the module `crate`, which is above every layer.
+    fn imports(&self) -> BTreeSet<Import> {
+        let modules = self.top_level_modules();
+        let mut imports = BTreeSet::new();
+        for file in self.sources.keys() {
+            for path in paths_in(&self.sources, file) {
+                let module = modules.get(&path[0]).copied();
+                let module = module.or(self.exported_from.get(&path[0]));
+                let module = module.map_or("crate", |name| name).to_owned();
+                if module != file[0] {
+                    let file = file.clone();
+                    imports.insert(Import { file, module });
+                }
+            }
+        }
+        imports
+    }
+
+    /// Returns the differences between the code, its page and the limits.
+    fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
+        let layers = layers_in(section(&self.page, "Modules"));
+        let rank = |module: &String| layers.iter().position(|layer| layer.contains(module));
+
+        let modules = self.top_level_modules();
+        if modules.len() > TOP_LEVEL_MODULES_MAX {
+            problems.push(format!("there are {} top-level modules", modules.len()));
+        }
+        let unplaced = modules.iter().filter(|module| rank(module).is_none());
+        problems.extend(unplaced.map(|module| format!("{module} is in no layer")));
+
+        let imports = self.imports();
+        let is_upward = |import: &&Import| {
+            rank(&import.module).is_none() || rank(&import.module) > rank(&import.file[0])
+        };
+        let upward: Vec<_> = imports.iter().filter(is_upward).collect();
+        if upward.len() * 100 > imports.len() * UPWARD_PERCENT_MAX {
+            let (upward, all) = (upward.len(), imports.len());
+            problems.push(format!("{upward} of {all} imports run upward"));
+        }
+
+        problems.extend(self.problems_of_list(&upward));
+        problems
+    }
+
+    /// Compares the upward imports with the page's list. Each of its items has the form
+    /// "`file` uses `module`: reason", and may name several files, folders or modules.
+    fn problems_of_list(&self, upward: &[&Import]) -> Vec<String> {
+        let mut problems = Vec::new();
+        let mut unlisted = upward.to_vec();
+        for item in section(&self.page, "Upward imports").split("\n- ").skip(1) {
+            let statement = item.split_once(": ").map(|(statement, _reason)| statement);
+            let Some((users, used)) = statement.and_then(|text| text.split_once(" use")) else {
+                problems.push(format!("this item lacks an import or a reason: {item}"));
+                continue;
+            };
+
+            for from in names_in(users) {
+                let folder: Path = from.split('/').map(String::from).collect();
+                for to in names_in(used) {
+                    let is_meant =
+                        |import: &&Import| import.file.starts_with(&folder) && import.module == to;
+                    if !upward.iter().any(is_meant) {
+                        problems.push(format!("{from} has no upward import of {to}"));
+                    }
+                    unlisted.retain(|import| !is_meant(import));
+                }
+            }
+        }
+
+        for Import { file, module } in unlisted {
+            problems.push(format!("{} imports {module} upward", file.join("/")));
+        }
+        problems
+    }
+}
+
+#[test]
+fn layered_crates_import_upward_only_as_their_pages_list() {
+    for directory in LAYERED_CRATES {
+        let problems = Layered::read(directory).problems();
+        assert!(problems.is_empty(), "{directory}: {problems:#?}");
+    }
+}
+
+#[test]
+fn every_departure_from_the_layers_of_a_crate_is_found() {
+    let assert_found = |expected: &str, plant: &dyn Fn(&mut Layered)| {
+        let mut layered = Layered::read("runtime/core");
+        plant(&mut layered);
+        let problems = layered.problems().join("\n");
+        assert!(problems.contains(expected), "{expected}: {problems}");
+    };
+    let add_file = |layered: &mut Layered, file: &str, code: &str| {
+        let file = file.split('/').map(String::from).collect();
+        layered.sources.insert(file, tokens(code));
+    };
+
+    for code in ["use crate::system::System;", "use crate::System;"] {
+        assert_found("mailbox/planted imports system upward", &|layered| {
+            add_file(layered, "mailbox/planted", code);
+        });
+    }
+    assert_found("planted is in no layer", &|layered| {
+        add_file(layered, "planted", "");
+    });
+    assert_found("top-level modules", &|layered| {
+        for number in 0..TOP_LEVEL_MODULES_MAX {
+            add_file(layered, &format!("planted{number}"), "");
+        }
+    });
+    assert_found("imports run upward", &|layered| {
+        for number in 0..100 {
+            add_file(layered, &format!("actor/p{number}"), "use crate::System;");
+        }
+    });
+
+    let add_item = |layered: &mut Layered, item: &str| {
+        let heading = "\n## Upward imports\n";
+        layered.page = layered
+            .page
+            .replace(heading, &format!("{heading}\n- {item}\n"));
+    };
+    assert_found("base has no upward import of actor", &|layered| {
+        add_item(layered, "`base` uses `actor`: a reason.");
+    });
+    assert_found("lacks an import or a reason", &|layered| {
+        add_item(layered, "`actor` uses `system`.");
+    });
 }

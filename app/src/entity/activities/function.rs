@@ -14,10 +14,11 @@ use futures_util::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Semaphore, watch};
+use treewarden_operate::keys;
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::SenderOptions;
 use treewarden_persistence::outbox::plumbing::Rules;
-use treewarden_runtime::{Failure, MetricFamily, keys};
+use treewarden_runtime::{Failure, MetricFamily};
 
 use super::{ActivityContext, ActivityOptions, CONCURRENCY, FormatMismatch};
 use crate::base::{AppError, Gauge, check_name};

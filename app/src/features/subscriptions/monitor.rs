@@ -7,7 +7,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, keys};
+use treewarden_operate::keys;
+use treewarden_runtime::{HealthProblem, MetricFamily};
 
 use super::Hub;
 use super::link::Link;

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent, keys};
+use treewarden_operate::keys;
+use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent};
 
 use super::space::MIB;
 use super::{Disk, Fault, HANGS_AFTER};

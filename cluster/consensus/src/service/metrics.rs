@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{MetricFamily, keys};
+use treewarden_runtime::MetricFamily;
+use treewarden_supervisor::keys;
 
 use super::handle::Consensus;
 use crate::engine::Role;

@@ -13,8 +13,8 @@ use treewarden_cluster::{
     groups::ClusterGroups,
     singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
 };
-use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent, keys};
-use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree};
+use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent};
+use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree, keys};
 
 pub use self::actor::Singleton;
 

@@ -22,7 +22,8 @@ use treewarden_consensus::ConsensusError;
 use treewarden_consensus::host::{Stop, create_private_directory};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
-use treewarden_runtime::{Failure, Severity, SystemEvent, keys};
+use treewarden_runtime::{Failure, Severity, SystemEvent};
+use treewarden_supervisor::keys;
 
 use self::changes::reconcile;
 use self::ingress::receive;
@@ -142,7 +143,7 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
     );
     tracing::error!("{text}");
     shared.totals.damaged_logs.fetch_add(1, Ordering::Relaxed);
-    let event = SystemEvent::new(shared.path(), keys::event::VOLUME_LOG_DAMAGED, text);
+    let event = SystemEvent::new(shared.path(), keys::volume_damage::LOG_DAMAGED_EVENT, text);
     let system = shared.node.system();
     system.emit_event(|| event.severity(Severity::Warn));
     Ok(())

@@ -8,7 +8,8 @@ use std::{
 
 use serde_json::Value;
 use treewarden_base::text;
-use treewarden_runtime::{Setup, System, keys};
+use treewarden_operate::keys;
+use treewarden_runtime::{Setup, System};
 
 /// The size limit of a report file. A report has at most a few thousand events.
 const REPORT_BYTES_MAX: u64 = 16 << 20;

@@ -5,9 +5,8 @@
 
 use std::time::Duration;
 
-use treewarden_runtime::keys;
-
 use super::{Expr, Fold, Operator, expr::series};
+use crate::keys;
 
 /// The urgency of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

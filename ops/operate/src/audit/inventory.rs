@@ -6,7 +6,9 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::{MetricFamily, Setup, System, keys};
+use treewarden_runtime::{MetricFamily, Setup, System};
+
+use crate::keys;
 
 const SELF_RENEWAL: &str = "self_renewal";
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use treewarden_runtime::{Setup, keys};
+use treewarden_runtime::Setup;
 
-use crate::{Operate, Point};
+use crate::{Operate, Point, keys};
 
 /// Shorter peaks are ignored.
 const SPAN: Duration = Duration::from_secs(5 * 60);

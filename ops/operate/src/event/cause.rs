@@ -1,8 +1,7 @@
 //! Infers from their paths which event caused another.
 
-use treewarden_runtime::keys;
-
 use super::Event;
+use crate::keys;
 
 /// The maximum number of earlier events that are searched.
 const LOOKED_AT_MAX: usize = 64;

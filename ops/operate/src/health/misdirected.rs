@@ -9,7 +9,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use treewarden_runtime::{HealthProblem, MetricFamily, keys};
+use treewarden_runtime::{HealthProblem, MetricFamily};
+
+use crate::keys;
 
 const WINDOW: Duration = Duration::from_secs(60);
 /// This many messages per window are a problem.

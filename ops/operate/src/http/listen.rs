@@ -7,10 +7,11 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
 };
 
-use treewarden_runtime::{Setup, keys};
+use treewarden_runtime::Setup;
 
 use super::wire::Acceptor;
 use crate::actions::{Access, TOKEN_MIN, Token};
+use crate::keys;
 
 /// The addresses and access rules of the server.
 ///

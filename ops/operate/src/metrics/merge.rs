@@ -8,7 +8,9 @@ use std::{
     collections::{HashMap, hash_map::Entry},
 };
 
-use treewarden_runtime::{MetricFamily, MetricKind, keys};
+use treewarden_runtime::{MetricFamily, MetricKind};
+
+use crate::keys;
 
 /// Gauges whose lowest value is the worst.
 const LOWEST_WINS: [&str; 3] = [

@@ -18,10 +18,10 @@ use axum::{
 };
 use serde::Deserialize;
 use serde_json::json;
-use treewarden_runtime::{Setup, Severity, keys};
+use treewarden_runtime::{Setup, Severity};
 
 pub(crate) use self::json::time as unix_millis;
-use crate::{Cursor, Operate, rows::Wanted, service};
+use crate::{Cursor, Operate, keys, rows::Wanted, service};
 
 /// The maximum number of events in one response.
 const EVENTS_MAX: usize = 200;

@@ -4,8 +4,9 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use treewarden_base::task::{Task, spawn_blocking};
-use treewarden_runtime::{System, keys};
+use treewarden_runtime::System;
 
+use crate::keys;
 use crate::page::unix_millis;
 
 /// Setups are read rarely, because that visits every supervisor and lists the backup directories.

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use treewarden_runtime::keys;
 
 use super::{
     ROWS_MAX, count,
     overviews::{Overviews, records},
 };
 use crate::Reading;
+use crate::keys;
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Map {

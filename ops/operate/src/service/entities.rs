@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::{Action, Failure, keys};
+use treewarden_runtime::{Action, Failure};
 
 use super::{
     ROWS_MAX, count, label,
@@ -11,7 +11,7 @@ use super::{
     samples, values,
     whole::{Row, highest},
 };
-use crate::{Operate, Reading};
+use crate::{Operate, Reading, keys};
 
 /// No rate is computed from counters that are older than this.
 const RATE_AGE_MAX: Duration = Duration::from_secs(60);

@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use treewarden_runtime::keys;
 
 use super::{
     ROWS_MAX, Service,
@@ -12,6 +11,7 @@ use super::{
     peers::{PeerReply, Replies, Report},
     work::{Queue, ReadModel},
 };
+use crate::keys;
 
 /// The most findings in the verdict of a cluster.
 const FINDINGS_MAX: usize = 50;

@@ -3,16 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::{
-    keys,
-    protection::{MetricValue, Passage, ProtectionSnapshot},
-};
+use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 
 use super::{
     ROWS_MAX, count, label, samples, values,
     whole::{Row, highest},
 };
 use crate::Reading;
+use crate::keys;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]

@@ -5,11 +5,9 @@ use std::{
     time::Duration,
 };
 
-use treewarden_runtime::keys;
-
 use super::Finding;
 use crate::{
-    Reading,
+    Reading, keys,
     service::{label, samples},
 };
 

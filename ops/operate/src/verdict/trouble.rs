@@ -9,10 +9,10 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::{Severity, keys};
+use treewarden_runtime::Severity;
 
 use super::Finding;
-use crate::{Event, Reading};
+use crate::{Event, Reading, keys};
 
 /// Only crashes within this time count toward a crash loop.
 const RECENT: Duration = Duration::from_secs(5 * 60);
@@ -36,7 +36,7 @@ impl<'e> Course<'e> {
             keys::event::CHILD_STARTED | keys::event::TREE_STARTED => self.is_down = false,
             kind if is_recovery(kind) => *self = Self::default(),
             // A health check reports this for exactly as long as it lasts.
-            keys::event::VOLUME_LOG_DAMAGED => {}
+            keys::volume_damage::LOG_DAMAGED_EVENT => {}
             // It was stopped or had finished.
             keys::event::CHILD_STOPPED | keys::event::CHILD_IGNORED => *self = Self::default(),
             keys::event::CHILD_EXITED | keys::event::TREE_ENDED | keys::event::MEMBER_DOWN

@@ -8,8 +8,8 @@ use std::time::Instant;
 
 use super::policy::{Overflow, OverflowPolicy, Policy};
 use super::sojourn::Shedding;
-use crate::dead_letter::DeadLetterReason;
-use crate::envelope::Criticality;
+use crate::base::criticality::Criticality;
+use crate::base::dead_letter_reason::DeadLetterReason;
 
 type WeighFn<M> = Arc<dyn Fn(&M) -> usize + Send + Sync>;
 type KeyFn<M> = Arc<dyn Fn(&M, &mut DefaultHasher) + Send + Sync>;

@@ -17,7 +17,7 @@ use std::time::Instant;
 
 use super::fair::FairQueue;
 use super::sojourn::{AdaptiveQueue, CodelQueue};
-use crate::envelope::Criticality;
+use crate::base::criticality::Criticality;
 
 /// The index of a message in its mailbox's slab.
 pub(super) type Slot = usize;

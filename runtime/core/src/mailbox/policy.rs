@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::sojourn::Shedding;
-use crate::dead_letter::DeadLetterReason;
-use crate::envelope::Criticality;
+use crate::base::criticality::Criticality;
+use crate::base::dead_letter_reason::DeadLetterReason;
 
 /// What happens to a message that finds the mailbox full.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

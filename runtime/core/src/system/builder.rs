@@ -10,9 +10,14 @@ use treewarden_base::env;
 
 use super::{Inner, System};
 use crate::{
-    action::Actions, coop, dead_letter::DeadLetters, groups::Groups, health::HealthChecks,
-    metric::Metrics, protection::Protections, registry::Registry, setup::Setups,
-    task_scheduler::TaskScheduler, timer::Wheels, topic::Topics, watchdog::Watchdog,
+    actor::{timer::Wheels, watchdog::Watchdog},
+    base::task_scheduler::TaskScheduler,
+    message::{coop, dead_letter::DeadLetters},
+    monitoring::{
+        action::Actions, health::HealthChecks, metric::Metrics, protection::Protections,
+        setup::Setups,
+    },
+    system::{groups::Groups, registry::Registry, topics::Topics},
 };
 
 /// The default limit on abandoned handlers that are still running.

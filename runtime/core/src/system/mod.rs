@@ -5,14 +5,21 @@
 //! | `builder` | configuration and creation |
 //! | `spawn` | spawning actors |
 //! | `coop_budget` | which task runs after an actor's poll |
-//! | `root` | the roots that snapshots and the shutdown cover |
+//! | `root`, `roots/`, `held` | the roots that snapshots and the shutdown cover |
+//! | `registry`, `groups`, `topics` | actors, groups and topics by name |
+//! | `monitoring` | emitting events and reading the configuration |
 
 mod builder;
 mod coop_budget;
+pub(crate) mod groups;
 mod heap;
 mod held;
+mod monitoring;
+pub(crate) mod registry;
 mod root;
+pub(crate) mod roots;
 mod spawn;
+pub(crate) mod topics;
 
 use std::{
     any::Any,
@@ -28,25 +35,22 @@ use tokio::runtime::Handle;
 use treewarden_base::task::erased;
 
 use crate::{
-    action::Actions,
-    dead_letter::DeadLetters,
-    deadlock::DeadlockDetector,
-    event::EventSink,
-    groups::Groups,
-    health::HealthChecks,
-    idle::IdleList,
-    injection::Injector,
-    metric::Metrics,
-    protection::Protections,
-    reference::ActorRef,
-    registry::{LookupError, Registry},
-    roots::Roots,
-    setup::Setups,
-    snapshot::Snapshot,
-    task_scheduler::TaskScheduler,
-    timer::Wheels,
-    topic::Topics,
-    watchdog::Watchdog,
+    actor::{
+        deadlock::DeadlockDetector, idle::IdleList, injection::Injector, reference::ActorRef,
+        timer::Wheels, watchdog::Watchdog,
+    },
+    base::task_scheduler::TaskScheduler,
+    message::dead_letter::DeadLetters,
+    monitoring::{
+        action::Actions, event::EventSink, health::HealthChecks, metric::Metrics,
+        protection::Protections, setup::Setups, snapshot::Snapshot,
+    },
+    system::{
+        groups::Groups,
+        registry::{LookupError, Registry},
+        roots::Roots,
+        topics::Topics,
+    },
 };
 
 pub use builder::SystemBuilder;

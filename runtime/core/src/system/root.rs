@@ -10,13 +10,17 @@ use std::{
 
 use super::{HeldRoots, System};
 use crate::{
-    action::Action,
-    cell::{Cell, command},
-    host::{HostHandle, Hosted},
-    reference::{ActorRef, AddressState},
-    roots::Counted,
-    setup::Setup,
-    snapshot::{Inspect, Reader, Slice, Totals, TotalsByGroup, TreeSnapshot},
+    actor::{
+        cell::{Cell, command},
+        host::{HostHandle, Hosted},
+        reference::{ActorRef, AddressState},
+    },
+    monitoring::{
+        action::Action,
+        setup::Setup,
+        snapshot::{Inspect, Reader, Slice, Totals, TotalsByGroup, TreeSnapshot},
+    },
+    system::roots::Counted,
 };
 
 /// How long [`System::shutdown`] waits for a standalone actor to stop before killing it.
@@ -265,7 +269,7 @@ impl<M: Send + 'static> Root for Cell<M> {
 
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(async move {
-            let (mut monitor, inbox) = crate::monitor::Monitor::new();
+            let (mut monitor, inbox) = crate::actor::monitor::Monitor::new();
             self.watch(inbox);
             self.stop(false);
             let ended = async {

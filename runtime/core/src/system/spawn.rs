@@ -7,23 +7,25 @@ use treewarden_base::env;
 
 use super::{System, coop_budget::SpendsCoopBudget};
 use crate::{
-    actor::Actor,
-    cell::{
-        Cell, Core,
-        address::host,
-        command,
-        starter::{Factory, Once},
-        thread,
-        watched::WatchedAddress,
+    actor::{
+        Actor,
+        cell::{
+            Cell, Core,
+            address::host,
+            command,
+            starter::{Factory, Once},
+            thread,
+            watched::WatchedAddress,
+        },
+        context::Init,
+        host::{HostHandle, HostSpec, Hosted, Observer},
+        reference::ActorRef,
+        watchdog::{Unwatched, WatchEntry},
     },
-    context::Init,
-    envelope::{Envelope, attach_span},
-    host::{HostHandle, HostSpec, Hosted, Observer},
-    id::ActorId,
+    base::id::ActorId,
     mailbox::{Accessors, Mailbox, Queue, WeighsOtherMessages},
-    reference::ActorRef,
-    registry::NameTaken,
-    watchdog::{Unwatched, WatchEntry},
+    message::envelope::{Envelope, attach_span},
+    system::registry::NameTaken,
 };
 
 /// Where an actor runs.
@@ -202,7 +204,7 @@ impl System {
         Ok(reference)
     }
 
-    /// Creates an address whose incarnations the owner of the handle starts. See [`crate::host`].
+    /// Creates an address whose incarnations the owner of the handle starts. See [`crate::actor::host`].
     ///
     /// # Errors
     ///
@@ -421,7 +423,7 @@ pub(crate) fn task_of(
     future: impl Future<Output = ()> + Send + 'static,
 ) -> impl Future<Output = ()> + Send + 'static {
     #[cfg(debug_assertions)]
-    let future = crate::plumbing::erased(future);
+    let future = crate::base::erased(future);
     future
 }
 

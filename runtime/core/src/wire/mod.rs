@@ -26,7 +26,7 @@ use treewarden_base::local::LocalExt;
 
 use self::codec::named;
 pub use self::site::{EnteredSite, Site};
-use crate::{ask::AskError, reply::Reply};
+use crate::message::{error::AskError, reply::Reply};
 
 /// Receives the encoded reply or the ask's error on the asking node.
 pub type ReplySink = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
@@ -218,7 +218,7 @@ mod tests {
     use treewarden_base::sync::MutexExt;
 
     use super::*;
-    use crate::scope;
+    use crate::message::scope;
 
     #[derive(Serialize, Deserialize)]
     enum Msg {

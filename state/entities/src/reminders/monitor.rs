@@ -6,9 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{
-    Action, ActorRef, Failure, HealthProblem, MetricFamily, Reply, System, keys,
-};
+use treewarden_runtime::{Action, ActorRef, Failure, HealthProblem, MetricFamily, Reply, System};
+use treewarden_supervisor::keys;
 
 use super::machine::Outcome;
 use super::scheduler::Command;

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use treewarden_runtime::{Setup, System, keys};
+use treewarden_runtime::{Setup, System};
+use treewarden_supervisor::keys;
 
 use super::Backup;
 

@@ -5,7 +5,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, System, keys};
+use treewarden_runtime::{HealthProblem, MetricFamily, System};
+use treewarden_supervisor::keys;
 
 use super::writer::Counters;
 use super::{Inner, Stats, Store};

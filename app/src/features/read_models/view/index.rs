@@ -9,8 +9,9 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
 use treewarden_base::sync::MutexExt;
+use treewarden_operate::keys;
 use treewarden_persistence::actor::Stored;
-use treewarden_runtime::{MetricFamily, keys};
+use treewarden_runtime::MetricFamily;
 
 use super::query::IndexQuery;
 use super::{Indexes, View};

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use super::Shedding;
 use super::standing::Standing;
-use crate::envelope::Criticality;
+use crate::base::criticality::Criticality;
 use crate::mailbox::discipline::{Dequeued, Slot, Weighed};
 
 /// See the [module](self).

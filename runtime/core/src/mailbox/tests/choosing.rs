@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::*;
-use crate::dead_letter::DeadLetterReason;
-use crate::envelope::Criticality::{self, Critical, Default as Ordinary, Sheddable};
+use crate::base::criticality::Criticality::{self, Critical, Default as Ordinary, Sheddable};
+use crate::base::dead_letter_reason::DeadLetterReason;
 
 #[derive(Debug, PartialEq, Eq)]
 struct Letter {

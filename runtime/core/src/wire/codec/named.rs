@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_base::local::LocalExt;
 
 use super::{Error, Guard};
-use crate::{ask::AskError, scope};
+use crate::message::{error::AskError, scope};
 
 thread_local! {
     /// Whether this thread is inside [`to_writer`] or [`from_bytes`].

@@ -13,7 +13,8 @@ use std::time::{Duration, UNIX_EPOCH};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
-use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, Setup, System, keys};
+use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, Setup, System};
+use treewarden_supervisor::keys;
 
 use super::chain::ServiceBackupInfo;
 use super::runner::Inner;

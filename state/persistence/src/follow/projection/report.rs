@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
-use treewarden_runtime::{Action, ActionOrder, Failure, HealthProblem, System, keys};
+use treewarden_runtime::{Action, ActionOrder, Failure, HealthProblem, System};
+use treewarden_supervisor::keys;
 
 use super::handle::Request;
 use super::status::Status;

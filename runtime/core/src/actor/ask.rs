@@ -1,0 +1,406 @@
+//! Request and response: a message that carries a [`Reply`], and the future of the answer.
+
+use std::{
+    any::type_name,
+    fmt,
+    future::Future,
+    mem::ManuallyDrop,
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use tokio::time::{Instant, Sleep, sleep_until};
+
+use crate::{
+    actor::{
+        cell::{Cell, command},
+        deadlock::{
+            self,
+            asks::{PendingAsk, Question, Registration},
+        },
+        reference::ActorRef,
+    },
+    mailbox::{Joined, MessageHeader, Rejected, Stop, WaitKey},
+    message::{
+        envelope::{Envelope, MessageContext},
+        error::AskError,
+        reply::{Answer, Reply},
+        scope,
+    },
+};
+
+/// The future of an answer, created by [`ActorRef::ask`]. Nothing is sent before it is first
+/// polled.
+///
+/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it waits until there is an
+/// answer, or until there can be none: because the actor ended, crashed in the handler, or dropped
+/// the reply.
+///
+/// Actors that ask each other in their handlers wait forever. Such a cycle is logged as a warning
+/// within ten seconds, and snapshots show it below each of its actors.
+///
+/// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
+/// you drop it later, the request is still handled, and its answer discarded and counted
+/// ([`ReplyDiscarded`](crate::DeadLetterReason::ReplyDiscarded)).
+#[must_use = "the request is sent only when the future is polled"]
+pub struct Ask<'a, M: Send + 'static, T: Send + 'static, F> {
+    target: &'a ActorRef<M>,
+    /// Present until the request is sent.
+    question: Option<F>,
+    /// Present from the send until the ask ends. This field and `more` are dropped manually, so
+    /// that dropping a completed ask costs only a check.
+    answer: ManuallyDrop<Option<Answer<T>>>,
+    more: ManuallyDrop<Option<More>>,
+}
+
+/// State that an ask needs only if it has a context or deadline, or must wait for capacity.
+#[derive(Default)]
+struct More {
+    /// Set while the request is in the mailbox's wait list.
+    wait_key: Option<WaitKey>,
+    context: Option<Arc<MessageContext>>,
+    deadline: Option<Instant>,
+    /// Created if the reply is not immediately available.
+    timer: Option<Pin<Box<Sleep>>>,
+    /// Set once the asker has been probed for a deadlock.
+    registration: Option<Box<Registration>>,
+}
+
+impl More {
+    /// Returns the context to send with the request, and sets the ask's effective deadline.
+    #[cold]
+    fn make_context(&mut self) -> Option<Arc<MessageContext>> {
+        let context = match self.context.take() {
+            Some(given) => Some(given),
+            None => scope::inherited()
+                .inspect(|inherited| {
+                    self.deadline = self.deadline.into_iter().chain(inherited.deadline()).min();
+                })
+                .map(MessageContext::of_ask),
+        };
+        match (context, self.deadline) {
+            (None, None) => None,
+            (Some(context), deadline) if context.deadline() == deadline => Some(context),
+            (context, deadline) => {
+                let context = context.map(Arc::unwrap_or_clone).unwrap_or_default();
+                Some(Arc::new(match deadline {
+                    Some(deadline) => context.with_deadline(deadline),
+                    None => context,
+                }))
+            }
+        }
+    }
+}
+
+// The question is moved out, and never pinned.
+impl<M: Send + 'static, T: Send + 'static, F> Unpin for Ask<'_, M, T, F> {}
+
+impl<'a, M, T, F> Ask<'a, M, T, F>
+where
+    M: Send + 'static,
+    T: Send + 'static,
+    F: FnOnce(Reply<T>) -> M,
+{
+    pub(crate) fn new(target: &'a ActorRef<M>, question: F) -> Self {
+        Self {
+            target,
+            question: Some(question),
+            answer: ManuallyDrop::new(None),
+            more: ManuallyDrop::new(None),
+        }
+    }
+
+    /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is
+    /// dropped there too.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use std::time::Duration;
+    /// let counter = system.spawn(Counter(0));
+    /// let total = counter.ask(Msg::Total).timeout(Duration::from_secs(1)).await?;
+    /// assert_eq!(total, 0);
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "call_t")]
+    pub fn timeout(self, timeout: Duration) -> Self {
+        // A timeout that overflows means no deadline.
+        match Instant::now().checked_add(timeout) {
+            Some(deadline) => self.deadline(deadline),
+            None => self,
+        }
+    }
+
+    /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there
+    /// too.
+    pub fn deadline(mut self, deadline: Instant) -> Self {
+        self.more.get_or_insert_default().deadline = Some(deadline);
+        self
+    }
+
+    /// Sends `context` along. If it has a deadline, that also applies to the ask.
+    ///
+    /// Without this, an ask that is first polled inside a handler inherits the context of the
+    /// current message: deadline, criticality, attempt, request id and trace parent. It then gives
+    /// up at the inherited deadline, or at its own if that is earlier. To inherit nothing, pass an
+    /// empty context. Asks in separately spawned tasks inherit nothing, unless they run in a
+    /// [`MessageContext::scope`].
+    pub fn context(mut self, context: MessageContext) -> Self {
+        let more = self.more.get_or_insert_default();
+        more.deadline = more.deadline.or(context.deadline());
+        more.context = Some(Arc::new(context).of_ask());
+        self
+    }
+
+    /// Sends the request or polls its answer. `pending` gives the result while there is no answer.
+    #[inline(always)]
+    pub(crate) fn poll_with(
+        &mut self,
+        cx: &mut Context<'_>,
+        pending: impl FnOnce(&mut Self, &mut Context<'_>) -> Poll<Result<T, AskError>>,
+    ) -> Poll<Result<T, AskError>> {
+        if let Some(question) = self.question.take() {
+            self.send(question, cx)?;
+        } else if self.more.is_none() || self.poll_wait(cx)?.is_ready() {
+            let answer = self.answer.as_mut();
+            let answer = answer.expect("an ask is not polled after completion");
+            if let Poll::Ready(answer) = answer.poll(cx.waker()) {
+                if let Some(taken) = self.answer.take() {
+                    taken.end();
+                }
+                // Rebuild the result by variant. Otherwise it is copied in pieces and then read as
+                // a whole, which is slow on processors.
+                return Poll::Ready(match answer {
+                    Some(Ok(answer)) => Ok(answer),
+                    Some(Err(error)) => Err(error),
+                    // A dropped `Reply` also sends an error, unless its thread is exiting.
+                    None => Err(AskError::NoReply),
+                });
+            }
+        }
+        pending(self, cx)
+    }
+
+    /// Sends the request. The reply wakes the asker, so no earlier poll of the slot is needed.
+    #[inline]
+    fn send(&mut self, question: F, cx: &mut Context<'_>) -> Result<(), AskError> {
+        let cell = &self.target.cell;
+        // This is the actor or guest that is being polled, or 0 for code outside any actor.
+        let asker = scope::current();
+        if asker != 0 {
+            if asker == cell.address() {
+                // The actor cannot handle the request while its handler waits for the reply.
+                return Err(AskError::SelfAsk);
+            }
+            // This ask may close a cycle of asks. The search for such cycles starts from the sweep
+            // of the idle list, so the target must be on that list.
+            if !cell.core.is_listed() {
+                cell.join_idle_list();
+            }
+        }
+
+        let (reply, answer) = Reply::channel(cx.waker().clone());
+        // `more` holds the rarely used options. A plain ask that inherits no context needs none.
+        let context = if self.more.is_none() && !scope::inherits() {
+            None
+        } else {
+            self.more.get_or_insert_default().make_context()
+        };
+        // Without a context, the header holds two addresses that the reply will write to, so that
+        // the target can prefetch them.
+        let header = match context {
+            None => MessageHeader::hint([answer.at(), cx.waker().data()]),
+            context => MessageHeader::context(context),
+        };
+        let envelope = Envelope {
+            message: question(reply),
+            header,
+        };
+        if let Err(rejected) = cell.push(envelope) {
+            self.more.get_or_insert_default().wait_key = wait_for_room(cell, rejected, cx)?;
+        }
+        // The field was `None`, so nothing is leaked.
+        self.answer = ManuallyDrop::new(Some(answer));
+        Ok(())
+    }
+}
+
+/// Handles a rejected request. Returns its wait key, or `None` if it was queued after all.
+#[cold]
+fn wait_for_room<M: Send + 'static>(
+    cell: &Arc<Cell<M>>,
+    rejected: Rejected<Envelope<M>>,
+    cx: &mut Context<'_>,
+) -> Result<Option<WaitKey>, AskError> {
+    let rejected = match rejected {
+        Rejected::Full(envelope) => match cell.join_wait(envelope, cx.waker()) {
+            Ok(Joined::Queued) => return Ok(None),
+            Ok(Joined::Waiting(key)) => return Ok(Some(key)),
+            Err(rejected) => rejected,
+        },
+        rejected => rejected,
+    };
+    Err(match Stop::split(rejected) {
+        (Stop::Closed, envelope) => unsent(envelope, AskError::Dead),
+        (Stop::Full | Stop::Refused | Stop::Dropped | Stop::TooHeavy, envelope) => {
+            unsent(envelope, AskError::Refused)
+        }
+    })
+}
+
+/// Registers a pending ask of an actor that may be stuck, and passes the probe on to its target.
+#[cold]
+#[inline(never)]
+fn answer_probe<M>(target: &Cell<M>, more: &mut Option<More>, constructor: &'static str) {
+    let more = more.get_or_insert_default();
+    if more.registration.is_none() {
+        let ask = PendingAsk {
+            target: target.address(),
+            target_path: target.core.path(),
+            question: Question {
+                message: type_name::<M>(),
+                constructor,
+            },
+        };
+        more.registration = Some(Registration::new(&target.core.system, ask));
+    }
+
+    if let Some(registration) = &mut more.registration
+        && registration.accept_probe()
+    {
+        target.core.send_command(command::PROBE);
+        target.queue.signal().wake();
+    }
+}
+
+/// Drops a request that was not queued.
+fn unsent<M>(envelope: Envelope<M>, error: AskError) -> AskError {
+    scope::discarding(error, || drop(envelope));
+    error
+}
+
+impl<M, T, F> Future for Ask<'_, M, T, F>
+where
+    M: Send + 'static,
+    T: Send + 'static,
+    F: FnOnce(Reply<T>) -> M,
+{
+    type Output = Result<T, AskError>;
+
+    #[inline]
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        self.poll_with(cx, |this, cx| {
+            if scope::is_probed() {
+                answer_probe(&this.target.cell, &mut this.more, type_name::<F>());
+            }
+            match *this.more {
+                Some(_) => this.poll_deadline(cx).map(Err),
+                None => Poll::Pending,
+            }
+        })
+    }
+}
+
+impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
+    fn take_wait_key(&mut self) -> Option<WaitKey> {
+        self.more.as_mut()?.wait_key.take()
+    }
+
+    /// Whether the request has been queued.
+    #[cold]
+    fn poll_wait(&mut self, cx: &mut Context<'_>) -> Result<Poll<()>, AskError> {
+        let Some(wait_key) = self.take_wait_key() else {
+            return Ok(Poll::Ready(()));
+        };
+        let cell = &self.target.cell;
+        let (unsent_request, error) = match cell.queue.poll_wait(&wait_key, cx.waker()) {
+            Poll::Ready(Ok(())) => return Ok(Poll::Ready(())),
+            Poll::Ready(Err(envelope)) => (envelope, AskError::Dead),
+            Poll::Pending if deadlock::waits_on(cell, &wait_key) => {
+                match cell.queue.cancel_wait(&wait_key) {
+                    Some(envelope) => (envelope, AskError::Refused),
+                    None => return Ok(Poll::Ready(())),
+                }
+            }
+            Poll::Pending => {
+                self.more.get_or_insert_default().wait_key = Some(wait_key);
+                return Ok(Poll::Pending);
+            }
+        };
+        *self.answer = None;
+        Err(unsent(unsent_request, error))
+    }
+
+    #[cold]
+    fn poll_deadline(&mut self, cx: &mut Context<'_>) -> Poll<AskError> {
+        let Some(More {
+            deadline: Some(deadline),
+            timer,
+            ..
+        }) = &mut *self.more
+        else {
+            return Poll::Pending;
+        };
+        let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(*deadline)));
+        timer.as_mut().poll(cx).map(|()| self.time_out())
+    }
+
+    /// Ends the ask at its deadline, and returns the error.
+    pub(crate) fn time_out(&mut self) -> AskError {
+        match self.give_up() {
+            // It never got into the mailbox.
+            Some(()) => AskError::Expired,
+            None => AskError::Timeout,
+        }
+    }
+
+    /// Ends the ask. Returns `Some` if the request was withdrawn before it was queued.
+    #[cold]
+    fn give_up(&mut self) -> Option<()> {
+        let answer = self.answer.take()?;
+        let cell = &self.target.cell;
+        if let Some(wait_key) = self.take_wait_key()
+            && let Some(taken_back) = cell.queue.cancel_wait(&wait_key)
+        {
+            scope::discarding(AskError::Expired, || drop(taken_back));
+            return Some(());
+        }
+        cell.discard_reply(answer);
+        None
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn drop_all(&mut self) {
+        self.give_up();
+        *self.more = None;
+    }
+}
+
+impl<M: Send + 'static, T: Send + 'static, F> Drop for Ask<'_, M, T, F> {
+    #[inline(always)]
+    fn drop(&mut self) {
+        if self.answer.is_some() || self.more.is_some() {
+            self.drop_all();
+        }
+    }
+}
+
+impl<M: Send + 'static, T: Send + 'static, F> fmt::Debug for Ask<'_, M, T, F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Ask")
+            .field("target", &self.target.path())
+            .field(
+                "deadline",
+                &self.more.as_ref().and_then(|more| more.deadline),
+            )
+            .finish_non_exhaustive()
+    }
+}

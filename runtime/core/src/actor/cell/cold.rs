@@ -1,0 +1,521 @@
+//! Rarely used state of an address: watchers, an observer, an incarnation's resources, a stash,
+//! tasks and an unreported exit.
+//!
+//! The state is boxed behind a lock and allocated on first use. An idle actor without it pays one
+//! word, and exits without allocating the box or taking the lock. `marks` records the few facts
+//! that are needed when there is no box.
+//!
+//! * The thread that creates the box sets [`mark::MADE`] under the lock, and then reads `state`
+//!   (see [`Cell::watch`](super::Cell::watch)).
+//! * When the address ends, the run loop sets `state` and then reads [`mark::MADE`].
+//!
+//! All four operations are sequentially consistent, so at least one side notifies the watcher.
+//! Everything else in the box is stored by the supervisor before the address is hosted, or by the
+//! task that later reads it.
+
+use std::{
+    any::Any,
+    collections::HashSet,
+    ops::{Deref, DerefMut},
+    ptr,
+    sync::{Arc, MutexGuard, atomic::Ordering},
+};
+
+use slab::Slab;
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+
+use super::{Core, command};
+use crate::{
+    actor::{
+        host::{Life, Observer},
+        monitor::{MonitorEvent, Watcher},
+        tasks::Tasks,
+    },
+    failure::{Failure, exit::ExitReason},
+};
+
+/// Bits of `Core::marks`.
+pub(super) mod mark {
+    /// The box exists.
+    pub(super) const MADE: u8 = 1;
+    /// A timer needs to know since when the actor has been idle.
+    pub(super) const IDLENESS_WATCHED: u8 = 1 << 1;
+    /// The exit reason of the last incarnation, if there was no box at that time.
+    pub(super) const ENDED_NORMALLY: u8 = 1 << 2;
+    pub(super) const ENDED_BY_SHUTDOWN: u8 = 1 << 3;
+    /// The address has had tasks.
+    pub(super) const HAS_TASKS: u8 = 1 << 4;
+    /// The address has had a stash.
+    pub(super) const HAS_STASH: u8 = 1 << 5;
+}
+
+/// See the [module](self). Every supervised address has this state, so the fields that few of them
+/// need are in a second box.
+#[derive(Default)]
+pub(super) struct ColdState {
+    /// The supervisor that starts the incarnations. It refers back to the address, so it is
+    /// released when the address ends.
+    observer: Option<Arc<dyn Observer>>,
+    last_exit: Option<LastExit>,
+    colder: Option<Box<ColderState>>,
+}
+
+#[derive(Default)]
+struct ColderState {
+    watchers: Vec<Arc<dyn Watcher>>,
+    /// The resources that end with the incarnation.
+    resources: Slab<Arc<dyn Resource>>,
+    /// Messages that were set aside; see [`crate::patterns::stash`].
+    stash: Option<Box<dyn Any + Send>>,
+    tasks: Option<Arc<Tasks>>,
+    /// When the run loop last parked, and how many messages it had taken by then.
+    idle: Option<(Instant, u64)>,
+    /// A pending failure request: the incarnation number and the failure.
+    failure: Option<(u64, Failure)>,
+}
+
+impl ColdState {
+    /// Returns the second box, allocating it if necessary.
+    fn colder(&mut self) -> &mut ColderState {
+        self.colder.get_or_insert_default()
+    }
+}
+
+/// A resource that ends with its incarnation, such as a timer or a stream.
+pub(crate) trait Resource: Send + Sync {
+    /// Called when the incarnation has ended, after the resource was removed from its list.
+    fn end(&self);
+
+    fn is_timer(&self) -> bool {
+        false
+    }
+}
+
+struct LastExit {
+    incarnation: u64,
+    reason: ExitReason,
+    /// Whether the watchers have been notified.
+    told: bool,
+}
+
+/// A lock guard for a box that exists.
+struct ColdGuard<'a>(MutexGuard<'a, Option<Box<ColdState>>>);
+
+impl Deref for ColdGuard<'_> {
+    type Target = ColdState;
+
+    fn deref(&self) -> &ColdState {
+        self.0.as_ref().expect("the box is never removed")
+    }
+}
+
+impl DerefMut for ColdGuard<'_> {
+    fn deref_mut(&mut self) -> &mut ColdState {
+        self.0.as_mut().expect("the box is never removed")
+    }
+}
+
+/// A lock guard that dereferences to the stash. Both boxes exist.
+struct StashGuard<'a>(ColdGuard<'a>);
+
+impl Deref for StashGuard<'_> {
+    type Target = Option<Box<dyn Any + Send>>;
+
+    fn deref(&self) -> &Self::Target {
+        let colder = self.0.colder.as_ref();
+        &colder.expect("it is never removed").stash
+    }
+}
+
+impl DerefMut for StashGuard<'_> {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut self.0.colder().stash
+    }
+}
+
+impl Core {
+    #[inline]
+    fn is_marked(&self, mark: u8) -> bool {
+        self.marks.load(Ordering::SeqCst) & mark != 0
+    }
+
+    /// Locks the box, if it exists.
+    #[inline]
+    fn cold(&self) -> Option<ColdGuard<'_>> {
+        self.is_marked(mark::MADE)
+            .then(|| ColdGuard(self.cold.locked()))
+    }
+
+    /// Locks the box, allocating it if necessary.
+    #[cold]
+    fn make_cold(&self) -> ColdGuard<'_> {
+        let mut cold = self.cold.locked();
+        if cold.is_none() {
+            *cold = Some(Box::default());
+            self.marks.fetch_or(mark::MADE, Ordering::SeqCst);
+        }
+        ColdGuard(cold)
+    }
+
+    /// Returns whether the address has had a watcher, a resource, a stash, a task or a failure
+    /// request.
+    pub(super) fn has_extras(&self) -> bool {
+        self.cold().is_some_and(|cold| cold.colder.is_some())
+    }
+
+    /// Returns whether the current incarnation has recorded a failure or a kill as its exit.
+    pub(super) fn has_exited(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let exit = cold.last_exit.as_ref();
+            exit.is_some_and(|exit| exit.incarnation == self.incarnation())
+        })
+    }
+
+    /// Sets the observer. Must be called before the address is hosted.
+    pub(crate) fn set_observer(&self, observer: Arc<dyn Observer>) {
+        self.make_cold().observer = Some(observer);
+    }
+
+    pub(super) fn forget_observer(&self) {
+        let observer = self.cold().and_then(|mut cold| cold.observer.take());
+        drop(observer);
+    }
+
+    fn observer(&self) -> Option<Arc<dyn Observer>> {
+        self.cold().and_then(|cold| cold.observer.clone())
+    }
+
+    /// Returns whether a shutdown may leave this address behind.
+    pub(crate) fn may_be_abandoned(&self) -> bool {
+        self.observer()
+            .is_some_and(|observer| observer.may_abandon())
+    }
+
+    pub(super) fn report(&self, life: Life) {
+        if let Some(observer) = self.observer() {
+            observer.on_life(life);
+        }
+    }
+
+    /// Reports to the observer. The run loop calls this outside user code, and reads `commands`
+    /// afterwards. Returns `false` if there is no observer, in which case the address has only one
+    /// incarnation.
+    pub(super) fn report_at_rest(&self, life: Life) -> bool {
+        let Some(observer) = self.observer() else {
+            return false;
+        };
+        self.attend(|| observer.on_life_at_rest(life));
+        true
+    }
+
+    /// Requests that `incarnation` fails. A later incarnation that has started in the meantime is
+    /// not affected. The caller must wake the run loop.
+    pub(crate) fn request_failure(&self, incarnation: u64, failure: Failure) {
+        // The replaced failure is dropped outside the lock, because its destructor is user code.
+        let _before = {
+            let mut cold = self.make_cold();
+            let known = &mut cold.colder().failure;
+            if known
+                .as_ref()
+                .is_some_and(|(newer, _)| *newer > incarnation)
+            {
+                return;
+            }
+            known.replace((incarnation, failure))
+        };
+        self.send_command(command::FAIL);
+    }
+
+    /// Returns whether a failure was requested for the current incarnation.
+    pub(super) fn is_to_fail(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let colder = cold.colder.as_ref();
+            let failure = colder.and_then(|colder| colder.failure.as_ref());
+            failure.is_some_and(|(incarnation, _)| *incarnation == self.incarnation())
+        })
+    }
+
+    /// Takes the pending failure, and returns it if it is meant for the current incarnation.
+    pub(super) fn take_failure(&self) -> Option<Failure> {
+        let (incarnation, failure) = self.cold()?.colder.as_mut()?.failure.take()?;
+        (incarnation == self.incarnation()).then_some(failure)
+    }
+
+    pub(crate) fn last_exit(&self) -> Option<ExitReason> {
+        let told = self
+            .cold()
+            .and_then(|cold| Some(cold.last_exit.as_ref()?.reason.clone()));
+        match told {
+            Some(reason) => Some(reason),
+            None if self.is_marked(mark::ENDED_NORMALLY) => Some(ExitReason::Normal),
+            None if self.is_marked(mark::ENDED_BY_SHUTDOWN) => Some(ExitReason::Shutdown),
+            None => None,
+        }
+    }
+
+    /// Records the exit of an incarnation, and ends the resources that it owns, such as timers. The
+    /// watchers are not notified yet.
+    pub(super) fn set_last_exit(&self, incarnation: u64, reason: ExitReason) {
+        let mark = match reason {
+            ExitReason::Normal => Some(mark::ENDED_NORMALLY),
+            ExitReason::Shutdown => Some(mark::ENDED_BY_SHUTDOWN),
+            _ => None,
+        };
+
+        // An orderly exit fits into a bit, so a plain actor ends without allocating the box.
+        let cold = match (self.cold(), mark) {
+            (None, Some(mark)) => {
+                self.marks.fetch_or(mark, Ordering::SeqCst);
+                return;
+            }
+            (cold, _) => cold,
+        };
+
+        // If the box exists, even an orderly exit is stored there, because `last_exit` reads the
+        // box before the marks.
+        let resources = {
+            let mut cold = cold.unwrap_or_else(|| self.make_cold());
+            cold.last_exit = Some(LastExit {
+                incarnation,
+                reason,
+                told: false,
+            });
+            cold.colder.as_mut().map(|colder| {
+                // Idleness is only tracked for timers, which end with the incarnation.
+                colder.idle = None;
+                std::mem::take(&mut colder.resources)
+            })
+        };
+        self.marks
+            .fetch_and(!mark::IDLENESS_WATCHED, Ordering::SeqCst);
+
+        // The resources end outside the lock, because they may unregister themselves.
+        for (_, resource) in resources.into_iter().flatten() {
+            resource.end();
+        }
+    }
+
+    /// Registers a resource that ends with the incarnation, and returns its key.
+    pub(crate) fn own(&self, resource: Arc<dyn Resource>) -> usize {
+        self.make_cold().colder().resources.insert(resource)
+    }
+
+    /// Unregisters `what`, which has finished. If its incarnation has ended in the meantime, the
+    /// key may belong to a resource of the next incarnation, which is left in place.
+    pub(crate) fn disown(&self, key: usize, what: &dyn Resource) -> Option<Arc<dyn Resource>> {
+        let mut cold = self.cold()?;
+        let resources = &mut cold.colder.as_mut()?.resources;
+        let is_it = ptr::addr_eq(Arc::as_ptr(resources.get(key)?), what);
+        is_it.then(|| resources.remove(key))
+    }
+
+    pub(crate) fn has_timers(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let mut resources = cold.colder.iter().flat_map(|colder| &colder.resources);
+            resources.any(|(_, resource)| resource.is_timer())
+        })
+    }
+
+    /// Returns the task set in order to start a task, creating the set if necessary.
+    pub(crate) fn tasks(&self) -> Arc<Tasks> {
+        let mut cold = self.make_cold();
+        let tasks = cold.colder().tasks.get_or_insert_default().clone();
+        drop(cold);
+        self.marks.fetch_or(mark::HAS_TASKS, Ordering::SeqCst);
+        tasks
+    }
+
+    /// Returns the task set if any task is running.
+    #[inline]
+    pub(crate) fn running_tasks(&self) -> Option<Arc<Tasks>> {
+        if self.is_marked(mark::HAS_TASKS) {
+            self.look_for_tasks()
+        } else {
+            None
+        }
+    }
+
+    #[cold]
+    fn look_for_tasks(&self) -> Option<Arc<Tasks>> {
+        let tasks = self.cold()?.colder.as_ref()?.tasks.clone();
+        tasks.filter(|tasks| tasks.running() > 0)
+    }
+
+    #[inline]
+    pub(crate) fn has_stash(&self) -> bool {
+        self.is_marked(mark::HAS_STASH) && self.look_for_stash()
+    }
+
+    #[cold]
+    fn look_for_stash(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let colder = cold.colder.as_ref();
+            colder.is_some_and(|colder| colder.stash.is_some())
+        })
+    }
+
+    /// Locks the cold state and returns the stash.
+    pub(crate) fn stash(&self) -> impl DerefMut<Target = Option<Box<dyn Any + Send>>> {
+        let mut cold = self.make_cold();
+        cold.colder();
+        if !self.is_marked(mark::HAS_STASH) {
+            self.marks.fetch_or(mark::HAS_STASH, Ordering::SeqCst);
+        }
+        StashGuard(cold)
+    }
+
+    /// Records idle times from the next park until the incarnation ends.
+    pub(crate) fn watch_idleness(&self) {
+        // Create the box: it stores the idle time, and an exit clears this mark only if it exists.
+        let _guard = self.make_cold();
+        self.marks
+            .fetch_or(mark::IDLENESS_WATCHED, Ordering::SeqCst);
+    }
+
+    #[inline]
+    pub(super) fn is_idleness_watched(&self) -> bool {
+        self.marks.load(Ordering::Relaxed) & mark::IDLENESS_WATCHED != 0
+    }
+
+    /// Records the start of idleness when the run loop parks. A spurious wake-up does not reset it.
+    #[cold]
+    pub(super) fn note_idle(&self) {
+        let handled = self.handled();
+        let mut cold = self.make_cold();
+        let idle = &mut cold.colder().idle;
+        if idle.is_none_or(|(_, before)| before != handled) {
+            *idle = Some((Instant::now(), handled));
+        }
+    }
+
+    /// Returns when the actor became idle, or `None` if it is busy.
+    pub(crate) fn idle_since(&self) -> Option<Instant> {
+        let (since, handled) = self.cold()?.colder.as_ref()?.idle?;
+        (handled == self.handled()).then_some(since)
+    }
+
+    pub(super) fn add_watcher(&self, watcher: Arc<dyn Watcher>) {
+        let watchers = {
+            let mut cold = self.make_cold();
+            let watchers = &mut cold.colder().watchers;
+            let is_full = watchers.len() == watchers.capacity();
+            watchers.push(watcher);
+            if is_full {
+                watchers.clone()
+            } else {
+                return;
+            }
+        };
+        self.forget_who_is_over(watchers);
+    }
+
+    /// Removes watchers that have ended. Events also remove them, but there may never be an event.
+    /// `add_watcher` therefore calls this whenever the list is full, which happens each time its
+    /// length doubles.
+    fn forget_who_is_over(&self, mut watchers: Vec<Arc<dyn Watcher>>) {
+        // Watchers hold user values, so they are queried and dropped outside the lock.
+        watchers.retain(|watcher| watcher.is_over());
+        let address = |watcher: &Arc<dyn Watcher>| Arc::as_ptr(watcher).addr();
+        let over: HashSet<_> = watchers.iter().map(address).collect();
+        if !over.is_empty() {
+            let mut cold = self.make_cold();
+            let watchers = &mut cold.colder().watchers;
+            watchers.retain(|watcher| !over.contains(&address(watcher)));
+            watchers.shrink_to(2 * watchers.len() + 2);
+        }
+    }
+
+    /// Notifies the watchers of the last exit, unless that was already done.
+    pub(crate) fn tell_down(&self, restart_follows: bool) {
+        let event = {
+            let Some(mut cold) = self.cold() else {
+                return;
+            };
+            let Some(exit) = cold.last_exit.as_mut().filter(|exit| !exit.told) else {
+                return;
+            };
+            exit.told = true;
+            MonitorEvent::Down {
+                incarnation: exit.incarnation,
+                reason: exit.reason.clone(),
+                restart_follows,
+                missed: 0,
+            }
+        };
+        self.tell_watchers(&event);
+    }
+
+    pub(super) fn tell_gone(&self) {
+        if self.is_marked(mark::MADE) {
+            self.tell_watchers(&MonitorEvent::Gone {
+                reason: self.last_exit().unwrap_or(ExitReason::Shutdown),
+                missed: 0,
+            });
+        }
+    }
+
+    /// Notifies all watchers, and removes those that have ended.
+    fn tell_watchers(&self, event: &MonitorEvent) {
+        // Notify outside the lock, because a watcher may add another watcher.
+        let watchers = self.cold().and_then(|mut cold| {
+            let colder = cold.colder.as_mut()?;
+            Some(std::mem::take(&mut colder.watchers))
+        });
+        let Some(mut told) = watchers else {
+            return;
+        };
+        told.retain(|watcher| watcher.tell(event.clone()));
+        if !told.is_empty() {
+            self.make_cold().colder().watchers.append(&mut told);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Actor, Context, System};
+
+    struct Idle;
+
+    impl Actor for Idle {
+        type Msg = ();
+        type Error = Failure;
+
+        /// Attaches a stream and drops it again.
+        async fn handle(&mut self, (): (), cx: &mut Context<Self>) -> Result<(), Failure> {
+            let stream = futures_util::stream::pending::<()>();
+            cx.attach(stream, |_| ()).detach();
+            Ok(())
+        }
+    }
+
+    impl Resource for u8 {
+        fn end(&self) {}
+    }
+
+    #[tokio::test]
+    async fn stale_resource_key_does_not_remove_a_newer_resource() {
+        let actor = System::new("test").spawn(Idle);
+        let core = &actor.cell.core;
+        let earlier = Arc::new(1_u8);
+        let later = Arc::new(2_u8);
+        let key = core.own(earlier.clone());
+        core.set_last_exit(1, ExitReason::Killed);
+        assert_eq!(core.own(later), key, "otherwise this shows nothing");
+        assert!(core.disown(key, &*earlier).is_none());
+        assert!(core.make_cold().colder().resources.contains(key));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn detached_stream_is_unregistered() {
+        let actor = System::new("test").spawn(Idle);
+        for _ in 0..10 {
+            actor.tell(()).await.unwrap();
+        }
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        let mut cold = actor.cell.core.cold().expect("it had streams");
+        assert!(cold.colder().resources.is_empty());
+    }
+}

@@ -1,0 +1,111 @@
+//! The control lane: commands for the run loop, stored as bits of one word.
+//!
+//! A command never waits behind messages, needs no capacity, and does not allocate. Sending
+//! one costs a read-modify-write operation and a wake-up, which is skipped while the run loop
+//! [attends](Core::attends). Duplicate commands are merged. The run loop reads the word before each
+//! message and at each poll.
+
+use std::sync::atomic::Ordering;
+
+use super::Core;
+
+/// Start the next incarnation.
+pub(crate) const START: u32 = 1;
+/// Stop after the message in the handler, with `Normal`.
+pub(crate) const STOP: u32 = 1 << 1;
+/// Stop after the message in the handler, with `Shutdown`.
+pub(crate) const SHUTDOWN: u32 = 1 << 2;
+/// Stop once the queue is empty, with `Normal`, or with `Shutdown` if `SHUTDOWN` is also set.
+pub(crate) const DRAIN: u32 = 1 << 3;
+/// End at the next await point.
+pub(crate) const KILL: u32 = 1 << 4;
+/// Discard the queued messages as `Stopped`, between incarnations.
+pub(crate) const DISCARD_STOPPED: u32 = 1 << 5;
+/// Discard the queued messages as `GroupRestart`, between incarnations.
+pub(crate) const DISCARD_GROUP: u32 = 1 << 6;
+/// End the address.
+pub(crate) const RETIRE: u32 = 1 << 7;
+
+/// Free the queue's memory if it is empty.
+pub(crate) const TRIM: u32 = 1 << 8;
+
+/// Handle unstashed messages before queued ones.
+pub(crate) const REPLAY: u32 = 1 << 9;
+
+/// Notify the watchers of the last exit, and that another incarnation follows.
+pub(crate) const TELL_RESTARTING: u32 = 1 << 10;
+/// Notify the watchers of the last exit, and that no incarnation follows. This overrides
+/// `TELL_RESTARTING`.
+pub(crate) const TELL_STOPPED: u32 = 1 << 11;
+
+/// End as a failure after the message in the handler, if the [failure](Core::request_failure) is
+/// meant for this incarnation.
+pub(super) const FAIL: u32 = 1 << 13;
+
+/// Consult the injector about each message. The bit survives restarts until it is cleared.
+pub(crate) const INJECT: u32 = 1 << 14;
+/// With `SHUTDOWN`: pass all unhandled messages to the next incarnation, including stashed ones.
+pub(crate) const RENEW: u32 = 1 << 15;
+
+/// Poll the running code once, so that its [pending asks](crate::actor::deadlock::asks) are registered.
+pub(crate) const PROBE: u32 = 1 << 16;
+
+/// Drop the factory, between incarnations.
+pub(crate) const RELEASE: u32 = 1 << 17;
+
+/// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
+const ATTENDS: u32 = 1 << 12;
+
+/// The commands that apply to one incarnation and end with it.
+pub(super) const OF_AN_INCARNATION: u32 = STOP | SHUTDOWN | DRAIN | KILL | FAIL | RENEW;
+
+impl Core {
+    /// Returns the pending requests.
+    #[inline]
+    pub(super) fn commands(&self) -> u32 {
+        self.commands.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.commands() & (STOP | SHUTDOWN | KILL) != 0 || self.is_to_fail()
+    }
+
+    pub(crate) fn is_renewing(&self) -> bool {
+        self.commands() & RENEW != 0
+    }
+
+    pub(crate) fn is_draining(&self) -> bool {
+        self.commands() & DRAIN != 0
+    }
+
+    /// Sets request bits. The caller must wake the run loop.
+    pub(crate) fn send_command(&self, commands: u32) {
+        self.commands.fetch_or(commands, Ordering::SeqCst);
+    }
+
+    /// Requests a start, and clears the requests that were meant for the previous incarnation.
+    pub(crate) fn request_start(&self) {
+        self.commands
+            .fetch_and(!OF_AN_INCARNATION, Ordering::SeqCst);
+        self.send_command(START);
+    }
+
+    /// Returns whether the run loop is about to read `commands`, so that a command needs no
+    /// wake-up.
+    pub(crate) fn attends(&self) -> bool {
+        self.commands() & ATTENDS != 0
+    }
+
+    /// Runs `during` with `ATTENDS` set. The run loop must read `commands` afterwards.
+    pub(super) fn attend<T>(&self, during: impl FnOnce() -> T) -> T {
+        self.send_command(ATTENDS);
+        let result = during();
+        self.take_commands(ATTENDS);
+        result
+    }
+
+    /// Clears the given bits, and returns those that were set.
+    pub(crate) fn take_commands(&self, commands: u32) -> u32 {
+        self.commands.fetch_and(!commands, Ordering::SeqCst) & commands
+    }
+}

@@ -1,0 +1,359 @@
+//! The message loop. It checks for control requests, then for messages, and then parks.
+//!
+//! The `poll_budget` limits the duration of each poll, so that a busy actor does not starve the
+//! other tasks of its worker.
+
+use std::{future::Future, sync::Arc};
+
+use super::{
+    Cell, command,
+    handling::{Handling, Interrupted},
+    injected,
+    park::{Parked, Suspend},
+    poll_budget::{PollBudget, YieldNow},
+    serve_guard::ServeGuard,
+};
+use crate::{
+    actor::{Actor, context::Context, watchdog::Watch},
+    base::dead_letter_reason::DeadLetterReason,
+    failure::exit::ExitReason,
+    mailbox::MessageHeader,
+    message::envelope::{Envelope, MessageContext},
+};
+
+/// An actor instance and its context.
+pub(super) struct Instance<'a, A: Actor> {
+    pub(super) actor: &'a mut A,
+    pub(super) cx: Context<A>,
+}
+
+/// Handles messages until the incarnation ends. Returns `None` if the run loop
+/// [rests](super::address), in which case the next call resumes it.
+#[expect(
+    clippy::manual_async_fn,
+    reason = "an async function stores its arguments twice"
+)]
+pub(super) fn serve<'t, A: Actor, W: Watch>(
+    serving: &'t mut ServeGuard<'_, A::Msg, W>,
+    instance: &'t mut Instance<'_, A>,
+) -> impl Future<Output = Result<Option<ExitReason>, Interrupted<A::Error>>> + Send + 't {
+    async move {
+        let mut budget = PollBudget::first(serving.messages_per_poll_max());
+        loop {
+            let parked = match take_next(serving, &mut instance.cx) {
+                Next::Handle => {
+                    budget.begin_message();
+                    handle(serving, instance).await?;
+                    instance.cx.settle_message();
+                    instance.cx.in_handler = None;
+                    // An actor that receives one message at a time parks without first checking for
+                    // a second one.
+                    if budget.expects_no_more() && serving.cell.core.commands() == 0 {
+                        serving.park()
+                    } else {
+                        Parked::No
+                    }
+                }
+
+                // Boxed because it is rare, and every future awaited here enlarges the run loop of
+                // every active actor.
+                Next::Replay => {
+                    budget.begin_message();
+                    Box::pin(replay(serving, instance)).await?;
+                    instance.cx.settle_message();
+                    instance.cx.in_handler = None;
+                    Parked::No
+                }
+                Next::Inject => {
+                    budget.begin_message();
+                    Box::pin(injected::handle(serving, instance)).await?;
+                    instance.cx.settle_message();
+                    instance.cx.in_handler = None;
+                    Parked::No
+                }
+
+                // Discarding takes time as well, so it counts.
+                Next::PassOver => {
+                    budget.begin_message();
+                    Parked::No
+                }
+
+                // Senders on this worker run during the yield, so their messages arrive as one
+                // batch.
+                Next::Park if budget.expects_more() => {
+                    serving.consumer.publish();
+                    YieldNow::default().await;
+                    budget = budget.next();
+                    continue;
+                }
+                Next::Park => match serving.park() {
+                    Parked::No => {
+                        budget = budget.next();
+                        continue;
+                    }
+                    parked => parked,
+                },
+                Next::End => return Ok(Some(serving.requested_exit())),
+            };
+
+            // A busy actor yields when its budget is spent, and a parked one waits for its wake-up.
+            match parked {
+                Parked::No if budget.spend() => {
+                    // Free capacity is published to senders in batches. A slow actor would take
+                    // long to complete one, so it publishes before each yield.
+                    if budget.was_slow() {
+                        serving.consumer.publish();
+                    }
+                    YieldNow::default().await;
+                    budget = budget.next_of_many();
+                }
+                Parked::No => {}
+                Parked::WithMemory => {
+                    Suspend::default().await;
+                    serving.unpark();
+                    budget = budget.next();
+                }
+                Parked::WithoutMemory => {
+                    // The mailbox holds no memory, so the run loop rests and frees its own too. The
+                    // contexts are dropped here, inside the guard, because they can hold user
+                    // values.
+                    instance.cx.message = None;
+                    serving.inherited = None;
+                    return Ok(None);
+                }
+            }
+        }
+    }
+}
+
+/// What to do next.
+enum Next {
+    /// Handle the message that is ready in the queue.
+    Handle,
+    /// Handle an unstashed message.
+    Replay,
+    /// Pass the next message through the fault injector.
+    Inject,
+    /// Do nothing, because a message was discarded instead of handled.
+    PassOver,
+    Park,
+    End,
+}
+
+/// Selects the next action. Control requests take precedence over messages.
+///
+/// A message is inspected in place and moved only once, from its slot into its handler's future.
+#[inline(always)]
+fn take_next<A: Actor, W: Watch>(
+    serving: &mut ServeGuard<'_, A::Msg, W>,
+    cx: &mut Context<A>,
+) -> Next {
+    let cell = serving.cell;
+    let commands = cell.core.commands();
+    // `DRAIN` is not in this mask, because it only matters once the queue is empty.
+    const RARE: u32 =
+        command::STOP | command::SHUTDOWN | command::REPLAY | command::FAIL | command::INJECT;
+    if commands & RARE != 0
+        && let Some(next) = next_by_command(cell, commands)
+    {
+        return next;
+    }
+
+    let ServeGuard {
+        consumer,
+        inherited,
+        ..
+    } = serving;
+    let inspected = consumer.look(|envelope| {
+        // Only an ask without a context has a hint, which holds addresses to prefetch.
+        let is_plain_ask = envelope.header.is_hint();
+        if !envelope.header.is_empty() && !is_plain_ask {
+            admit(cell, cx, inherited, &mut envelope.header)?;
+        } else if cx.message.is_some() {
+            crate::base::cold_path();
+            // Usually neither this message nor the previous one has a context, and these stores are
+            // skipped.
+            cx.message = None;
+            *inherited = None;
+        }
+        begin(cell, cx, &envelope.message);
+        Ok(is_plain_ask)
+    });
+
+    // A drain ends only here, once the queue and the unstashed messages are both exhausted.
+    match inspected {
+        Some(Ok(is_plain_ask)) => {
+            // Asks tend to arrive in batches.
+            if is_plain_ask {
+                consumer.look_ahead(|envelope| envelope.header.prefetch());
+            }
+            Next::Handle
+        }
+        Some(Err(reason)) => serving.pass_over(reason),
+        // `next_by_command` gave the mailbox a turn before the replayed messages, but none is
+        // ready.
+        None if commands & command::REPLAY != 0 => Next::Replay,
+        None if commands & command::DRAIN != 0 && is_drained(cell) => Next::End,
+        None => Next::Park,
+    }
+}
+
+/// Returns whether the queue is empty and no task is running whose result must be handled.
+#[cold]
+fn is_drained<M>(cell: &Cell<M>) -> bool {
+    cell.queue.is_empty() && cell.core.running_tasks().is_none()
+}
+
+/// Returns the action that the control requests demand, or `None` to continue with the queue.
+#[cold]
+fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<Next> {
+    let core = &cell.core;
+    if commands & command::FAIL != 0 {
+        if core.is_to_fail() {
+            return Some(Next::End);
+        }
+        core.take_commands(command::FAIL); // meant for an earlier incarnation
+    }
+    if commands & (command::STOP | command::SHUTDOWN) != 0 && commands & command::DRAIN == 0 {
+        Some(Next::End)
+    } else if commands & command::REPLAY != 0 && !cell.is_turn_of_mailbox() {
+        Some(Next::Replay)
+    } else if commands & command::INJECT != 0 {
+        // Decide here, so that a message that arrives now cannot bypass the injector.
+        Some(if cell.queue.is_empty() {
+            if commands & command::REPLAY != 0 {
+                Next::Replay
+            } else if commands & command::DRAIN != 0 && is_drained(cell) {
+                Next::End
+            } else {
+                Next::Park
+            }
+        } else {
+            Next::Inject
+        })
+    } else {
+        None
+    }
+}
+
+/// Moves a message's context to where the handler reads it. Returns the dead letter reason if the
+/// message must not be handled.
+#[cold]
+pub(super) fn admit<A: Actor>(
+    cell: &Cell<A::Msg>,
+    cx: &mut Context<A>,
+    inherited: &mut Option<Arc<MessageContext>>,
+    header: &mut MessageHeader<MessageContext>,
+) -> Result<(), DeadLetterReason> {
+    let incarnation = cell.core.incarnation();
+    if let Some(reason) = header
+        .get()
+        .and_then(|context| not_to_be_handled(context, incarnation))
+    {
+        return Err(reason);
+    }
+    // Release any reserved slot for the next message. Most messages with a reservation have no
+    // other metadata.
+    let context = header.take().and_then(MessageContext::without_reservation);
+    *inherited = context.as_ref().map(MessageContext::inherited_context);
+    cx.message = context;
+    Ok(())
+}
+
+/// Records that this message is about to be handled.
+#[inline(always)]
+pub(super) fn begin<A: Actor>(cell: &Cell<A::Msg>, cx: &mut Context<A>, message: &A::Msg) {
+    cell.core.begin_handling();
+    cx.in_handler = Some(A::label(message));
+}
+
+/// Dequeues the inspected message and returns the future of its handler.
+#[inline(always)]
+fn handle<'t, A: Actor, W: Watch>(
+    serving: &'t mut ServeGuard<'_, A::Msg, W>,
+    instance: &'t mut Instance<'_, A>,
+) -> impl Future<Output = Result<(), Interrupted<A::Error>>> + Send + 't {
+    serving.watch.begin(instance.cx.in_handler);
+    let Envelope { message, header } = serving.consumer.take();
+    debug_assert!(
+        header.get().is_none(),
+        "a handler's context is in its `Context`"
+    );
+    // Avoids a destructor call in the run loop.
+    std::mem::forget(header);
+    Handling {
+        handler: instance.actor.handle(message, &mut instance.cx),
+        serving,
+    }
+}
+
+/// Handles the next of the messages that were unstashed.
+async fn replay<A: Actor, W: Watch>(
+    serving: &mut ServeGuard<'_, A::Msg, W>,
+    instance: &mut Instance<'_, A>,
+) -> Result<(), Interrupted<A::Error>> {
+    let cell = serving.cell;
+    let Instance { actor, cx } = instance;
+    cx.message = None;
+    serving.inherited = None;
+    let Some(mut envelope) = cell.next_replayed() else {
+        return Ok(());
+    };
+    if let Err(reason) = admit(cell, cx, &mut serving.inherited, &mut envelope.header) {
+        cell.discard(envelope, reason);
+        return Ok(());
+    }
+    begin(cell, cx, &envelope.message);
+    serving.watch.begin(cx.in_handler);
+    let handler = actor.handle(envelope.message, cx);
+    Handling { handler, serving }.await
+}
+
+impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
+    /// Discards the inspected message.
+    #[cold]
+    fn pass_over(&mut self, reason: DeadLetterReason) -> Next {
+        if let Some(envelope) = self.consumer.pop() {
+            self.cell.discard(envelope, reason);
+        }
+        Next::PassOver
+    }
+
+    /// Returns the exit reason if a stop is the only pending request.
+    #[inline]
+    pub(super) fn plain_stop(&self) -> Option<ExitReason> {
+        match self.cell.core.commands() {
+            command::STOP => Some(ExitReason::Normal),
+            command::SHUTDOWN => Some(ExitReason::Shutdown),
+            _ => None,
+        }
+    }
+
+    fn requested_exit(&self) -> ExitReason {
+        if let Some(failure) = self.cell.core.take_failure() {
+            ExitReason::Failed(failure)
+        } else if self.cell.core.commands() & command::SHUTDOWN != 0 {
+            ExitReason::Shutdown
+        } else {
+            ExitReason::Normal
+        }
+    }
+}
+
+/// Returns the reason to discard a dequeued message, or `None` if it should be handled.
+fn not_to_be_handled(context: &MessageContext, incarnation: u64) -> Option<DeadLetterReason> {
+    if let Some(reservation) = &context.reservation
+        && (reservation.0.incarnation() != incarnation || reservation.0.is_void())
+    {
+        return Some(DeadLetterReason::Stale);
+    }
+    if context.discard_reason.is_some() {
+        return context.discard_reason;
+    }
+    match context.deadline() {
+        Some(deadline) if deadline <= tokio::time::Instant::now() => {
+            Some(DeadLetterReason::Expired)
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,424 @@
+//! Hosted addresses, whose incarnations a supervisor starts. This is the API for building
+//! supervisors.
+//!
+//! [`System::host`](crate::System::host) creates an address and its task, but starts no
+//! incarnation. The owner of the [`HostHandle`] makes requests, and the [`Observer`] receives the
+//! results. The sequence for one incarnation is:
+//!
+//! 1. Call [`start`](HostHandle::start). The result is [`Life::Started`], [`Life::Ignored`] or
+//!    [`Life::StartFailed`].
+//! 2. Call [`stop`](HostHandle::stop) at most once. [`kill`](HostHandle::kill) is allowed at any
+//!    time, even during the start.
+//! 3. After `Started`, [`Life::Exited`] is reported once, when the instance has been cleaned up and
+//!    dropped.
+//! 4. Call [`mark`](HostHandle::mark) to declare whether another incarnation follows. This notifies
+//!    the monitors of the exit.
+//! 5. Call `start` again, or [`retire`](HostHandle::retire).
+//!
+//! Queued messages are kept throughout, unless they are explicitly discarded.
+
+use std::{any::Any, fmt, panic::Location, sync::Arc};
+
+pub use crate::actor::cell::thread::thread_of;
+
+use crate::{
+    actor::{
+        cell::{Cell, command},
+        reference::{ActorRef, AddressState},
+        watchdog::{HandlerBudget, Overrun},
+    },
+    base::dead_letter_reason::DeadLetterReason,
+    failure::exit::ExitReason,
+    mailbox::{Mailbox, MailboxLoad},
+    message::suspect::Suspect,
+    monitoring::snapshot::TreeSnapshot,
+    system::Dispatcher,
+};
+
+/// The specification of a hosted address.
+#[derive(Clone, Debug)]
+pub struct HostSpec {
+    pub(crate) path: Arc<str>,
+    pub(crate) mailbox: Mailbox,
+    pub(crate) dispatcher: Dispatcher,
+    pub(crate) budget: Option<(HandlerBudget, &'static Location<'static>)>,
+}
+
+impl HostSpec {
+    /// Creates a specification with this path, for example `/app/counter`, and the default mailbox.
+    pub fn new(path: impl Into<Arc<str>>) -> Self {
+        Self {
+            path: path.into(),
+            mailbox: Mailbox::default(),
+            dispatcher: Dispatcher::Caller,
+            budget: None,
+        }
+    }
+
+    /// Sets the mailbox.
+    pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
+        self.mailbox = mailbox;
+        self
+    }
+
+    /// Sets the time limit for handlers. Reports name `specified_at` as the source of the limit.
+    pub fn budget(
+        mut self,
+        budget: HandlerBudget,
+        specified_at: &'static Location<'static>,
+    ) -> Self {
+        self.budget = Some((budget, specified_at));
+        self
+    }
+
+    /// Sets the runtime or dedicated thread on which the address runs, instead of the caller's
+    /// runtime.
+    pub fn dispatcher(mut self, dispatcher: Dispatcher) -> Self {
+        self.dispatcher = dispatcher;
+        self
+    }
+
+    /// The old name of [`dispatcher`](Self::dispatcher).
+    #[deprecated(since = "0.1.0", note = "renamed to `dispatcher`")]
+    #[doc(hidden)]
+    pub fn placement(self, dispatcher: Dispatcher) -> Self {
+        self.dispatcher(dispatcher)
+    }
+}
+
+/// A lifecycle event of an incarnation.
+#[derive(Clone, Debug)]
+pub enum Life {
+    /// The incarnation has started and handles messages.
+    Started {
+        /// The incarnation number.
+        incarnation: u64,
+    },
+    /// The factory returned no instance (OTP's `ignore`).
+    Ignored {
+        /// The incarnation number.
+        incarnation: u64,
+    },
+    /// Its factory, or [`Actor::started`](crate::Actor::started), failed, panicked or was killed.
+    StartFailed {
+        /// The incarnation number.
+        incarnation: u64,
+        /// The reason.
+        reason: ExitReason,
+    },
+    /// The incarnation has ended. Its state has been cleaned up and dropped.
+    Exited {
+        /// The incarnation number.
+        incarnation: u64,
+        /// The reason.
+        reason: ExitReason,
+        /// The message that was being handled, if the incarnation ended in a handler.
+        suspect: Option<Suspect>,
+    },
+    /// A handler has exceeded its budget. If it was abandoned, [`Exited`](Self::Exited) follows.
+    Overran {
+        /// The incarnation number.
+        incarnation: u64,
+        /// The handler, its duration and the action that the watchdog took.
+        overrun: Overrun,
+    },
+}
+
+/// Receives the lifecycle events of a hosted address.
+pub trait Observer: Send + Sync + 'static {
+    /// Receives an event on the task of the address, or on the watchdog's thread. It must not
+    /// block, and may make requests to the same address.
+    fn on_life(&self, event: Life);
+
+    /// Receives an event from a run loop that is outside user code and checks for requests as soon
+    /// as this returns. Deciding the next step here saves a task switch for both the address and
+    /// the observer. The default calls [`on_life`](Self::on_life).
+    fn on_life_at_rest(&self, event: Life) {
+        self.on_life(event);
+    }
+
+    /// Returns whether a shutdown may leave the address behind if it hangs. Its blocking work must
+    /// then not keep the process from exiting. The default is `false`.
+    fn may_abandon(&self) -> bool {
+        false
+    }
+}
+
+/// A type-erased handle that controls a hosted address. Dropping it has no effect.
+#[derive(Clone)]
+pub struct HostHandle {
+    target: Arc<dyn Hosted>,
+}
+
+impl HostHandle {
+    pub(crate) fn new(target: Arc<dyn Hosted>) -> Self {
+        Self { target }
+    }
+
+    /// Starts the next incarnation, in the same task and with the same mailbox. The mailbox accepts
+    /// messages again.
+    pub fn start(&self) {
+        self.target.start();
+    }
+
+    /// Requests an orderly stop with [`ExitReason::Shutdown`] after the current message. With
+    /// `drain`, new messages are refused from now on, and queued messages are handled first.
+    pub fn stop(&self, drain: bool) {
+        self.target.stop(drain);
+    }
+
+    /// Requests an orderly stop before a planned restart. The next incarnation receives all
+    /// unhandled messages, including stashed messages and task results.
+    pub fn renew(&self) {
+        self.target.renew();
+    }
+
+    /// Kills the incarnation at its next await point, even during its start or cleanup.
+    pub fn kill(&self) {
+        self.target.kill();
+    }
+
+    /// Sets whether the system's [injector](crate::actor::injection::Injector) is consulted about each
+    /// message.
+    #[doc(hidden)]
+    pub fn inject(&self, is_on: bool) {
+        self.target.inject(is_on);
+    }
+
+    /// Sets the state after an exit: [`AddressState::Restarting`] (messages wait) or
+    /// [`AddressState::Stopped`] (the mailbox refuses messages, and queued ones become dead
+    /// letters). The task of the address then notifies the monitors of the exit.
+    ///
+    /// [`AddressState::Running`] and [`AddressState::Gone`] are ignored.
+    pub fn mark(&self, state: AddressState) {
+        self.target.mark(state);
+    }
+
+    /// Turns the queued messages into dead letters before the next start. Any `reason` other than
+    /// [`DeadLetterReason::GroupRestart`] is recorded as [`DeadLetterReason::Stopped`].
+    pub fn discard_queue(&self, reason: DeadLetterReason) {
+        self.target.discard_queue(reason);
+    }
+
+    /// Drops the factory between incarnations, and keeps the address. A later start fails.
+    pub fn release(&self) {
+        self.target.release();
+    }
+
+    /// Ends the address between incarnations. Queued messages become dead letters, monitors are
+    /// notified that the address is gone, and its task exits.
+    pub fn retire(&self) {
+        self.target.retire();
+    }
+
+    /// Returns the state of the address, as senders see it.
+    pub fn state(&self) -> AddressState {
+        self.target.state()
+    }
+
+    /// How many messages are queued.
+    pub fn queue_depth(&self) -> usize {
+        self.target.queue_depth()
+    }
+
+    /// Returns the mailbox's fill level, and its counts of refused and shed messages.
+    pub fn mailbox_load(&self) -> MailboxLoad {
+        self.target.mailbox_load()
+    }
+
+    /// How many messages were taken into a handler, over all incarnations.
+    pub fn handled(&self) -> u64 {
+        self.target.handled()
+    }
+
+    /// Whether its incarnation has a timer that is still to fire.
+    pub fn has_timers(&self) -> bool {
+        self.target.has_timers()
+    }
+
+    /// Returns a boxed [`ActorRef`] with the message type of the address.
+    pub fn reference(&self) -> Box<dyn Any + Send> {
+        self.target.clone().reference()
+    }
+
+    /// The path of the address.
+    pub fn path(&self) -> Arc<str> {
+        self.target.path()
+    }
+
+    /// The address as a leaf of the tree. Restarts are counted as incarnations after the first.
+    pub fn inspect(&self) -> TreeSnapshot {
+        self.target.inspect()
+    }
+}
+
+impl fmt::Debug for HostHandle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "HostHandle({}, {})", self.path(), self.state().kind())
+    }
+}
+
+/// A cell with its message type erased.
+pub(crate) trait Hosted: Send + Sync {
+    fn start(&self);
+    fn stop(&self, drain: bool);
+    fn renew(&self);
+    fn kill(&self);
+    fn inject(&self, is_on: bool);
+    fn mark(&self, state: AddressState);
+    fn discard_queue(&self, reason: DeadLetterReason);
+    fn release(&self);
+    fn retire(&self);
+    fn state(&self) -> AddressState;
+    fn queue_depth(&self) -> usize;
+    fn mailbox_load(&self) -> MailboxLoad;
+    fn handled(&self) -> u64;
+    fn has_timers(&self) -> bool;
+    fn reference(self: Arc<Self>) -> Box<dyn Any + Send>;
+    fn path(&self) -> Arc<str>;
+    fn inspect(&self) -> TreeSnapshot;
+}
+
+impl<M: Send + 'static> Cell<M> {
+    fn command(&self, commands: u32) {
+        self.core.send_command(commands);
+        self.have_commands_read();
+    }
+
+    fn have_commands_read(&self) {
+        if !self.core.attends() {
+            self.queue.signal().wake();
+        }
+    }
+}
+
+impl<M: Send + 'static> Hosted for Cell<M> {
+    fn start(&self) {
+        self.core.request_start();
+        self.have_commands_read();
+    }
+
+    fn stop(&self, drain: bool) {
+        if drain {
+            self.drain(command::SHUTDOWN);
+        } else {
+            self.core.send_command(command::SHUTDOWN);
+        }
+        self.have_commands_read();
+    }
+
+    fn renew(&self) {
+        self.command(command::SHUTDOWN | command::RENEW);
+    }
+
+    fn kill(&self) {
+        self.command(command::KILL);
+    }
+
+    fn inject(&self, is_on: bool) {
+        if is_on {
+            self.command(command::INJECT);
+        } else {
+            self.core.take_commands(command::INJECT);
+        }
+    }
+
+    fn mark(&self, state: AddressState) {
+        if self.core.state() == AddressState::Gone {
+            return;
+        }
+        let restart_follows = match state {
+            AddressState::Restarting => {
+                // A drain may have closed it.
+                self.queue.reopen();
+                true
+            }
+            AddressState::Stopped => {
+                self.queue.close();
+                false
+            }
+            AddressState::Running | AddressState::Gone => return,
+        };
+        if !self.core.mark(state) {
+            self.queue.close();
+            return;
+        }
+        // The task of the address notifies the watchers, because they run user code and this caller
+        // may hold locks.
+        self.command(if restart_follows {
+            command::TELL_RESTARTING
+        } else {
+            command::TELL_STOPPED | command::DISCARD_STOPPED
+        });
+    }
+
+    fn discard_queue(&self, reason: DeadLetterReason) {
+        self.command(match reason {
+            DeadLetterReason::GroupRestart => command::DISCARD_GROUP,
+            _ => command::DISCARD_STOPPED,
+        });
+    }
+
+    fn release(&self) {
+        self.command(command::RELEASE);
+    }
+
+    fn retire(&self) {
+        self.command(command::RETIRE);
+    }
+
+    fn state(&self) -> AddressState {
+        self.core.state()
+    }
+
+    fn queue_depth(&self) -> usize {
+        self.queue.len()
+    }
+
+    fn mailbox_load(&self) -> MailboxLoad {
+        self.queue.load()
+    }
+
+    fn handled(&self) -> u64 {
+        self.core.handled()
+    }
+
+    fn has_timers(&self) -> bool {
+        self.core.has_timers()
+    }
+
+    fn reference(self: Arc<Self>) -> Box<dyn Any + Send> {
+        Box::new(ActorRef { cell: self })
+    }
+
+    fn path(&self) -> Arc<str> {
+        self.core.path()
+    }
+
+    fn inspect(&self) -> TreeSnapshot {
+        TreeSnapshot {
+            path: self.core.path(),
+            kind: "actor".into(),
+            state: self.core.state().kind().into(),
+            queue_depth: Some(self.queue.len()),
+            handled: Some(self.core.handled()),
+            shed: self.queue.load().given_up(),
+            restarts: self.core.incarnation().saturating_sub(1),
+            last_exits: self.core.last_exit().into_iter().collect(),
+            since_last_exit: None,
+            children: inspect_details(&self.core, self.address()),
+        }
+    }
+}
+
+/// Returns the nodes that a snapshot shows below an actor: its tasks, and its deadlock.
+fn inspect_details(core: &crate::actor::cell::Core, address: usize) -> Vec<TreeSnapshot> {
+    let mut details = Vec::new();
+    if let Some(tasks) = core.running_tasks() {
+        let path = format!("{}/tasks", core.path());
+        let state = format!("{} of {} running", tasks.running(), tasks.max());
+        details.push(TreeSnapshot::new(path, "tasks", state));
+    }
+    details.extend(core.system.deadlock_detector().asks.inspect(address));
+    details
+}

@@ -1,0 +1,279 @@
+//! The future of [`ActorRef::tell`](crate::ActorRef::tell), and its errors.
+//!
+//! Most tells find capacity, so the code is optimized for that case. The message moves from the
+//! caller's registers into its slot, and the remaining future is two words that mean "done". All
+//! other states are boxed and handled by cold functions.
+
+use std::{
+    collections::VecDeque,
+    fmt,
+    future::Future,
+    mem::ManuallyDrop,
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll},
+};
+
+use crate::{
+    actor::{cell::Cell, deadlock},
+    mailbox::{Joined, Rejected, WaitKey},
+    message::{coop, envelope::Envelope, error::TellError, scope},
+};
+
+/// How many messages of an [`ActorRef::tell_all`](crate::ActorRef::tell_all) are queued by one
+/// reservation.
+const CHUNK: usize = 64;
+
+/// Queues the messages in order and in chunks, and waits for capacity as a single tell does. Stops
+/// at the first message that is rejected.
+pub(crate) async fn tell_all<M, I>(
+    cell: &Arc<Cell<M>>,
+    mut messages: I,
+) -> Result<(), TellAllError<M, I>>
+where
+    M: Send + 'static,
+    I: Iterator<Item = M>,
+{
+    let mut chunk = VecDeque::new();
+    loop {
+        if chunk.is_empty() {
+            chunk.extend(messages.by_ref().take(CHUNK).map(Envelope::bare));
+            if chunk.is_empty() {
+                return Ok(());
+            }
+        }
+
+        let offered = chunk.len();
+        cell.push_all(&mut chunk);
+        // A mailbox with capacity never suspends the sender. The queued messages therefore count
+        // against the thread's cooperative budget, so that other tasks get a turn.
+        if coop::spend(offered - chunk.len()) && coop::must_yield() {
+            tokio::task::yield_now().await;
+        }
+
+        // Send the first message that did not fit individually, so that it waits or gets an error.
+        if let Some(envelope) = chunk.pop_front()
+            && let Err(error) = Tell::new(cell, envelope).await
+        {
+            let rest = Unsent { chunk, messages };
+            return Err(TellAllError { error, rest });
+        }
+    }
+}
+
+/// Why [`ActorRef::tell_all`](crate::ActorRef::tell_all) ended early.
+pub struct TellAllError<M, I> {
+    /// The message that was not accepted, and why. Those before it were queued.
+    pub error: TellError<M>,
+    /// The messages after it, in order.
+    pub rest: Unsent<M, I>,
+}
+
+impl<M, I> fmt::Display for TellAllError<M, I> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}; those before it were queued", self.error)
+    }
+}
+
+impl<M, I> fmt::Debug for TellAllError<M, I> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TellAllError")
+            .field("error", &self.error)
+            .finish_non_exhaustive()
+    }
+}
+
+impl<M, I> std::error::Error for TellAllError<M, I> {}
+
+/// The messages that an [`ActorRef::tell_all`](crate::ActorRef::tell_all) did not get to.
+pub struct Unsent<M, I> {
+    chunk: VecDeque<Envelope<M>>,
+    messages: I,
+}
+
+impl<M, I: Iterator<Item = M>> Iterator for Unsent<M, I> {
+    type Item = M;
+
+    fn next(&mut self) -> Option<M> {
+        match self.chunk.pop_front() {
+            Some(envelope) => Some(envelope.message),
+            None => self.messages.next(),
+        }
+    }
+}
+
+/// The future of [`ActorRef::tell`](crate::ActorRef::tell).
+#[must_use = "a full mailbox makes the sender wait: await it"]
+pub struct Tell<'a, M> {
+    cell: &'a Arc<Cell<M>>,
+    /// `None` once the message is queued or withdrawn. Dropped manually, so that dropping a
+    /// completed tell costs only a check.
+    stage: ManuallyDrop<Option<Box<Stage<M>>>>,
+}
+
+enum Stage<M> {
+    Rejected(TellError<M>),
+    /// The mailbox was full, and the future has not been polled yet.
+    Full(Envelope<M>),
+    Waiting(WaitKey),
+}
+
+impl<M> Unpin for Tell<'_, M> {}
+
+impl<'a, M: Send + 'static> Tell<'a, M> {
+    #[inline(always)]
+    pub(crate) fn new(cell: &'a Arc<Cell<M>>, envelope: Envelope<M>) -> Self {
+        let stage = match cell.push(envelope) {
+            Ok(()) => None,
+            Err(rejected) => Some(Self::not_queued(cell, rejected)),
+        };
+        Self {
+            cell,
+            stage: ManuallyDrop::new(stage),
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn not_queued(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> Box<Stage<M>> {
+        Box::new(match rejected {
+            Rejected::Full(envelope) => Stage::Full(envelope),
+            rejected => Stage::Rejected(cell.tell_error(rejected)),
+        })
+    }
+
+    /// Takes the message back if it is not queued yet. `None`: it was queued, or already handed
+    /// back.
+    pub fn cancel(mut self) -> Option<M> {
+        self.take_back()
+    }
+
+    /// Returns whether the message is in the mailbox's wait list.
+    pub(crate) fn is_waiting(&self) -> bool {
+        matches!(self.stage.as_deref(), Some(Stage::Waiting(_)))
+    }
+
+    fn is_to_myself(&self) -> bool {
+        scope::current() == self.cell.address()
+    }
+
+    /// Completes a queued tell that has spent the cooperative budget, yielding first if necessary.
+    #[cold]
+    #[inline(never)]
+    fn end_row(cx: &mut Context<'_>) -> Poll<Result<(), TellError<M>>> {
+        if coop::must_yield() {
+            cx.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// Polls a tell whose message was not queued at once. The caller has taken `stage` out of
+    /// `self`, so every path that returns `Pending` must put it back.
+    #[cold]
+    #[inline(never)]
+    fn poll_slow(
+        &mut self,
+        mut stage: Box<Stage<M>>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Result<(), TellError<M>>> {
+        let key = match *stage {
+            // Count rejections against the budget, because the caller may retry in a loop.
+            Stage::Rejected(_) if coop::spend(1) && coop::must_yield() => {
+                *self.stage = Some(stage);
+                cx.waker().wake_by_ref();
+                return Poll::Pending;
+            }
+            Stage::Rejected(error) => return Poll::Ready(Err(error)),
+            Stage::Full(envelope) => match self.cell.join_wait(envelope, cx.waker()) {
+                Ok(Joined::Queued) => return Poll::Ready(Ok(())),
+                Ok(Joined::Waiting(key)) => {
+                    if self.is_to_myself() {
+                        // Suspending the handler publishes free capacity, which may serve this
+                        // sender. Poll again to check.
+                        cx.waker().wake_by_ref();
+                    }
+                    key
+                }
+                Err(rejected) => return Poll::Ready(Err(self.cell.tell_error(rejected))),
+            },
+            Stage::Waiting(key) => match self.cell.queue.poll_wait(&key, cx.waker()) {
+                Poll::Ready(Ok(())) => return Poll::Ready(Ok(())),
+                Poll::Ready(Err(envelope)) => {
+                    let rejected = Rejected::Closed(envelope);
+                    return Poll::Ready(Err(self.cell.tell_error(rejected)));
+                }
+                // An actor that waits for its own mailbox would wait forever, because no capacity
+                // can become free before its handler ends. For other senders, `waits_on` reports
+                // the wait to the deadlock detector, and returns `true` only if the detector has
+                // refused it.
+                Poll::Pending if self.is_to_myself() || deadlock::waits_on(self.cell, &key) => {
+                    return Poll::Ready(match self.cell.queue.cancel_wait(&key) {
+                        Some(envelope) => Err(TellError::Full(envelope.message)),
+                        // The message was queued in the meantime.
+                        None => Ok(()),
+                    });
+                }
+                Poll::Pending => key,
+            },
+        };
+
+        // The message is in the wait list. The box is reused for the key.
+        *stage = Stage::Waiting(key);
+        *self.stage = Some(stage);
+        Poll::Pending
+    }
+}
+
+impl<M> Tell<'_, M> {
+    #[cold]
+    #[inline(never)]
+    fn give_up(&mut self) {
+        drop(self.take_back());
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn take_back(&mut self) -> Option<M> {
+        match *self.stage.take()? {
+            Stage::Rejected(error) => Some(error.into_message()),
+            Stage::Full(envelope) => Some(envelope.message),
+            Stage::Waiting(key) => {
+                let envelope = self.cell.queue.cancel_wait(&key)?;
+                Some(envelope.message)
+            }
+        }
+    }
+}
+
+impl<M: Send + 'static> Future for Tell<'_, M> {
+    type Output = Result<(), TellError<M>>;
+
+    #[inline(always)]
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        match self.stage.take() {
+            None if coop::spend(1) => Self::end_row(cx),
+            None => Poll::Ready(Ok(())),
+            Some(stage) => self.poll_slow(stage, cx),
+        }
+    }
+}
+
+impl<M> Drop for Tell<'_, M> {
+    #[inline(always)]
+    fn drop(&mut self) {
+        if self.stage.is_some() {
+            self.give_up();
+        }
+    }
+}
+
+impl<M> fmt::Debug for Tell<'_, M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.stage.as_deref() {
+            None => "Tell(queued)",
+            Some(Stage::Rejected(_)) => "Tell(rejected)",
+            Some(Stage::Full(_) | Stage::Waiting(_)) => "Tell(waiting)",
+        })
+    }
+}

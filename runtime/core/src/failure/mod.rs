@@ -1,0 +1,278 @@
+//! [`Failure`]: the error that ends an incarnation.
+//!
+//! Like `anyhow::Error`, it can be created from any standard error with `?`. Unlike that type, it
+//! is cheap to clone, because the supervisor, the monitors, the child's history and the log share
+//! one failure. It does not implement [`std::error::Error`], which is what allows the blanket
+//! conversion.
+
+pub(crate) mod exit;
+pub(crate) mod panics;
+
+use std::{backtrace::Backtrace, error::Error, fmt, panic::Location, sync::Arc};
+
+use crate::failure::panics::Contained;
+
+/// Why something failed: an error, its chain of causes, and where it entered Treewarden.
+///
+/// Cloning costs one increment. A backtrace is captured when the environment enables backtraces
+/// (`RUST_BACKTRACE` or `RUST_LIB_BACKTRACE`), and costs nothing otherwise.
+///
+/// ```
+/// use treewarden_runtime::Failure;
+///
+/// fn parse(text: &str) -> Result<u32, Failure> {
+///     Ok(text.parse()?)
+/// }
+///
+/// let failure = parse("twelve").unwrap_err();
+/// assert_eq!(failure.to_string(), "invalid digit found in string");
+/// ```
+#[derive(Clone)]
+pub struct Failure {
+    inner: Arc<Inner>,
+}
+
+struct Inner {
+    error: Contained<Box<dyn Error + Send + Sync>, &'static str>,
+    /// The text that is displayed instead of the error.
+    text: Option<Box<str>>,
+    location: &'static Location<'static>,
+    /// Whether `location` is a line of Treewarden that only passed the error on.
+    is_location_ours: bool,
+    backtrace: Backtrace,
+    is_permanent: bool,
+}
+
+impl Failure {
+    /// Creates a failure from a message.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use treewarden_runtime::Failure;
+    /// let failure = Failure::msg("the total overflows");
+    /// assert_eq!(failure.to_string(), "the total overflows");
+    /// ```
+    #[track_caller]
+    pub fn msg(text: impl Into<String>) -> Self {
+        Self::boxed(text.into().into())
+    }
+
+    /// Creates a failure from a boxed error.
+    #[track_caller]
+    pub fn boxed(error: Box<dyn Error + Send + Sync>) -> Self {
+        match error.downcast::<AsError>() {
+            Ok(failure) => {
+                let AsError(failure) = *failure;
+                failure
+            }
+            Err(error) => Self::new(error, None, false),
+        }
+    }
+
+    /// Creates a failure that is displayed as `text`, which can be more specific than the error.
+    #[track_caller]
+    pub fn with_text(error: impl Error + Send + Sync + 'static, text: impl Into<Box<str>>) -> Self {
+        Self::new(Box::new(error), Some(text.into()), false)
+    }
+
+    /// Creates a failure that a retry would meet again, such as unreadable data. A child whose
+    /// restart fails with it stays stopped until it is restarted explicitly.
+    #[track_caller]
+    pub fn permanent(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+        Self::new(error.into(), None, true)
+    }
+
+    #[track_caller]
+    fn new(
+        error: Box<dyn Error + Send + Sync>,
+        text: Option<Box<str>>,
+        is_permanent: bool,
+    ) -> Self {
+        Self {
+            inner: Arc::new(Inner {
+                error: Contained::new(error, "the error of a failure"),
+                text,
+                location: Location::caller(),
+                is_location_ours: false,
+                backtrace: Backtrace::capture(),
+                is_permanent,
+            }),
+        }
+    }
+
+    /// Converts an error that Treewarden passes on. Unless the error already has a location, the
+    /// failure shows none.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn passed_on(error: impl Into<Self>) -> Self {
+        error.into().without_location(Location::caller())
+    }
+
+    /// Like `passed_on`, for a boxed error.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn passed_on_boxed(error: Box<dyn Error + Send + Sync>) -> Self {
+        Self::boxed(error).without_location(Location::caller())
+    }
+
+    fn without_location(mut self, ours: &Location<'_>) -> Self {
+        if let Some(inner) = Arc::get_mut(&mut self.inner)
+            && inner.location == ours
+        {
+            inner.is_location_ours = true;
+        }
+        self
+    }
+
+    /// Gives a new failure that shows no location this line of the user's code.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn or_at(mut self, location: &'static Location<'static>) -> Self {
+        if let Some(inner) = Arc::get_mut(&mut self.inner)
+            && inner.is_location_ours
+        {
+            inner.location = location;
+            inner.is_location_ours = false;
+        }
+        self
+    }
+
+    /// Returns the location to show, or `None` if Treewarden only passed the error on.
+    #[doc(hidden)]
+    pub fn user_location(&self) -> Option<&'static Location<'static>> {
+        (!self.inner.is_location_ours).then_some(self.inner.location)
+    }
+
+    /// Whether it was made as [permanent](Self::permanent).
+    pub fn is_permanent(&self) -> bool {
+        self.inner.is_permanent
+    }
+
+    /// The error itself, for example to look for a type with [`downcast_ref`](Self::downcast_ref).
+    pub fn error(&self) -> &(dyn Error + Send + Sync + 'static) {
+        &**self.inner.error
+    }
+
+    /// The error as a value of type `E`, if that is what it is.
+    pub fn downcast_ref<E: Error + 'static>(&self) -> Option<&E> {
+        self.inner.error.downcast_ref()
+    }
+
+    /// The line at which the error became a failure: the `?` or the call of [`Failure::msg`]. For
+    /// another error of a spawned future, it is the line that spawned the future.
+    pub fn location(&self) -> &'static Location<'static> {
+        self.inner.location
+    }
+
+    /// Returns the backtrace. Its status shows whether one was captured.
+    pub fn backtrace(&self) -> &Backtrace {
+        &self.inner.backtrace
+    }
+
+    /// The error and its causes, outermost first.
+    pub fn chain(&self) -> impl Iterator<Item = &(dyn Error + 'static)> {
+        let first: &(dyn Error + 'static) = &**self.inner.error;
+        std::iter::successors(Some(first), |&error| error.source())
+    }
+}
+
+impl<E: Error + Send + Sync + 'static> From<E> for Failure {
+    #[track_caller]
+    fn from(error: E) -> Self {
+        Self::new(Box::new(error), None, false)
+    }
+}
+
+impl From<Failure> for Box<dyn Error> {
+    fn from(failure: Failure) -> Self {
+        Box::new(AsError(failure))
+    }
+}
+
+/// Wraps a failure as a standard error.
+struct AsError(Failure);
+
+impl Error for AsError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.0.error().source()
+    }
+}
+
+impl fmt::Display for AsError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl fmt::Debug for AsError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl From<Failure> for Box<dyn Error + Send + Sync> {
+    /// Converts a failure into a boxed error. Converting it back yields the same [`Failure`].
+    fn from(failure: Failure) -> Self {
+        Box::new(AsError(failure))
+    }
+}
+
+impl fmt::Display for Failure {
+    /// The outermost error; with `{:#}` the whole chain on one line.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.inner.text {
+            Some(text) => f.write_str(text)?,
+            None => write!(f, "{}", self.error())?,
+        }
+        if f.alternate() {
+            for cause in self.chain().skip(1) {
+                write!(f, ": {cause}")?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self:#}")?;
+        match self.user_location() {
+            Some(location) => write!(f, " (at {location})"),
+            None => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keeps_the_chain_of_causes_and_the_line_of_the_question_mark() {
+        fn read() -> Result<(), Failure> {
+            let source = std::io::Error::other("disk on fire");
+            Err(std::io::Error::other(source))?
+        }
+        let failure = read().unwrap_err();
+        assert!(failure.location().file().ends_with("mod.rs"));
+        assert_eq!(format!("{failure}"), "disk on fire");
+        assert!(failure.downcast_ref::<std::io::Error>().is_some());
+        assert!(failure.chain().count() >= 1);
+    }
+
+    #[test]
+    fn a_failure_that_was_boxed_is_the_same_one_again() {
+        let failure = Failure::permanent("no");
+        let boxed: Box<dyn Error + Send + Sync> = failure.clone().into();
+        assert_eq!(boxed.to_string(), "no");
+        let again = Failure::boxed(boxed);
+        assert!(std::ptr::eq(again.error(), failure.error()) && again.is_permanent());
+    }
+
+    #[test]
+    fn a_clone_is_the_same_failure() {
+        let failure = Failure::msg("no");
+        assert!(std::ptr::eq(failure.clone().error(), failure.error()));
+    }
+}

@@ -1,0 +1,277 @@
+//! Thread-local state about the actor that is being polled: its identity, the context that its asks
+//! inherit, and the replies that were dropped unanswered.
+//!
+//! The run loop enters a scope at the start of each poll, and settles all unanswered replies before
+//! it leaves the scope at the end. A reply that is dropped inside a scope is kept until it is known
+//! whether the handler returns `Ok`, fails or panics. A reply that is dropped while messages are
+//! being discarded is settled immediately, with the error for that discard. Polls of actors are
+//! never nested.
+//!
+//! Code that runs in a scope without knowing its actor can [`defer`] a function, which is called
+//! with the actor at the end of the poll. This is rare, so a single flag covers both deferred
+//! functions and unanswered replies.
+
+use std::{
+    cell::{Cell, RefCell},
+    sync::Arc,
+};
+use tracing::span::EnteredSpan;
+use treewarden_base::local::LocalExt;
+
+use crate::{
+    actor::{cell::Core, watchdog::WatchEntry},
+    failure::panics::contain,
+    message::{coop, envelope::MessageContext, error::AskError},
+};
+
+thread_local! {
+    /// The address of the cell being polled, 0 outside.
+    static CURRENT: Cell<usize> = const { Cell::new(0) };
+    /// The error for the asks of messages that are currently being discarded.
+    static DISCARDED_WITH: Cell<Option<AskError>> = const { Cell::new(None) };
+    /// Whether there are unanswered replies, or deferred functions.
+    static IS_UNSETTLED: Cell<bool> = const { Cell::new(false) };
+    static UNANSWERED: RefCell<Vec<UnansweredReply>> = const { RefCell::new(Vec::new()) };
+    static DEFERRED: RefCell<Vec<Deferred>> = const { RefCell::new(Vec::new()) };
+    /// Whether the handler was interrupted instead of returning, so its dropped replies count as a
+    /// crash and not as forgotten.
+    static INTERRUPTED: Cell<bool> = const { Cell::new(false) };
+    static IS_PROBED: Cell<bool> = const { Cell::new(false) };
+    static IS_FENCED: Cell<bool> = const { Cell::new(false) };
+    static FENCE: RefCell<Option<Fence>> = const { RefCell::new(None) };
+    static INHERITS: Cell<bool> = const { Cell::new(false) };
+    static INHERITED: RefCell<Option<Arc<MessageContext>>> = const { RefCell::new(None) };
+    /// The sender's span, while the handler of its message is being polled.
+    static SENDER_SPAN: RefCell<Option<EnteredSpan>> = const { RefCell::new(None) };
+}
+
+/// The watchdog entry of the actor being polled, and the generation of its run loop.
+type Fence = (Arc<WatchEntry>, u32);
+
+/// Fails an ask with the given error.
+type UnansweredReply = Box<dyn FnOnce(AskError) + Send>;
+
+/// A function that is called with the actor at the end of its poll.
+type Deferred = Box<dyn FnOnce(&Core)>;
+
+/// A guard that marks this thread as polling the actor whose cell has the address `current`.
+pub(crate) struct Entered {
+    outer: usize,
+}
+
+#[inline]
+pub(crate) fn enter(current: usize) -> Entered {
+    coop::reset_budget();
+    Entered {
+        outer: CURRENT.swap(current),
+    }
+}
+
+/// Marks this thread as polling a guest of the current actor, until the guard is dropped.
+pub(crate) fn enter_guest(guest: usize, context: Option<&Arc<MessageContext>>) -> Entered {
+    match context {
+        Some(context) => inherit(context),
+        None if INHERITS.load() => inherit_nothing(),
+        None => {}
+    }
+    Entered {
+        outer: CURRENT.swap(guest),
+    }
+}
+
+/// Changes the identity of the guest that is being polled, until its scope ends.
+pub(crate) fn rename_guest(address: usize) {
+    if CURRENT.load() & 1 == 1 {
+        CURRENT.store(address);
+    }
+}
+
+impl Drop for Entered {
+    #[inline]
+    fn drop(&mut self) {
+        CURRENT.store(self.outer);
+        if INHERITS.load() {
+            inherit_nothing();
+        }
+    }
+}
+
+/// Makes asks on this thread inherit `context`. Called before polling a handler whose message has a
+/// context.
+#[cold]
+pub(crate) fn inherit(context: &Arc<MessageContext>) {
+    // A monitor message has a context only to hold its reserved slot.
+    if context.reservation.is_none() {
+        INHERITS.store(true);
+        INHERITED.set(Some(context.clone()));
+        if let Some(span) = context.span() {
+            SENDER_SPAN.set(Some(span.clone().entered()));
+        }
+    }
+}
+
+/// Clears the inherited context after a handler was polled. Leaving the scope also clears it, so a
+/// panicking handler cannot leak its context.
+#[cold]
+pub(crate) fn inherit_nothing() {
+    INHERITS.store(false);
+    INHERITED.set(None);
+    drop(SENDER_SPAN.take());
+}
+
+/// Replaces the context that asks inherit, and returns the previous one.
+#[cold]
+pub(crate) fn replace_inherited(
+    context: Option<Arc<MessageContext>>,
+) -> Option<Arc<MessageContext>> {
+    INHERITS.store(context.is_some());
+    INHERITED.replace(context)
+}
+
+/// Returns whether asks on this thread inherit a context.
+#[inline]
+pub(crate) fn inherits() -> bool {
+    INHERITS.load()
+}
+
+/// Returns the context that asks on this thread inherit.
+pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
+    if inherits() {
+        INHERITED.with_borrow(Clone::clone)
+    } else {
+        None
+    }
+}
+
+/// Makes the pending asks of this poll [register themselves](crate::actor::deadlock::asks).
+#[cold]
+pub(crate) fn begin_probe() {
+    IS_PROBED.store(true);
+    defer(|_| IS_PROBED.store(false));
+}
+
+/// Returns whether the code on this thread is being probed. A guest is not, because its host keeps
+/// running while the guest waits.
+#[inline]
+pub(crate) fn is_probed() -> bool {
+    IS_PROBED.load() && current() & 1 == 0
+}
+
+/// Sets the fence while a handler that the watchdog may abandon is being polled.
+pub(crate) fn set_fence(fence: Option<Fence>) {
+    IS_FENCED.store(fence.is_some());
+    FENCE.set(fence);
+}
+
+/// Returns whether the watchdog may abandon the handler on this thread.
+#[inline]
+pub(crate) fn is_fenced() -> bool {
+    IS_FENCED.load()
+}
+
+/// Returns whether the handler on this thread was abandoned, so another run loop has its address.
+#[inline]
+pub(crate) fn is_given_up() -> bool {
+    is_fenced()
+        && FENCE.with_borrow(|fence| {
+            fence
+                .as_ref()
+                .is_some_and(|(entry, generation)| entry.generation() != *generation)
+        })
+}
+
+/// Marks the handler as cancelled or abandoned. Replies that it drops until [`end_interruption`]
+/// are attributed to the interruption.
+#[cold]
+pub(crate) fn begin_interruption() {
+    INTERRUPTED.set(true);
+}
+
+#[cold]
+pub(crate) fn end_interruption() {
+    INTERRUPTED.set(false);
+}
+
+pub(crate) fn is_interrupted() -> bool {
+    INTERRUPTED.get()
+}
+
+/// The address of the cell being polled on this thread, 0 if none is.
+#[inline]
+pub(crate) fn current() -> usize {
+    CURRENT.load()
+}
+
+/// Whether an actor is being polled on this thread.
+pub(crate) fn is_inside() -> bool {
+    // No actor is polled while a thread's locals are being destroyed.
+    CURRENT.try_with(Cell::get).unwrap_or(0) != 0
+}
+
+/// Calls `call` with the current actor at the end of the poll. Returns `false` if no actor is being
+/// polled.
+#[cold]
+pub(crate) fn defer(call: impl FnOnce(&Core) + 'static) -> bool {
+    let is_inside = is_inside();
+    if is_inside {
+        IS_UNSETTLED.store(true);
+        DEFERRED.with_borrow_mut(|deferred| deferred.push(Box::new(call)));
+    }
+    is_inside
+}
+
+/// Calls the deferred functions with the actor whose poll is ending.
+#[cold]
+pub(crate) fn run_deferred(core: &Core) {
+    for call in DEFERRED.take() {
+        call(core);
+    }
+    IS_UNSETTLED.store(UNANSWERED.with_borrow(|unanswered| !unanswered.is_empty()));
+}
+
+#[inline]
+pub(crate) fn is_unsettled() -> bool {
+    IS_UNSETTLED.load()
+}
+
+/// Fails the asks of all replies that were dropped in this scope. This includes replies that are
+/// dropped as a result, because an ask may have been forwarded.
+#[cold]
+pub(crate) fn settle_unanswered(error: AskError) {
+    while IS_UNSETTLED.swap(false) {
+        for reply in UNANSWERED.take() {
+            // This may call a user function, whose panic must not end the run loop.
+            if contain(|| reply(error)).is_err() {
+                tracing::error!("the function of a reply panicked");
+            }
+        }
+    }
+    // Keep the flag set if deferred functions must still run at the end of the poll.
+    IS_UNSETTLED.store(DEFERRED.with_borrow(|deferred| !deferred.is_empty()));
+}
+
+/// Runs `discard`, and fails the asks of any replies that it drops with `error`.
+pub(crate) fn discarding<R>(error: AskError, discard: impl FnOnce() -> R) -> R {
+    struct Restore(Option<AskError>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            DISCARDED_WITH.set(self.0);
+        }
+    }
+    let _restore = Restore(DISCARDED_WITH.replace(Some(error)));
+    discard()
+}
+
+/// Handles a reply that was dropped unanswered.
+pub(crate) fn abandon(reply: UnansweredReply) {
+    // There is no scope while a thread's locals are being destroyed.
+    let error = DISCARDED_WITH.try_with(Cell::get).ok().flatten();
+    match error {
+        Some(error) => reply(error),
+        None if is_inside() => {
+            IS_UNSETTLED.store(true);
+            UNANSWERED.with_borrow_mut(|unanswered| unanswered.push(reply));
+        }
+        None => reply(AskError::NoReply),
+    }
+}

@@ -1,0 +1,224 @@
+//! [`Balancer`]: target selection and ejection, shared by all routers regardless of target type.
+//!
+//! A router only keeps the list of its targets; see [`Routes`]. All other logic is here, in `send`
+//! and in `gather`.
+
+use std::{
+    cell::OnceCell,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use tokio::time::Instant;
+use treewarden_base::{random::fresh_seed, sync::MutexExt};
+
+use super::{
+    ejection::Ejection,
+    policy::{Candidates, Draw, PeakEwma, Routing, choose},
+    target::{Measured, Outcome, Target},
+};
+use crate::base::hash::mix;
+
+/// A snapshot of a router's targets.
+pub type Targets<T> = Arc<[T]>;
+
+/// A router, which provides its targets and its balancer.
+pub trait Routes: Send + Sync {
+    /// The type of the targets.
+    type Target: Target;
+    /// The error of an ask through this router.
+    type AskError: Send;
+
+    /// Returns the balancer that selects targets.
+    fn balancer(&self) -> &Balancer;
+    /// Returns all current targets, including ineligible ones.
+    fn targets(&self) -> Targets<Self::Target>;
+    /// Converts a target's ask error. `None` means that this target, or every target, was
+    /// ineligible.
+    fn ask_error(error: Option<<Self::Target as Target>::AskError>) -> Self::AskError;
+    /// Called when a target has been ejected for repeated failures, so that the router can log it.
+    fn ejected(&self, target: &Self::Target);
+}
+
+/// Selects among the targets of one router, and ejects those that fail.
+#[derive(Debug)]
+pub struct Balancer {
+    routing: Routing,
+    ejection: Option<Ejection>,
+    pub(super) stays_near: bool,
+    /// Counts choices; random numbers are hashes of it and the seed.
+    turn: AtomicU64,
+    seed: u64,
+    /// Held while deciding whether another target may be ejected.
+    ejecting: Mutex<()>,
+}
+
+impl Balancer {
+    /// Creates a balancer. Without a `seed`, each balancer makes different random choices.
+    #[must_use]
+    pub fn new(routing: Routing, ejection: Option<Ejection>, seed: Option<u64>) -> Self {
+        Self {
+            routing,
+            ejection,
+            stays_near: false,
+            turn: AtomicU64::new(0),
+            seed: seed.unwrap_or_else(fresh_seed),
+            ejecting: Mutex::default(),
+        }
+    }
+
+    /// Gives messages without a key to targets that are [near](Target::is_near) while one of them
+    /// can take them.
+    #[must_use]
+    pub fn stay_near(mut self, stays_near: bool) -> Self {
+        self.stays_near = stays_near;
+        self
+    }
+
+    /// Returns the routing policy.
+    pub fn routing(&self) -> Routing {
+        self.routing
+    }
+
+    /// Returns a target's expected reply time, if latencies are measured and it has an estimate.
+    pub fn latency(&self, measured: &Measured) -> Option<Duration> {
+        let nanos = measured.latency(Instant::now(), self.decay()?)?;
+        Some(Duration::from_nanos(nanos as u64))
+    }
+
+    /// Ejects a target for `length` or, with `None`, until it is [readmitted](Self::readmit).
+    pub fn eject(&self, measured: &Measured, length: Option<Duration>) {
+        measured.health(|health| health.eject_by_hand(Instant::now(), length));
+    }
+
+    /// Ends the ejection of a target, and forgets its failures.
+    pub fn readmit(&self, measured: &Measured) {
+        measured.health(|health| health.readmit());
+    }
+
+    /// Returns whether the target is available and not ejected.
+    pub fn is_eligible<T: Target>(&self, target: &T) -> bool {
+        target.is_available() && !target.measured().is_ejected()
+    }
+
+    /// Returns the decay time of latency estimates, if latencies are measured.
+    pub(super) fn decay(&self) -> Option<Duration> {
+        match self.routing {
+            Routing::PowerOfTwo(PeakEwma { decay }) => Some(decay),
+            Routing::RoundRobin | Routing::LeastLoaded | Routing::Rendezvous => None,
+        }
+    }
+
+    /// Selects the next target, skipping those for which `is_excepted` returns `true`.
+    pub(super) fn choose<T: Target>(
+        &self,
+        key: Option<u64>,
+        targets: &[T],
+        is_excepted: impl Fn(usize) -> bool,
+    ) -> Option<usize> {
+        // Relaxed: only the addition has to be atomic.
+        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
+        let draw = Draw {
+            turn: turn as usize,
+            random: mix(self.seed ^ mix(turn)),
+            key,
+        };
+        let mut candidates = TargetCandidates {
+            targets,
+            is_excepted,
+            near_alone: self.stays_near && key.is_none(),
+            decay: self.decay(),
+            now: OnceCell::new(),
+        };
+        if candidates.near_alone {
+            if let Some(near) = choose(self.routing, draw, &candidates) {
+                return Some(near);
+            }
+            candidates.near_alone = false;
+        }
+        choose(self.routing, draw, &candidates)
+    }
+}
+
+/// Updates a target's health with the outcome of an ask.
+pub fn note<R: Routes>(router: &R, target: &R::Target, outcome: Outcome) {
+    let measured = target.measured();
+    match outcome {
+        Outcome::Answered if measured.has_history() => {
+            measured.health(|health| health.succeeded(Instant::now()));
+        }
+        Outcome::Failed => note_failure(router, target),
+        Outcome::Answered | Outcome::NotToBlame | Outcome::Dropped => {}
+    }
+}
+
+fn note_failure<R: Routes>(router: &R, target: &R::Target) {
+    let Balancer {
+        ejection: Some(ejection),
+        ejecting,
+        ..
+    } = router.balancer()
+    else {
+        return;
+    };
+    let measured = target.measured();
+    let _turn = ejecting.locked();
+    let is_ejected = measured.health(|health| {
+        // This inspects all other targets, so it runs only when this one is due for ejection.
+        // `ejecting` ensures that only one thread holds two health locks.
+        let has_room = || {
+            let targets = router.targets();
+            let others = targets.iter().map(Target::measured);
+            let others = others.filter(|other| !std::ptr::eq(*other, measured));
+            let others_out = others.filter(|other| other.is_ejected()).count();
+            ejection.has_room(others_out, targets.len())
+        };
+        health.failed(Instant::now(), ejection, has_room)
+    });
+    if is_ejected {
+        router.ejected(target);
+    }
+}
+
+/// The targets as the policy sees them.
+struct TargetCandidates<'a, T, E> {
+    targets: &'a [T],
+    is_excepted: E,
+    near_alone: bool,
+    decay: Option<Duration>,
+    /// Read lazily, at most once.
+    now: OnceCell<Instant>,
+}
+
+impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> {
+    fn count(&self) -> usize {
+        self.targets.len()
+    }
+
+    fn is_eligible(&self, index: usize) -> bool {
+        let target = &self.targets[index];
+        (!self.near_alone || target.is_near())
+            && target.is_available()
+            && !target.measured().is_ejected()
+            && !(self.is_excepted)(index)
+    }
+
+    fn identity(&self, index: usize) -> u64 {
+        self.targets[index].identity()
+    }
+
+    /// The visible load. Queued asks appear in both numbers, so this takes the maximum.
+    fn outstanding(&self, index: usize) -> usize {
+        let target = &self.targets[index];
+        let in_flight = target.measured().in_flight();
+        in_flight.max(target.queued().unwrap_or(0))
+    }
+
+    fn latency(&self, index: usize) -> Option<f64> {
+        let now = *self.now.get_or_init(Instant::now);
+        self.targets[index].measured().latency(now, self.decay?)
+    }
+}

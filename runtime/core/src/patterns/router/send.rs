@@ -1,0 +1,503 @@
+//! Tell, ask and broadcast through a router, for any type of target.
+
+use std::{
+    fmt,
+    future::{Future, IntoFuture},
+    marker::PhantomData,
+    pin::Pin,
+    time::Duration,
+};
+
+use tokio::time::Instant;
+
+use super::{
+    Router,
+    balancer::{Routes, note},
+    gather::{Gathered, Need, TooFew, collect},
+    target::{AskTerms, InFlight, Outcome, Refusal, Target},
+};
+use crate::message::{envelope::MessageContext, reply::Reply};
+
+/// The number of targets that the policy selects for one message before any target with capacity is
+/// accepted.
+const CHOICES: usize = 4;
+
+/// The reason why a router did not deliver a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unrouted<M, E> {
+    /// No target is currently eligible.
+    NobodyEligible(M),
+    /// The eligible targets are full.
+    Full(M),
+    /// The message was rejected for a reason that applies to every target.
+    Failed(E),
+}
+
+/// The error for an undelivered message to targets of type `T`.
+pub type UnroutedOf<T> = Unrouted<<T as Target>::Message, <T as Target>::TellError>;
+
+type MessageOf<R> = <<R as Routes>::Target as Target>::Message;
+
+/// The result of an attempt to queue a message without waiting.
+pub(super) enum Tried<T: Target> {
+    Queued,
+    /// The targets are full. Contains the index of the first choice.
+    Full(usize, T::Message),
+    Failed(UnroutedOf<T>),
+}
+
+/// Sends `message` to the next target, or to the owner of `key`, if that target has capacity. Never
+/// waits.
+///
+/// # Errors
+///
+/// See [`Unrouted`]; the message is returned.
+pub fn try_tell<R: Routes>(
+    router: &R,
+    key: Option<u64>,
+    message: MessageOf<R>,
+) -> Result<(), UnroutedOf<R::Target>> {
+    match queue(router, key, &router.targets(), &mut Vec::new(), message) {
+        Tried::Queued => Ok(()),
+        Tried::Full(_, message) => Err(Unrouted::Full(message)),
+        Tried::Failed(error) => Err(error),
+    }
+}
+
+/// Like [`try_tell`], but waits at the first choice if all targets are full. If that target ends
+/// during the wait, selects another.
+///
+/// # Errors
+///
+/// See [`Unrouted`]; the message is returned.
+pub async fn tell<R: Routes>(
+    router: &R,
+    key: Option<u64>,
+    mut message: MessageOf<R>,
+) -> Result<(), UnroutedOf<R::Target>> {
+    let mut unreachable = Vec::new();
+    loop {
+        let targets = router.targets();
+        let first_choice = match queue(router, key, &targets, &mut unreachable, message) {
+            Tried::Queued => return Ok(()),
+            Tried::Failed(error) => return Err(error),
+            Tried::Full(first_choice, unsent) => {
+                message = unsent;
+                &targets[first_choice]
+            }
+        };
+        match first_choice.tell(message).await {
+            Ok(()) => return Ok(()),
+            // The target ended while the message waited. Try another one.
+            Err(Refusal::Ended(unsent)) => message = unsent,
+            Err(Refusal::Unreachable(unsent)) => {
+                unreachable.push(first_choice.identity());
+                message = unsent;
+            }
+            Err(Refusal::Full(message)) => return Err(Unrouted::Full(message)),
+            Err(Refusal::Final(error)) => return Err(Unrouted::Failed(error)),
+        }
+    }
+}
+
+/// Queues the message at the first selected target that has capacity. A keyed message moves to
+/// another target only if its owner has ended or is unreachable. Targets whose identity is in
+/// `unreachable` are skipped.
+///
+/// A target that turns out to be unreachable is added to `unreachable`, so that a caller that tries
+/// again does not select it. This never waits.
+pub(super) fn queue<R: Routes>(
+    router: &R,
+    key: Option<u64>,
+    targets: &[R::Target],
+    unreachable: &mut Vec<u64>,
+    mut message: MessageOf<R>,
+) -> Tried<R::Target> {
+    let balancer = router.balancer();
+    let mut passed_over = Vec::new();
+    let mut first_full = None;
+
+    // After `CHOICES` attempts, try the remaining targets in sequence, because running the policy
+    // gets slower with each full target. A router that prefers near targets scans twice: first the
+    // near ones, then the others.
+    let rounds = 1 + usize::from(balancer.stays_near);
+    let mut scan_offsets = 0..rounds * targets.len();
+
+    loop {
+        let is_unreachable = |index: usize| {
+            !unreachable.is_empty() && unreachable.contains(&targets[index].identity())
+        };
+        // A keyed message always uses the policy, so that all senders select the same substitute
+        // for its owner.
+        let next = if key.is_some() || passed_over.len() < CHOICES {
+            balancer.choose(key, targets, |index| {
+                passed_over.contains(&index) || is_unreachable(index)
+            })
+        } else {
+            scan_offsets.find_map(|offset| {
+                // The scan starts at the policy's last choice, so that senders do not all overflow
+                // to the first target.
+                let index = (passed_over[CHOICES - 1] + offset) % targets.len();
+                let target = &targets[index];
+                let is_its_round = rounds == 1 || target.is_near() == (offset < targets.len());
+                let is_next = is_its_round
+                    && balancer.is_eligible(target)
+                    && !passed_over[..CHOICES].contains(&index)
+                    && !is_unreachable(index);
+                is_next.then_some(index)
+            })
+        };
+        let Some(index) = next else {
+            break;
+        };
+
+        // A key stays with a full owner, because its messages would otherwise be reordered.
+        match targets[index].try_tell(message) {
+            Ok(()) => return Tried::Queued,
+            Err(Refusal::Full(unsent)) => {
+                message = unsent;
+                first_full = first_full.or(Some(index));
+                if key.is_some() {
+                    break;
+                }
+            }
+            Err(Refusal::Ended(unsent)) => message = unsent,
+            Err(Refusal::Unreachable(unsent)) => {
+                unreachable.push(targets[index].identity());
+                message = unsent;
+            }
+            Err(Refusal::Final(error)) => return Tried::Failed(Unrouted::Failed(error)),
+        }
+        // The scan visits each target once, so only the choices of the policy are recorded.
+        if key.is_some() || passed_over.len() < CHOICES {
+            passed_over.push(index);
+        }
+    }
+
+    // The caller may wait at a full target. Without one, no target can take the message.
+    match first_full {
+        Some(index) => Tried::Full(index, message),
+        None => Tried::Failed(Unrouted::NobodyEligible(message)),
+    }
+}
+
+/// Asks the next target, or the owner of `key`. An actor that asks through its own router is never
+/// selected.
+///
+/// # Errors
+///
+/// Fails if no target is eligible or the ask fails.
+pub async fn ask<R, T, F>(
+    router: &R,
+    key: Option<u64>,
+    terms: AskTerms,
+    question: F,
+) -> Result<T, R::AskError>
+where
+    R: Routes,
+    T: Send + 'static,
+    F: FnOnce(Reply<T>) -> MessageOf<R> + Send + Unpin,
+{
+    let targets = router.targets();
+    let balancer = router.balancer();
+    match balancer.choose(key, &targets, |index| targets[index].is_current()) {
+        Some(index) => ask_target(router, &targets[index], terms, question).await,
+        None => Err(R::ask_error(None)),
+    }
+}
+
+/// Asks a specific target, and records the latency and outcome.
+pub(super) async fn ask_target<R, T, F>(
+    router: &R,
+    target: &R::Target,
+    terms: AskTerms,
+    question: F,
+) -> Result<T, R::AskError>
+where
+    R: Routes,
+    T: Send + 'static,
+    F: FnOnce(Reply<T>) -> MessageOf<R> + Send + Unpin,
+{
+    let mut in_flight = InFlight::new(target.measured(), router.balancer().decay());
+    let answer = target.ask(terms, question).await;
+    in_flight.outcome = match &answer {
+        Ok(_) => Outcome::Answered,
+        Err(error) => R::Target::outcome(error),
+    };
+    note(router, target, in_flight.outcome);
+    answer.map_err(|error| R::ask_error(Some(error)))
+}
+
+/// Sends a clone of `message` to every eligible target, and waits concurrently for those that are
+/// full.
+pub async fn broadcast<R>(router: &R, message: MessageOf<R>) -> Broadcast
+where
+    R: Routes,
+    MessageOf<R>: Clone,
+{
+    let targets = router.targets();
+    let mut counts = Broadcast::default();
+    let mut full = Vec::new();
+    for target in targets.iter() {
+        if router.balancer().is_eligible(target) {
+            match target.try_tell(message.clone()) {
+                Ok(()) => counts.told += 1,
+                Err(Refusal::Full(unsent)) => full.push(((), target.tell(unsent))),
+                Err(_) => counts.missed += 1,
+            }
+        } else {
+            counts.missed += 1;
+        }
+    }
+    let (Ok(gathered) | Err(TooFew { gathered, .. })) =
+        collect(Need::All, Gathered::default(), full).await;
+    counts.told += gathered.answers.len();
+    counts.missed += gathered.failures.len();
+    counts
+}
+
+/// The result of a [`broadcast`](Router::broadcast).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Broadcast {
+    /// The number of workers that accepted the message.
+    pub told: usize,
+    /// The number of workers that were ineligible, stopped in the meantime, or rejected the
+    /// message.
+    pub missed: usize,
+}
+
+/// An ask through a router. Await it; nothing is chosen or sent before.
+///
+/// Without a timeout or deadline it waits until there is an answer or until there can be none. A
+/// failed ask is not retried on another worker. Use
+/// [`is_safe_to_retry`](crate::RoutedAskError::is_safe_to_retry) to decide whether to retry it.
+#[must_use = "the request is sent only when it is awaited"]
+pub struct RoutedAsk<'a, M, T, F, R = Router<M>> {
+    router: &'a R,
+    key: Option<u64>,
+    question: F,
+    terms: AskTerms,
+    answer: PhantomData<fn(M) -> T>,
+}
+
+impl<'a, M, T, F, R> RoutedAsk<'a, M, T, F, R> {
+    /// Creates an ask through this router. With a key, the ask goes to the key's owner.
+    #[doc(hidden)]
+    pub fn new(router: &'a R, key: Option<u64>, question: F) -> Self {
+        Self {
+            router,
+            key,
+            question,
+            terms: AskTerms::default(),
+            answer: PhantomData,
+        }
+    }
+
+    /// Gives up after `timeout` from now.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.terms.timeout(timeout);
+        self
+    }
+
+    /// Gives up at `deadline`.
+    pub fn deadline(mut self, deadline: Instant) -> Self {
+        self.terms.deadline = Some(deadline);
+        self
+    }
+
+    /// Sends `context` along, as [`Ask::context`](crate::Ask::context) does.
+    pub fn context(mut self, context: MessageContext) -> Self {
+        self.terms.context = Some(context);
+        self
+    }
+}
+
+impl<'a, M, T, F, R> IntoFuture for RoutedAsk<'a, M, T, F, R>
+where
+    M: Send + 'static,
+    T: Send + 'static,
+    F: FnOnce(Reply<T>) -> M + Unpin + Send + 'a,
+    R: Routes<Target: Target<Message = M>>,
+{
+    type Output = Result<T, R::AskError>;
+    type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(ask(self.router, self.key, self.terms, self.question))
+    }
+}
+
+impl<M, T, F, R: fmt::Debug> fmt::Debug for RoutedAsk<'_, M, T, F, R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RoutedAsk")
+            .field("router", self.router)
+            .field("deadline", &self.terms.deadline)
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use super::*;
+    use crate::{
+        AskError, PeakEwma, Routing,
+        patterns::router::{
+            balancer::{Balancer, Targets},
+            target::{Measured, RefusalOf},
+        },
+    };
+
+    /// What a peer does with a message.
+    #[derive(Clone, Copy, PartialEq, Eq)]
+    enum Mood {
+        Takes,
+        IsFull,
+        /// Unreachable, although it reports itself as available.
+        IsLost,
+    }
+
+    struct Peer {
+        number: u64,
+        mood: Mood,
+        is_near: bool,
+        tried: AtomicUsize,
+        measured: Measured,
+    }
+
+    impl Target for Peer {
+        type Message = &'static str;
+        type Name = u64;
+        type TellError = ();
+        type AskError = AskError;
+
+        fn name(&self) -> u64 {
+            self.number
+        }
+        fn identity(&self) -> u64 {
+            self.number
+        }
+        fn measured(&self) -> &Measured {
+            &self.measured
+        }
+        fn is_available(&self) -> bool {
+            true
+        }
+        fn is_current(&self) -> bool {
+            false
+        }
+        fn is_near(&self) -> bool {
+            self.is_near
+        }
+        fn queued(&self) -> Option<usize> {
+            None
+        }
+        fn try_tell(&self, message: &'static str) -> Result<(), RefusalOf<Self>> {
+            self.tried.fetch_add(1, Ordering::Relaxed);
+            match self.mood {
+                Mood::Takes => Ok(()),
+                Mood::IsFull => Err(Refusal::Full(message)),
+                Mood::IsLost => Err(Refusal::Unreachable(message)),
+            }
+        }
+        /// A peer becomes unreachable while a sender waits for it.
+        async fn tell(&self, message: &'static str) -> Result<(), RefusalOf<Self>> {
+            Err(Refusal::Unreachable(message))
+        }
+        async fn ask<T, F>(&self, _: AskTerms, _: F) -> Result<T, AskError>
+        where
+            T: Send + 'static,
+            F: FnOnce(Reply<T>) -> &'static str + Send + Unpin,
+        {
+            Err(AskError::Disconnected)
+        }
+        fn outcome(error: &AskError) -> Outcome {
+            Outcome::of(error)
+        }
+    }
+
+    struct Peers {
+        balancer: Balancer,
+        peers: Targets<Peer>,
+    }
+
+    impl Peers {
+        /// Creates peers, of which the first `near` are near.
+        fn new(routing: Routing, near: usize, moods: &[Mood]) -> Self {
+            let peer = |(number, &mood): (usize, &Mood)| Peer {
+                number: number as u64,
+                mood,
+                is_near: number < near,
+                tried: AtomicUsize::new(0),
+                measured: Measured::default(),
+            };
+            Self {
+                balancer: Balancer::new(routing, None, Some(7)).stay_near(true),
+                peers: moods.iter().enumerate().map(peer).collect(),
+            }
+        }
+
+        fn tried(&self) -> Vec<usize> {
+            let tried = |peer: &Peer| peer.tried.swap(0, Ordering::Relaxed);
+            self.peers.iter().map(tried).collect()
+        }
+    }
+
+    impl Routes for Peers {
+        type Target = Peer;
+        type AskError = Option<AskError>;
+
+        fn balancer(&self) -> &Balancer {
+            &self.balancer
+        }
+        fn targets(&self) -> Targets<Peer> {
+            self.peers.clone()
+        }
+        fn ask_error(error: Option<AskError>) -> Option<AskError> {
+            error
+        }
+        fn ejected(&self, _: &Peer) {}
+    }
+
+    const ALL: [Routing; 4] = [
+        Routing::RoundRobin,
+        Routing::LeastLoaded,
+        Routing::PowerOfTwo(PeakEwma {
+            decay: Duration::from_secs(10),
+        }),
+        Routing::Rendezvous,
+    ];
+
+    #[tokio::test]
+    async fn unreachable_target_is_tried_once_per_message() {
+        for routing in ALL {
+            for key in [None, Some(1), Some(2)] {
+                let peers = Peers::new(routing, 0, &[Mood::IsLost, Mood::Takes, Mood::IsLost]);
+                assert_eq!(tell(&peers, key, "one").await, Ok(()));
+                let tried = peers.tried();
+                assert!(tried[0] <= 1 && tried[1] == 1 && tried[2] <= 1, "{tried:?}");
+
+                let lost = Peers::new(routing, 0, &[Mood::IsLost, Mood::IsFull]);
+                let unrouted = tell(&lost, key, "two").await;
+                assert_eq!(unrouted, Err(Unrouted::NobodyEligible("two")));
+            }
+        }
+    }
+
+    #[test]
+    fn message_leaves_the_zone_only_if_all_near_targets_are_full() {
+        for routing in ALL {
+            // More near peers are full than the policy selects (`CHOICES`).
+            let mut moods = [Mood::IsFull; 12];
+            moods[11] = Mood::Takes;
+            for last_near in [Mood::Takes, Mood::IsFull] {
+                moods[8] = last_near;
+                let peers = Peers::new(routing, 9, &moods);
+                assert_eq!(try_tell(&peers, None, "one"), Ok(()));
+                let has_left = peers.tried()[9..].iter().sum::<usize>() > 0;
+                assert_eq!(has_left, last_near == Mood::IsFull, "{routing:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! A local worker of a router: its reference and the router's measurements of it.
+
+use std::{future::Future, sync::Arc};
+
+use super::target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target};
+use crate::{
+    actor::reference::{ActorRef, AddressState},
+    base::hash::hash_of,
+    message::{
+        error::{AskError, TellError},
+        reply::Reply,
+    },
+};
+
+/// An actor of this process as the target of a router.
+pub struct Worker<M> {
+    pub(super) reference: ActorRef<M>,
+    identity: u64,
+    pub(super) measured: Arc<Measured>,
+}
+
+impl<M: Send + 'static> Worker<M> {
+    pub(super) fn new(reference: ActorRef<M>) -> Self {
+        Self {
+            identity: hash_of(&*reference.path()),
+            reference,
+            measured: Arc::default(),
+        }
+    }
+}
+
+impl<M> Clone for Worker<M> {
+    fn clone(&self) -> Self {
+        Self {
+            reference: self.reference.clone(),
+            identity: self.identity,
+            measured: self.measured.clone(),
+        }
+    }
+}
+
+impl<M: Send + 'static> Target for Worker<M> {
+    type Message = M;
+    type Name = Arc<str>;
+    type TellError = TellError<M>;
+    type AskError = AskError;
+
+    fn name(&self) -> Arc<str> {
+        self.reference.path()
+    }
+
+    fn identity(&self) -> u64 {
+        self.identity
+    }
+
+    fn measured(&self) -> &Measured {
+        &self.measured
+    }
+
+    /// Running or about to run for the first time, and not about to end.
+    fn is_available(&self) -> bool {
+        let serves = match self.reference.state() {
+            AddressState::Running => true,
+            // Before the first start, nothing has failed and the mailbox accepts messages. A newly
+            // spawned actor can therefore be used immediately.
+            AddressState::Restarting => self.reference.cell.core.last_exit().is_none(),
+            AddressState::Stopped | AddressState::Gone => false,
+        };
+        serves && !self.reference.cell.queue.is_closed()
+    }
+
+    fn is_current(&self) -> bool {
+        self.reference.is_current()
+    }
+
+    fn queued(&self) -> Option<usize> {
+        Some(self.reference.queue_depth())
+    }
+
+    #[inline]
+    fn try_tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
+        self.reference.try_tell(message).map_err(refusal)
+    }
+
+    async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
+        self.reference.tell(message).await.map_err(refusal)
+    }
+
+    fn ask<T, F>(
+        &self,
+        terms: AskTerms,
+        question: F,
+    ) -> impl Future<Output = Result<T, AskError>> + Send
+    where
+        T: Send + 'static,
+        F: FnOnce(Reply<T>) -> M + Send + Unpin,
+    {
+        let mut ask = self.reference.ask(question);
+        if let Some(context) = terms.context {
+            ask = ask.context(context);
+        }
+        match terms.deadline {
+            Some(deadline) => ask.deadline(deadline),
+            None => ask,
+        }
+    }
+
+    fn outcome(error: &AskError) -> Outcome {
+        Outcome::of(error)
+    }
+}
+
+fn refusal<M>(error: TellError<M>) -> Refusal<M, TellError<M>> {
+    match error {
+        TellError::Full(message) => Refusal::Full(message),
+        TellError::Stopped(message) | TellError::Gone(message) => Refusal::Ended(message),
+        TellError::TooHeavy(_) => Refusal::Final(error),
+    }
+}

@@ -1,0 +1,345 @@
+//! The stash, which defers messages until the actor is ready for them.
+//!
+//! A state machine stashes a message that it cannot handle yet, and unstashes all messages when its
+//! state changes. They are then handled in their original order, before any message in the mailbox.
+//! The stash belongs to the address and not to the instance, so it can be kept or discarded at a
+//! restart. It has its own capacity and does not count against the mailbox's.
+
+use std::any::Any;
+use std::collections::VecDeque;
+use std::fmt;
+
+use treewarden_base::plural::counted;
+
+use crate::actor::Actor;
+use crate::actor::cell::{Cell, command};
+use crate::actor::context::Context;
+use crate::actor::reference::AddressState;
+use crate::base::dead_letter_reason::DeadLetterReason;
+use crate::failure::exit::ExitReason;
+use crate::mailbox::MessageHeader;
+use crate::message::envelope::{Envelope, MessageContext};
+use crate::message::scope;
+
+/// The default capacity of a stash, in messages.
+const CAPACITY: usize = 1024;
+
+/// The configuration of a stash; see [`Context::set_stash`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Stash {
+    capacity: usize,
+    is_kept: bool,
+}
+
+impl Stash {
+    /// Creates a configuration with this capacity. Stashed messages become dead letters if the
+    /// incarnation fails.
+    #[must_use]
+    pub fn bounded(capacity: usize) -> Self {
+        Self {
+            capacity,
+            is_kept: false,
+        }
+    }
+
+    /// Keeps the stashed messages when the incarnation exits. The next incarnation handles them
+    /// first. A message of the stash that crashes the handler is gone, like any other.
+    #[must_use]
+    pub fn kept_across_restarts(mut self) -> Self {
+        self.is_kept = true;
+        self
+    }
+}
+
+impl Default for Stash {
+    /// 1024 messages, not kept.
+    fn default() -> Self {
+        Self::bounded(CAPACITY)
+    }
+}
+
+/// The stash is full. The message is returned; its reply, if it has one, is still open.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct StashFull<M> {
+    /// The message.
+    pub message: M,
+    /// The capacity of the stash.
+    pub capacity: usize,
+}
+
+impl<M> fmt::Debug for StashFull<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("StashFull")
+            .field("capacity", &self.capacity)
+            .finish_non_exhaustive()
+    }
+}
+
+impl<M> fmt::Display for StashFull<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "the stash is full with {}; the message was not stashed",
+            counted(self.capacity as u64, "message", "messages")
+        )
+    }
+}
+
+impl<M> std::error::Error for StashFull<M> {}
+
+impl<A: Actor> Context<A> {
+    /// Configures this actor's stash, usually in [`Actor::started`]. Stashed messages are kept,
+    /// even if they exceed the new capacity.
+    pub fn set_stash(&mut self, stash: Stash) {
+        if !scope::is_given_up() {
+            self.cell.with_stash(|stashed| stashed.config = stash);
+        }
+    }
+
+    /// Defers the current message. Its context (deadline, receipt) stays with it, so it can expire
+    /// in the stash, and its receipt is settled only when it is finally handled.
+    ///
+    /// ```
+    /// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+    ///
+    /// /// Defers writes until it is connected.
+    /// struct Writer {
+    ///     is_connected: bool,
+    ///     written: String,
+    /// }
+    ///
+    /// enum WriterMsg {
+    ///     Connected,
+    ///     Write(String),
+    ///     Written(Reply<String>),
+    /// }
+    ///
+    /// impl Actor for Writer {
+    ///     type Msg = WriterMsg;
+    ///     type Error = Failure;
+    ///
+    ///     async fn handle(&mut self, msg: WriterMsg, cx: &mut Context<Self>) -> Result<(), Failure> {
+    ///         match msg {
+    ///             WriterMsg::Connected => {
+    ///                 self.is_connected = true;
+    ///                 cx.unstash();
+    ///             }
+    ///             early @ WriterMsg::Write(_) if !self.is_connected => cx.stash(early)?,
+    ///             WriterMsg::Write(text) => self.written += &text,
+    ///             WriterMsg::Written(reply) => reply.send(self.written.clone()),
+    ///         }
+    ///         Ok(())
+    ///     }
+    /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let writer = system.spawn(Writer { is_connected: false, written: String::new() });
+    /// writer.tell(WriterMsg::Write("hello".into())).await?;
+    /// assert_eq!(writer.ask(WriterMsg::Written).await?, "");
+    ///
+    /// writer.tell(WriterMsg::Connected).await?;
+    /// assert_eq!(writer.ask(WriterMsg::Written).await?, "hello");
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns the message in [`StashFull`] if the stash is full.
+    pub fn stash(&mut self, message: A::Msg) -> Result<(), StashFull<A::Msg>> {
+        if scope::is_given_up() {
+            let header = MessageHeader::context(self.message.take());
+            self.cell
+                .discard(Envelope { message, header }, DeadLetterReason::Stale);
+            return Ok(());
+        }
+        let context = &mut self.message;
+        self.cell.with_stash(|stashed| {
+            if stashed.waiting.len() >= stashed.config.capacity {
+                return Err(StashFull {
+                    message,
+                    capacity: stashed.config.capacity,
+                });
+            }
+            let header = MessageHeader::context(context.take().map(MessageContext::put_aside));
+            stashed.waiting.push_back(Envelope { message, header });
+            Ok(())
+        })
+    }
+
+    /// Schedules all stashed messages to be handled in order, after the current message and before
+    /// any other. A message that is stashed again comes after them.
+    pub fn unstash(&mut self) {
+        if self.stashed() > 0 && !scope::is_given_up() {
+            self.cell.with_stash(|stashed| {
+                let mut waiting = std::mem::take(&mut stashed.waiting);
+                stashed.replay.append(&mut waiting);
+            });
+            self.cell.core.send_command(command::REPLAY);
+        }
+    }
+
+    /// How many messages are in the stash.
+    #[must_use]
+    pub fn stashed(&self) -> usize {
+        if self.cell.core.has_stash() {
+            self.cell.with_stash(|stashed| stashed.waiting.len())
+        } else {
+            0
+        }
+    }
+}
+
+/// The stash of an address.
+struct Stashed<M> {
+    config: Stash,
+    waiting: VecDeque<Envelope<M>>,
+    /// To be handled before the mailbox.
+    replay: VecDeque<Envelope<M>>,
+    round: Round,
+}
+
+/// The minimum number of consecutive task results before the mailbox gets a turn.
+const ROUND_MIN: usize = 16;
+
+/// A run of task results, after which the mailbox gets one turn.
+///
+/// A round includes all results that were queued at its start. Results therefore cannot accumulate,
+/// even if each message starts several tasks.
+#[derive(Default)]
+struct Round {
+    remaining: usize,
+    /// The number of handled messages at the next check, unless the mailbox has had a turn by then.
+    expected: u64,
+}
+
+fn is_task_result<M>(envelope: &Envelope<M>) -> bool {
+    let context = envelope.header.get();
+    context.is_some_and(|context| context.reservation.is_some())
+}
+
+/// Detaches a task result from its incarnation, so that the next incarnation handles it.
+fn give_to_the_next<M>(envelope: &mut Envelope<M>) {
+    if is_task_result(envelope) {
+        let context = envelope.header.take();
+        let context = context.and_then(MessageContext::without_reservation);
+        envelope.header = MessageHeader::context(context);
+    }
+}
+
+impl<M: Send + 'static> Cell<M> {
+    fn with_stash<R>(&self, with: impl FnOnce(&mut Stashed<M>) -> R) -> R {
+        let mut stash = self.core.stash();
+        let stash = stash.get_or_insert_with(|| {
+            let stashed: Stashed<M> = Stashed {
+                config: Stash::default(),
+                waiting: VecDeque::new(),
+                replay: VecDeque::new(),
+                round: Round::default(),
+            };
+            let stashed: Box<dyn Any + Send> = Box::new(stashed);
+            stashed
+        });
+        let stashed = stash.downcast_mut();
+        with(stashed.expect("an address has messages of one type"))
+    }
+
+    /// Schedules a message after the unstashed ones and before the mailbox. Callable from any
+    /// thread.
+    pub(crate) fn replay(&self, envelope: Envelope<M>) {
+        self.with_stash(|stashed| stashed.replay.push_back(envelope));
+        self.core.send_command(command::REPLAY);
+        self.queue.signal().wake();
+        // An ending address sets its state before it discards the stash, so one side discards this
+        // message.
+        if self.core.state() == AddressState::Gone {
+            self.discard_stash(DeadLetterReason::Gone);
+        }
+    }
+
+    /// The next message that was unstashed.
+    #[cold]
+    pub(crate) fn next_replayed(&self) -> Option<Envelope<M>> {
+        // Clear the request before the check, because another thread sets it after adding a
+        // message.
+        self.core.take_commands(command::REPLAY);
+        let (next, is_last) = self.with_stash(|stashed| {
+            let next = stashed.replay.pop_front();
+            (next, stashed.replay.is_empty())
+        });
+        if !is_last {
+            self.core.send_command(command::REPLAY);
+        }
+        next
+    }
+
+    /// Returns whether the next message comes from the mailbox, although task results are waiting.
+    #[cold]
+    pub(crate) fn is_turn_of_mailbox(&self) -> bool {
+        let handled = self.core.handled();
+        let is_due = self.with_stash(|Stashed { replay, round, .. }| {
+            if round.expected != handled || handled == 0 {
+                round.remaining = replay.len().max(ROUND_MIN);
+            }
+            if round.remaining == 0 {
+                round.remaining = replay.len().max(ROUND_MIN);
+                // An unstashed message is older than all messages in the mailbox.
+                return replay.iter().all(is_task_result);
+            }
+            round.remaining -= 1;
+            round.expected = handled + 1;
+            false
+        });
+        is_due && !self.queue.is_empty()
+    }
+
+    /// Keeps or discards the stash after an incarnation has ended.
+    pub(crate) fn settle_stash(&self, reason: &ExitReason) {
+        if !self.core.has_stash() {
+            return;
+        }
+        // A renewal must lose no messages, including task results.
+        let is_renewed = reason.is_orderly() && self.core.is_renewing();
+        let is_kept = self.with_stash(|stashed| {
+            // Messages that were stashed again are older than those not yet replayed.
+            let mut all = std::mem::take(&mut stashed.waiting);
+            all.append(&mut stashed.replay);
+            if is_renewed {
+                all.iter_mut().for_each(give_to_the_next);
+            }
+            stashed.replay = all;
+            stashed.config.is_kept || is_renewed
+        });
+        if is_kept {
+            self.core.send_command(command::REPLAY);
+        } else {
+            self.discard_stash(DeadLetterReason::Stashed);
+        }
+    }
+
+    /// Turns all stashed messages into dead letters.
+    pub(crate) fn discard_stash(&self, reason: DeadLetterReason) {
+        if !self.core.has_stash() {
+            return;
+        }
+        let discarded = self.with_stash(|stashed| {
+            let mut all = std::mem::take(&mut stashed.waiting);
+            all.append(&mut stashed.replay);
+            all
+        });
+        self.core.take_commands(command::REPLAY);
+        for envelope in discarded {
+            let is_result = is_task_result(&envelope);
+            self.discard(
+                envelope,
+                if is_result {
+                    DeadLetterReason::Stale
+                } else {
+                    reason
+                },
+            );
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! Streams into actors, and actors as sinks.
+//!
+//! [`Context::attach`] forwards a [`Stream`] into an actor's mailbox. Each item becomes a message,
+//! and the next item is read once that message is queued. [`ActorSink`] exposes an actor as a sink.
+//! They use only one task per attached stream and the mailbox's wait list, with no other buffer.
+
+use std::fmt;
+use std::future::{Future, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context as TaskContext, Poll};
+
+use futures_core::Stream;
+use futures_sink::Sink;
+use tokio::sync::mpsc;
+use tokio::task::coop::consume_budget;
+
+use crate::actor::Actor;
+use crate::actor::context::Context;
+use crate::actor::reference::ActorRef;
+use crate::actor::tasks::owned::OwnedTask;
+use crate::base::dead_letter_reason::DeadLetterReason;
+use crate::failure::panics::{self, Contained};
+use crate::message::envelope::{Envelope, MessageContext, ReservationGuard};
+use crate::message::error::TellError;
+
+impl<A: Actor> Context<A> {
+    /// Forwards the items of a stream to this actor. `message` makes a message of each item, and of
+    /// `None` at the end of the stream; it must not block. If it panics, this actor fails.
+    ///
+    /// A full mailbox applies backpressure to the stream if its overflow policy lets senders wait.
+    /// Under another policy, an item that does not fit becomes a dead letter, as does an item for
+    /// an actor that is stopped or gone. The stream is dropped when the incarnation ends; what it
+    /// has put into the mailbox by then is not handled by the next one. A stream that panics has
+    /// ended.
+    ///
+    /// ```
+    /// # use treewarden_runtime::{Actor, Context, Failure, System, of_receiver};
+    /// use tokio::sync::{mpsc, watch};
+    ///
+    /// struct Adder {
+    ///     total: watch::Sender<u64>,
+    ///     input: Option<mpsc::Receiver<u64>>,
+    /// }
+    ///
+    /// enum AdderMsg {
+    ///     Number(u64),
+    ///     End,
+    /// }
+    ///
+    /// impl Actor for Adder {
+    ///     type Msg = AdderMsg;
+    ///     type Error = Failure;
+    ///
+    ///     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+    ///         if let Some(input) = self.input.take() {
+    ///             cx.attach(of_receiver(input), |item| item.map_or(AdderMsg::End, AdderMsg::Number));
+    ///         }
+    ///         Ok(())
+    ///     }
+    ///
+    ///     async fn handle(&mut self, msg: AdderMsg, cx: &mut Context<Self>) -> Result<(), Failure> {
+    ///         match msg {
+    ///             AdderMsg::Number(n) => self.total.send_modify(|total| *total += n),
+    ///             AdderMsg::End => cx.stop(),
+    ///         }
+    ///         Ok(())
+    ///     }
+    /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// let (numbers, input) = mpsc::channel(8);
+    /// let (total, sum) = watch::channel(0);
+    /// let adder = system.spawn(Adder { total, input: Some(input) });
+    ///
+    /// numbers.send(2).await?;
+    /// numbers.send(3).await?;
+    /// drop(numbers); // ends the stream
+    /// adder.closed().await;
+    /// assert_eq!(*sum.borrow(), 5);
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn attach<S>(
+        &mut self,
+        stream: S,
+        message: impl FnMut(Option<S::Item>) -> A::Msg + Send + 'static,
+    ) -> Attachment
+    where
+        S: Stream + Send + 'static,
+        S::Item: Send,
+    {
+        let to = self.myself();
+        let owner = Arc::downgrade(&self.cell);
+        let mut stream = Contained::new(Box::pin(stream), owner.clone());
+        let mut message = Contained::new(message, owner);
+        let attached = OwnedTask::spawn(&self.cell, |attached| async move {
+            flow(&to, stream.as_mut(), &mut *message, &attached).await;
+        });
+        Attachment { attached }
+    }
+}
+
+/// A handle to a stream that is attached to an actor. Dropping the handle has no effect.
+#[derive(Clone)]
+pub struct Attachment {
+    attached: Arc<OwnedTask>,
+}
+
+impl Attachment {
+    /// Drops the stream. Queued items are still handled, and no end-of-stream message is sent.
+    pub fn detach(&self) {
+        self.attached.abort();
+    }
+
+    /// Returns whether the stream is still attached.
+    #[must_use]
+    pub fn is_active(&self) -> bool {
+        self.attached.is_running()
+    }
+}
+
+impl fmt::Debug for Attachment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Attachment")
+            .field("is_active", &self.is_active())
+            .finish()
+    }
+}
+
+/// Sends each item of `stream` to `to`, and then the message for its end. `message` converts an
+/// item, or `None` at the end. `attached` is the task that runs this function.
+async fn flow<M, S>(
+    to: &ActorRef<M>,
+    mut stream: Pin<&mut S>,
+    mut message: impl FnMut(Option<S::Item>) -> M,
+    attached: &Arc<OwnedTask>,
+) where
+    M: Send + 'static,
+    S: Stream,
+{
+    loop {
+        // A panic of the stream only ends the stream, and the actor gets the usual end message. A
+        // panic of `message` fails the actor, because there is no message to send.
+        let item = poll_fn(|cx| {
+            match panics::contain(|| stream.as_mut().poll_next(cx)) {
+                Ok(polled) => polled,
+                Err(_) => {
+                    tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");
+                    Poll::Ready(None)
+                }
+            }
+        })
+        .await;
+        // Yield cooperatively, because the stream and the mailbox may both always be ready.
+        consume_budget().await;
+
+        // The reservation ties the message to this incarnation, so that its successor discards it.
+        let is_end = item.is_none();
+        let mut context = MessageContext::new();
+        context.reservation = Some(ReservationGuard(attached.clone()));
+        let message = match catch_unwind(AssertUnwindSafe(|| message(item))) {
+            Ok(message) => message,
+            Err(payload) => {
+                let place = "the mapping function of a stream";
+                let panic = panics::describe(payload);
+                return to.cell.fail_by_panic(attached.incarnation(), place, &panic);
+            }
+        };
+
+        let told = to.tell_with(message, context).await;
+        // A rejected message has no sender to return to, so it becomes a dead letter.
+        let (unsent, reason) = match told {
+            Ok(()) if is_end => return,
+            Ok(()) => continue,
+            Err(TellError::Full(unsent) | TellError::TooHeavy(unsent)) => {
+                (unsent, DeadLetterReason::DroppedNewest)
+            }
+            Err(TellError::Stopped(unsent)) => (unsent, DeadLetterReason::Stopped),
+            Err(TellError::Gone(unsent)) => (unsent, DeadLetterReason::Gone),
+        };
+
+        // A full mailbox loses one item. A stopped actor ends the stream.
+        to.cell.discard(Envelope::bare(unsent), reason);
+        if is_end || reason != DeadLetterReason::DroppedNewest {
+            return;
+        }
+    }
+}
+
+/// The receiving end of a tokio channel as a stream. Dropping it closes the channel.
+pub fn of_receiver<T>(receiver: mpsc::Receiver<T>) -> ReceiverStream<T> {
+    ReceiverStream { receiver }
+}
+
+/// See [`of_receiver`].
+#[derive(Debug)]
+pub struct ReceiverStream<T> {
+    receiver: mpsc::Receiver<T>,
+}
+
+impl<T> Stream for ReceiverStream<T> {
+    type Item = T;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Option<T>> {
+        self.receiver.poll_recv(cx)
+    }
+}
+
+/// An actor as a [`Sink`]: made by [`ActorRef::sink`]. It is ready when its last message has been
+/// queued; closing it does not stop the actor.
+pub struct ActorSink<M, F> {
+    target: ActorRef<M>,
+    message: F,
+    telling: Option<Telling<M>>,
+}
+
+type Telling<M> = Pin<Box<dyn Future<Output = Result<(), TellError<M>>> + Send>>;
+
+impl<M: Send + 'static> ActorRef<M> {
+    /// Returns this actor as a sink, whose items `message` converts into messages.
+    ///
+    /// ```
+    /// # use treewarden_runtime::{Actor, Context, Failure, System};
+    /// # struct Adder;
+    /// # impl Actor for Adder {
+    /// #     type Msg = u64;
+    /// #     type Error = Failure;
+    /// #     async fn handle(&mut self, _: u64, _: &mut Context<Self>) -> Result<(), Failure> { Ok(()) }
+    /// # }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// use futures_util::{SinkExt, StreamExt, stream};
+    ///
+    /// let adder = System::new("demo").spawn(Adder);
+    /// let mut numbers = stream::iter(1..=3_u64).map(Ok);
+    /// adder.sink(|number| number).send_all(&mut numbers).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn sink<T, F>(&self, message: F) -> ActorSink<M, F>
+    where
+        F: FnMut(T) -> M,
+    {
+        ActorSink {
+            target: self.clone(),
+            message,
+            telling: None,
+        }
+    }
+}
+
+impl<M, F> Unpin for ActorSink<M, F> {}
+
+impl<M: Send + 'static, T, F: FnMut(T) -> M> Sink<T> for ActorSink<M, F> {
+    type Error = TellError<M>;
+
+    fn poll_ready(
+        mut self: Pin<&mut Self>,
+        cx: &mut TaskContext<'_>,
+    ) -> Poll<Result<(), TellError<M>>> {
+        let Some(telling) = &mut self.telling else {
+            return Poll::Ready(Ok(()));
+        };
+        let told = std::task::ready!(telling.as_mut().poll(cx));
+        self.telling = None;
+        Poll::Ready(told)
+    }
+
+    fn start_send(mut self: Pin<&mut Self>, item: T) -> Result<(), TellError<M>> {
+        let message = (self.message)(item);
+        match self.target.try_tell(message) {
+            Err(TellError::Full(message)) => {
+                let target = self.target.clone();
+                self.telling = Some(Box::pin(async move { target.tell(message).await }));
+                Ok(())
+            }
+            told => told,
+        }
+    }
+
+    fn poll_flush(
+        self: Pin<&mut Self>,
+        cx: &mut TaskContext<'_>,
+    ) -> Poll<Result<(), TellError<M>>> {
+        Sink::<T>::poll_ready(self, cx)
+    }
+
+    fn poll_close(
+        self: Pin<&mut Self>,
+        cx: &mut TaskContext<'_>,
+    ) -> Poll<Result<(), TellError<M>>> {
+        Sink::<T>::poll_ready(self, cx)
+    }
+}
+
+impl<M, F> fmt::Debug for ActorSink<M, F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ActorSink")
+            .field("is_waiting", &self.telling.is_some())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,316 @@
+//! Topics: publish and subscribe within a system.
+//!
+//! A publisher does not know the subscribers. Each subscriber chooses what happens when its mailbox
+//! is full: the publisher waits, the subscriber misses the message, or it is unsubscribed. Missed
+//! messages are counted, and also become dead letters. A topic has no queue of its own.
+
+use std::any::{TypeId, type_name};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{
+    Arc, Mutex,
+    atomic::{AtomicU64, Ordering},
+};
+
+use treewarden_base::sync::MutexExt;
+
+use crate::actor::recipient::Recipient;
+use crate::base::criticality::Criticality;
+use crate::message::error::TellError;
+use crate::patterns::router::{Gathered, Need, TooFew, collect};
+use crate::system::registry::LookupError;
+use crate::system::{System, topics::Named};
+use crate::{base::dead_letter_reason::DeadLetterReason, message::dead_letter::DeadLetter};
+
+/// The policy for a subscriber whose mailbox is full.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SlowSubscriber {
+    /// The publisher waits for the subscriber, so one slow subscriber slows all publishers.
+    Wait,
+    /// It misses the message, which becomes a dead letter.
+    Miss,
+    /// It is unsubscribed, and the message becomes a dead letter.
+    Unsubscribe,
+}
+
+/// A publish-subscribe topic for messages of type `T`. Clones are the same topic.
+///
+/// ```
+/// # use treewarden_runtime::{Actor, Context, Failure, SlowSubscriber, System};
+/// # struct Listener;
+/// # impl Actor for Listener {
+/// #     type Msg = String;
+/// #     type Error = Failure;
+/// #     async fn handle(&mut self, _: String, _: &mut Context<Self>) -> Result<(), Failure> { Ok(()) }
+/// # }
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Failure> {
+/// let system = System::new("demo");
+/// let news = system.topic::<String>("news")?;
+/// news.subscribe(system.spawn(Listener).recipient(), SlowSubscriber::Miss);
+/// let published = news.publish("it works".to_owned()).await;
+/// assert_eq!((published.delivered, published.missed), (1, 0));
+/// # Ok(())
+/// # }
+/// ```
+#[doc(alias = "OutputPort", alias = "PubSub")]
+pub struct Topic<T> {
+    inner: Arc<Inner<T>>,
+    system: System,
+}
+
+struct Inner<T> {
+    name: Arc<str>,
+    subscribers: Mutex<Subscribers<T>>,
+}
+
+struct Subscribers<T> {
+    /// By number, and so in the order in which they subscribed.
+    all: BTreeMap<u64, Arc<Subscriber<T>>>,
+    subscribed: u64,
+    /// The number of subscribers at which ended ones are next removed.
+    looked_through_at: usize,
+}
+
+/// With fewer subscribers than this, `add` does not check for ended ones.
+const FEW: usize = 4;
+
+struct Subscriber<T> {
+    number: u64,
+    recipient: Recipient<T>,
+    slow: SlowSubscriber,
+    missed: AtomicU64,
+}
+
+/// The result of publishing a message.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Published {
+    /// How many subscribers took it.
+    pub delivered: usize,
+    /// The number of subscribers that missed it because they were full or stopped.
+    pub missed: usize,
+    /// How many were unsubscribed, because they were too slow or are gone.
+    pub unsubscribed: usize,
+}
+
+impl<T: Clone + Send + 'static> Topic<T> {
+    /// Its name.
+    #[must_use]
+    pub fn name(&self) -> &Arc<str> {
+        &self.inner.name
+    }
+
+    /// Subscribes `recipient` to future messages. A recipient that is gone is unsubscribed
+    /// automatically, at the latest by the next publish.
+    pub fn subscribe(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscription<T> {
+        Subscription {
+            topic: self.inner.clone(),
+            subscriber: self.inner.add(recipient, slow),
+        }
+    }
+
+    /// How many subscribers there are.
+    #[must_use]
+    pub fn subscribers(&self) -> usize {
+        self.inner.subscribers.locked().all.len()
+    }
+
+    /// Sends a message to every subscriber.
+    ///
+    /// Subscribers with capacity receive it before the future first yields, in the order in which
+    /// they subscribed. The future then waits concurrently for the full subscribers whose policy is
+    /// to wait. If it is dropped, those that are still full miss the message.
+    pub async fn publish(&self, message: T) -> Published {
+        // The list is copied, because the loop below runs the user's `Clone` and removes
+        // subscribers, which takes this lock.
+        let subscribers: Vec<_> = {
+            let subscribers = self.inner.subscribers.locked();
+            subscribers.all.values().cloned().collect()
+        };
+
+        // The first pass never waits, so that a slow subscriber does not delay the others.
+        let mut published = Published::default();
+        let mut waiting = Vec::new();
+        for subscriber in subscribers {
+            match (
+                subscriber.recipient.try_tell(message.clone()),
+                subscriber.slow,
+            ) {
+                (Ok(()), _) => published.delivered += 1,
+                (Err(TellError::Full(())), SlowSubscriber::Wait) => waiting.push(subscriber),
+                // A subscriber that is gone never returns. A stopped one may be started again, so
+                // it stays subscribed and only misses this message.
+                (Err(TellError::Gone(())), _)
+                | (Err(TellError::Full(())), SlowSubscriber::Unsubscribe) => {
+                    self.inner.remove(&subscriber);
+                    published.unsubscribed += 1;
+                    self.miss(&subscriber);
+                }
+                (
+                    Err(TellError::Full(()) | TellError::TooHeavy(()) | TellError::Stopped(())),
+                    _,
+                ) => {
+                    published.missed += 1;
+                    self.miss(&subscriber);
+                }
+            }
+        }
+
+        // The full subscribers are awaited concurrently.
+        let telling = waiting
+            .iter()
+            .map(|subscriber| (subscriber, subscriber.recipient.tell(message.clone())));
+        // `Need::All` waits for every tell even after a failure, so both results are complete.
+        let (Ok(gathered) | Err(TooFew { gathered, .. })) =
+            collect(Need::All, Gathered::default(), telling.collect()).await;
+        published.delivered += gathered.answers.len();
+        for (subscriber, error) in gathered.failures {
+            match error {
+                TellError::Gone(()) => {
+                    self.inner.remove(subscriber);
+                    published.unsubscribed += 1;
+                }
+                _ => published.missed += 1,
+            }
+            self.miss(subscriber);
+        }
+        published
+    }
+
+    fn miss(&self, subscriber: &Subscriber<T>) {
+        subscriber.missed.fetch_add(1, Ordering::Relaxed);
+        let reason = DeadLetterReason::SlowSubscriber;
+        let criticality = Criticality::default();
+        let letter = || DeadLetter {
+            path: subscriber.recipient.path(),
+            message_type: type_name::<T>(),
+            reason,
+            context: None,
+        };
+        self.system
+            .dead_letters()
+            .record(reason, criticality, letter);
+    }
+}
+
+impl<T: Send + 'static> Inner<T> {
+    /// Adds a subscriber. Removes ended subscribers whenever the count has doubled since the last
+    /// sweep, because the next publish may be a long time away.
+    fn add(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Arc<Subscriber<T>> {
+        let mut subscribers = self.subscribers.locked();
+        let mut gone = Vec::new();
+        if subscribers.all.len() >= subscribers.looked_through_at {
+            subscribers.all.retain(|_, subscriber| {
+                let is_gone = subscriber.recipient.is_gone();
+                gone.extend(is_gone.then(|| subscriber.clone()));
+                !is_gone
+            });
+            subscribers.looked_through_at = 2 * subscribers.all.len() + FEW;
+        }
+        let number = subscribers.subscribed;
+        let subscriber = Arc::new(Subscriber {
+            number,
+            recipient,
+            slow,
+            missed: AtomicU64::new(0),
+        });
+        subscribers.subscribed += 1;
+        subscribers.all.insert(number, subscriber.clone());
+        drop(subscribers);
+        // It may have been the last reference.
+        drop(gone);
+        subscriber
+    }
+}
+
+impl<T> Inner<T> {
+    fn remove(&self, subscriber: &Subscriber<T>) -> bool {
+        // Dropped after the lock.
+        let removed = self.subscribers.locked().all.remove(&subscriber.number);
+        removed.is_some()
+    }
+}
+
+impl<T> Clone for Topic<T> {
+    fn clone(&self) -> Self {
+        Self {
+            inner: self.inner.clone(),
+            system: self.system.clone(),
+        }
+    }
+}
+
+impl<T> fmt::Debug for Topic<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Topic({})", self.inner.name)
+    }
+}
+
+/// A subscription to a topic. Dropping it does not end the subscription.
+pub struct Subscription<T> {
+    topic: Arc<Inner<T>>,
+    subscriber: Arc<Subscriber<T>>,
+}
+
+impl<T> Subscription<T> {
+    /// Ends the subscription, or returns false if it had already ended. Queued messages are still
+    /// handled.
+    pub fn unsubscribe(&self) -> bool {
+        self.topic.remove(&self.subscriber)
+    }
+
+    /// How many messages this subscriber missed.
+    #[must_use]
+    pub fn missed(&self) -> u64 {
+        self.subscriber.missed.load(Ordering::Relaxed)
+    }
+}
+
+impl<T> fmt::Debug for Subscription<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Subscription")
+            .field("topic", &self.topic.name)
+            .field("missed", &self.missed())
+            .finish_non_exhaustive()
+    }
+}
+
+impl System {
+    /// The topic with this name; it is made if there is none.
+    ///
+    /// # Errors
+    ///
+    /// [`LookupError::OtherType`]: its messages are of another type.
+    pub fn topic<T: Clone + Send + 'static>(
+        &self,
+        name: impl Into<Arc<str>>,
+    ) -> Result<Topic<T>, LookupError> {
+        let name = name.into();
+        let mut topics = self.topics().topics.write(&name);
+        let named = topics.entry(name.clone()).or_insert_with(|| Named {
+            topic: Box::new(Arc::new(Inner::<T> {
+                name: name.clone(),
+                subscribers: Mutex::new(Subscribers {
+                    all: BTreeMap::new(),
+                    subscribed: 0,
+                    looked_through_at: FEW,
+                }),
+            })),
+            type_id: TypeId::of::<T>(),
+            message_type: type_name::<T>(),
+        });
+
+        // The name may already belong to a topic of another type.
+        match named.topic.downcast_ref::<Arc<Inner<T>>>() {
+            Some(inner) if named.type_id == TypeId::of::<T>() => Ok(Topic {
+                inner: inner.clone(),
+                system: self.clone(),
+            }),
+            _ => Err(LookupError::OtherType {
+                name,
+                expected: type_name::<T>(),
+                found: named.message_type,
+            }),
+        }
+    }
+}

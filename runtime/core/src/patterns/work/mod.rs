@@ -1,0 +1,480 @@
+//! Work pulling: workers take items from a queue when they are free, so no router has to estimate
+//! their load.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `mod` | [`WorkQueue`]: the queued items and the waiting workers |
+//! | `held` | [`Work`]: an item that a worker holds, and its outcome |
+//! | `pull` | how an actor requests an item, which arrives as a message |
+//!
+//! No user code runs while the state is locked. Each item is in exactly one state (queued, held by
+//! a worker, done or lost), and each state is counted. An item that a worker returns needs no
+//! capacity, so returning it never waits. The number of items is therefore bounded by the capacity
+//! plus the items that workers hold.
+
+mod held;
+mod pull;
+
+use std::{
+    collections::VecDeque,
+    fmt,
+    sync::{Arc, Mutex},
+};
+
+use tokio::sync::{Notify, Semaphore, TryAcquireError};
+use treewarden_base::sync::MutexExt;
+
+pub use self::held::Work;
+use self::pull::{Pull, WorkerId};
+use crate::base::insertion_map::InsertionMap;
+
+/// A bounded queue from which workers take items when they are free. Producers wait while it is
+/// full.
+///
+/// A worker is a task that awaits [`next`](Self::next), or an actor that [pulls](Self::pull). If it
+/// crashes while it has an item, that is counted. The item is given to another worker only if you
+/// [choose so](WorkQueueBuilder::redeliver), because it may have been partly done.
+///
+/// Cheap to clone; all clones are the same queue.
+///
+/// ```
+/// use treewarden_runtime::{Actor, Context, Failure, System, Work, WorkQueue};
+///
+/// struct Worker {
+///     queue: WorkQueue<u64>,
+/// }
+///
+/// enum Msg {
+///     Work(Work<u64>),
+/// }
+///
+/// impl Actor for Worker {
+///     type Msg = Msg;
+///     type Error = Failure;
+///
+///     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+///         self.queue.pull(cx, Msg::Work);
+///         Ok(())
+///     }
+///
+///     async fn handle(&mut self, msg: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+///         match msg {
+///             Msg::Work(work) => {
+///                 println!("{} squared is {}", *work, *work * *work);
+///                 work.done();
+///                 self.queue.pull(cx, Msg::Work);
+///             }
+///         }
+///         Ok(())
+///     }
+/// }
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Failure> {
+/// let system = System::new("demo");
+/// let queue = WorkQueue::builder(16).redeliver(2).build();
+/// for _ in 0..4 {
+///     system.spawn(Worker { queue: queue.clone() });
+/// }
+/// for n in 0..100 {
+///     queue.push(n).await?; // waits while 16 are waiting
+/// }
+/// queue.close();
+/// queue.finished().await;
+/// assert_eq!(queue.counts().done, 100);
+/// # Ok(())
+/// # }
+/// ```
+///
+#[doc = include_str!("../../../docs/work-queues.md")]
+pub struct WorkQueue<T> {
+    inner: Arc<Inner<T>>,
+}
+
+struct Inner<T> {
+    /// The maximum number of attempts for an item.
+    attempts: u32,
+    on_lost: Option<LostFn<T>>,
+    /// One permit for each item that may still be pushed.
+    room: Semaphore,
+    /// Tasks that wait for an item.
+    available: Notify,
+    /// Tasks that wait for the queue to finish.
+    over: Notify,
+    state: Mutex<State<T>>,
+}
+
+type LostFn<T> = Box<dyn Fn(T) + Send + Sync>;
+
+struct State<T> {
+    items: VecDeque<Item<T>>,
+    /// Actors that wait for an item, longest-waiting first.
+    pulls: InsertionMap<WorkerId, Arc<dyn Pull<T>>>,
+    held: usize,
+    is_closed: bool,
+    done: u64,
+    crashed: u64,
+    redelivered: u64,
+    lost: u64,
+}
+
+impl<T> State<T> {
+    fn is_over(&self) -> bool {
+        self.is_closed && self.items.is_empty() && self.held == 0
+    }
+}
+
+/// An item and its delivery state.
+struct Item<T> {
+    value: T,
+    /// The attempt number, starting at 1.
+    attempt: u32,
+    /// Whether the item uses capacity, which it does until it is first given out.
+    has_room: bool,
+    /// The worker that last crashed with the item. Other workers are preferred for it.
+    crashed_with: Option<WorkerId>,
+}
+
+/// Builds a [`WorkQueue`] with a custom configuration.
+#[must_use = "a builder does nothing until `build` is called"]
+pub struct WorkQueueBuilder<T> {
+    capacity: usize,
+    attempts: u32,
+    on_lost: Option<LostFn<T>>,
+}
+
+impl<T: Send + 'static> WorkQueueBuilder<T> {
+    /// Gives out an item again after its worker crashed, up to this many times. It goes behind all
+    /// waiting items, so that one that crashes every worker does not block the rest. Default:
+    /// never.
+    pub fn redeliver(mut self, times: u32) -> Self {
+        self.attempts = times.saturating_add(1);
+        self
+    }
+
+    /// Called with each lost item: its worker crashed, and it is not given out again. Must not
+    /// block.
+    pub fn on_lost(mut self, lost: impl Fn(T) + Send + Sync + 'static) -> Self {
+        self.on_lost = Some(Box::new(lost));
+        self
+    }
+
+    /// The queue.
+    pub fn build(self) -> WorkQueue<T> {
+        WorkQueue {
+            inner: Arc::new(Inner {
+                attempts: self.attempts,
+                on_lost: self.on_lost,
+                room: Semaphore::new(self.capacity.clamp(1, Semaphore::MAX_PERMITS)),
+                available: Notify::new(),
+                over: Notify::new(),
+                state: Mutex::new(State {
+                    items: VecDeque::new(),
+                    pulls: InsertionMap::default(),
+                    held: 0,
+                    is_closed: false,
+                    done: 0,
+                    crashed: 0,
+                    redelivered: 0,
+                    lost: 0,
+                }),
+            }),
+        }
+    }
+}
+
+impl<T> fmt::Debug for WorkQueueBuilder<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("WorkQueueBuilder")
+            .field("capacity", &self.capacity)
+            .field("attempts", &self.attempts)
+            .finish_non_exhaustive()
+    }
+}
+
+/// An item that was not accepted. It is returned.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum PushError<T> {
+    /// The queue is full. Only [`try_push`](WorkQueue::try_push) returns this.
+    Full(T),
+    /// The queue is closed.
+    Closed(T),
+}
+
+impl<T> PushError<T> {
+    /// The item.
+    pub fn into_item(self) -> T {
+        match self {
+            Self::Full(item) | Self::Closed(item) => item,
+        }
+    }
+}
+
+impl<T> fmt::Display for PushError<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Full(_) => "the work queue is full; the item was not queued",
+            Self::Closed(_) => "the work queue is closed; the item was not queued",
+        })
+    }
+}
+
+impl<T> fmt::Debug for PushError<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Full(_) => "Full(..)",
+            Self::Closed(_) => "Closed(..)",
+        })
+    }
+}
+
+impl<T> std::error::Error for PushError<T> {}
+
+/// The item counters of a [`WorkQueue`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WorkCounts {
+    /// The number of queued items.
+    pub waiting: usize,
+    /// The number of items that workers hold, or that are in transit to them.
+    pub held: usize,
+    /// The number of completed items.
+    pub done: u64,
+    /// How often a worker crashed with an item, or dropped it.
+    pub crashed: u64,
+    /// How often such an item was queued again.
+    pub redelivered: u64,
+    /// The number of such items that were not queued again.
+    pub lost: u64,
+}
+
+impl<T: Send + 'static> WorkQueue<T> {
+    /// Creates a queue for `capacity` items, which never redelivers an item. A capacity of 0 counts
+    /// as 1. Items that are returned, or requeued after a crash, can exceed it.
+    #[must_use]
+    pub fn new(capacity: usize) -> Self {
+        Self::builder(capacity).build()
+    }
+
+    /// Returns a builder for a queue with a custom configuration.
+    pub fn builder(capacity: usize) -> WorkQueueBuilder<T> {
+        WorkQueueBuilder {
+            capacity,
+            attempts: 1,
+            on_lost: None,
+        }
+    }
+
+    /// Adds an item, and waits while the queue is full. Waiting producers are served in order.
+    ///
+    /// # Errors
+    ///
+    /// [`PushError::Closed`].
+    ///
+    /// Cancel safety: dropping the future drops the item, unless it was added.
+    pub async fn push(&self, item: T) -> Result<(), PushError<T>> {
+        match self.inner.room.acquire().await {
+            Ok(permit) => {
+                permit.forget();
+                self.inner.add(item)
+            }
+            Err(_closed) => Err(PushError::Closed(item)),
+        }
+    }
+
+    /// Adds an item if the queue has capacity. It never waits, and does not overtake waiting
+    /// producers.
+    ///
+    /// # Errors
+    ///
+    /// See [`PushError`].
+    pub fn try_push(&self, item: T) -> Result<(), PushError<T>> {
+        match self.inner.room.try_acquire() {
+            Ok(permit) => {
+                permit.forget();
+                self.inner.add(item)
+            }
+            Err(TryAcquireError::NoPermits) => Err(PushError::Full(item)),
+            Err(TryAcquireError::Closed) => Err(PushError::Closed(item)),
+        }
+    }
+
+    /// The next item, for a worker that is a task. Waits until there is one; `None` when the queue
+    /// is closed and all items are done or lost.
+    ///
+    /// Cancel safe: an item is taken only by a call that returns it.
+    pub async fn next(&self) -> Option<Work<T>> {
+        let inner = &self.inner;
+        loop {
+            let available = inner.available.notified();
+            tokio::pin!(available);
+            available.as_mut().enable();
+            {
+                let mut state = inner.state.locked();
+                if let Some(item) = inner.take(&mut state) {
+                    return Some(Work::new(item, inner.clone(), None));
+                }
+                if state.is_over() {
+                    return None;
+                }
+            }
+            available.await;
+        }
+    }
+
+    /// Closes the queue to new items. Queued items are still given out.
+    pub fn close(&self) {
+        self.inner.room.close();
+        let mut state = self.inner.state.locked();
+        state.is_closed = true;
+        self.inner.tell_if_over(&state);
+    }
+
+    /// Waits until the queue is closed and all items are done or lost.
+    pub async fn finished(&self) {
+        loop {
+            let over = self.inner.over.notified();
+            tokio::pin!(over);
+            over.as_mut().enable();
+            if self.inner.state.locked().is_over() {
+                return;
+            }
+            over.await;
+        }
+    }
+
+    /// Returns the item counters.
+    #[must_use]
+    pub fn counts(&self) -> WorkCounts {
+        let state = self.inner.state.locked();
+        WorkCounts {
+            waiting: state.items.len(),
+            held: state.held,
+            done: state.done,
+            crashed: state.crashed,
+            redelivered: state.redelivered,
+            lost: state.lost,
+        }
+    }
+}
+
+impl<T: Send + 'static> Inner<T> {
+    /// Adds an item whose capacity permit the caller has taken.
+    fn add(self: &Arc<Self>, value: T) -> Result<(), PushError<T>> {
+        let mut state = self.state.locked();
+        if state.is_closed {
+            return Err(PushError::Closed(value));
+        }
+        state.items.push_back(Item {
+            value,
+            attempt: 1,
+            has_room: true,
+            crashed_with: None,
+        });
+        drop(state);
+        self.give_out();
+        Ok(())
+    }
+
+    /// Takes the first item, and releases its capacity to the next producer.
+    fn take(&self, state: &mut State<T>) -> Option<Item<T>> {
+        let mut item = state.items.pop_front()?;
+        if std::mem::take(&mut item.has_room) {
+            self.room.add_permits(1);
+        }
+        state.held += 1;
+        Some(item)
+    }
+
+    /// Delivers queued items to waiting actors, and wakes a task if items remain.
+    fn give_out(self: &Arc<Self>) {
+        loop {
+            let mut state = self.state.locked();
+            let Some(first) = state.items.front() else {
+                return;
+            };
+            let Some(worker) = choose(&state.pulls, first.crashed_with) else {
+                return self.available.notify_one();
+            };
+            let pull = state.pulls.remove(worker);
+            let item = self.take(&mut state);
+            drop(state);
+            let (Some(pull), Some(item)) = (pull, item) else {
+                unreachable!("both were checked above");
+            };
+            let work = Work::new(item, self.clone(), Some(worker));
+            pull.deliver(work);
+        }
+    }
+
+    /// Records that a worker has released an item.
+    fn settle(self: &Arc<Self>, settle: impl FnOnce(&mut State<T>)) {
+        let mut state = self.state.locked();
+        state.held -= 1;
+        settle(&mut state);
+        self.tell_if_over(&state);
+        drop(state);
+        self.give_out();
+    }
+
+    /// A worker dropped an item that was not done.
+    fn dropped(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>, was_begun: bool) {
+        let mut lost = None;
+        self.settle(|state| {
+            if !was_begun {
+                // The item was never accessed, so it returns to the front.
+                return state.items.push_front(item);
+            }
+            state.crashed += 1;
+            if item.attempt < self.attempts {
+                state.redelivered += 1;
+                item.attempt += 1;
+                item.crashed_with = worker;
+                state.items.push_back(item);
+            } else {
+                state.lost += 1;
+                lost = Some(item.value);
+            }
+        });
+        if let Some(lost) = lost {
+            // This can run during unwinding, so a second panic must not escape.
+            let told = crate::failure::panics::contain(|| match &self.on_lost {
+                Some(on_lost) => on_lost(lost),
+                None => drop(lost),
+            });
+            if told.is_err() {
+                tracing::error!("the callback for lost work panicked");
+            }
+        }
+    }
+
+    fn tell_if_over(&self, state: &State<T>) {
+        if state.is_over() {
+            self.available.notify_waiters();
+            self.over.notify_waiters();
+        }
+    }
+}
+
+/// Selects the longest-waiting worker, but avoids `crashed_with` if another worker is waiting.
+fn choose<P>(
+    pulls: &InsertionMap<WorkerId, P>,
+    crashed_with: Option<WorkerId>,
+) -> Option<WorkerId> {
+    let another = pulls.keys().find(|worker| Some(*worker) != crashed_with);
+    another.or_else(|| pulls.keys().next())
+}
+
+impl<T> Clone for WorkQueue<T> {
+    fn clone(&self) -> Self {
+        Self {
+            inner: self.inner.clone(),
+        }
+    }
+}
+
+impl<T: Send + 'static> fmt::Debug for WorkQueue<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("WorkQueue").field(&self.counts()).finish()
+    }
+}

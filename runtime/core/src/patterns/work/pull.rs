@@ -1,0 +1,142 @@
+//! Pulling work into an actor, which receives the next item as a message.
+//!
+//! Like monitor and timer messages, this message has a reserved slot beyond the mailbox's capacity,
+//! so it is never refused or shed. A pull belongs to the incarnation that made it. When that
+//! incarnation ends, the pull is withdrawn, and an item that is already in the mailbox returns to
+//! the queue.
+
+use std::sync::{Arc, Mutex, Weak};
+
+use treewarden_base::sync::MutexExt;
+
+use super::{Inner, Work, WorkQueue};
+use crate::{
+    actor::{
+        Actor,
+        cell::{Cell, Resource},
+        context::Context,
+    },
+    message::{
+        envelope::{Envelope, MessageContext, Reservation, ReservationGuard},
+        scope,
+    },
+};
+
+/// An incarnation of an actor: its address, and its number.
+pub(super) type WorkerId = (usize, u64);
+
+/// A worker's pending request for an item.
+pub(super) trait Pull<T: Send + 'static>: Send + Sync {
+    /// Delivers the item. If that fails, the item is dropped, which returns it to the queue.
+    fn deliver(self: Arc<Self>, work: Work<T>);
+}
+
+impl<T: Send + 'static> WorkQueue<T> {
+    /// Requests one item for an actor. The item arrives as the message that `message` creates. Call
+    /// this when the worker starts, and again whenever it is free.
+    ///
+    /// An actor has at most one pending pull, and pulling again before the item arrives has no
+    /// effect. The pull ends with the incarnation. `message` must not block.
+    pub fn pull<A: Actor>(
+        &self,
+        cx: &Context<A>,
+        message: impl FnOnce(Work<T>) -> A::Msg + Send + 'static,
+    ) {
+        let worker = (cx.cell.address(), cx.incarnation());
+        // A handler that the watchdog has abandoned must have no effect, because another run loop
+        // has taken over its address.
+        if scope::is_given_up() {
+            return;
+        }
+
+        let pull = Arc::new(ActorPull {
+            owner: Arc::downgrade(&cx.cell),
+            queue: Arc::downgrade(&self.inner),
+            worker,
+            state: Mutex::new(State {
+                make: Some(Box::new(message)),
+                resource_key: None,
+            }),
+        });
+
+        // A worker has at most one pending request, which ends with its incarnation.
+        {
+            let mut state = self.inner.state.locked();
+            if state.pulls.contains(worker) {
+                return;
+            }
+            let key = cx.cell.core.own(pull.clone());
+            pull.state.locked().resource_key = Some(key);
+            state.pulls.add(worker, || pull);
+        }
+
+        // An item may already be queued. `give_out` takes the lock itself, and runs `message`
+        // without it.
+        self.inner.give_out();
+    }
+}
+
+struct ActorPull<M, T: Send + 'static> {
+    owner: Weak<Cell<M>>,
+    queue: Weak<Inner<T>>,
+    worker: WorkerId,
+    state: Mutex<State<M, T>>,
+}
+
+struct State<M, T: Send + 'static> {
+    /// Makes the message, once.
+    make: Option<Make<M, T>>,
+    /// The pull's key among the incarnation's resources.
+    resource_key: Option<usize>,
+}
+
+type Make<M, T> = Box<dyn FnOnce(Work<T>) -> M + Send>;
+
+impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
+    fn deliver(self: Arc<Self>, work: Work<T>) {
+        let (make, resource_key) = {
+            let mut state = self.state.locked();
+            (state.make.take(), state.resource_key.take())
+        };
+        let (Some(owner), Some(make)) = (self.owner.upgrade(), make) else {
+            return;
+        };
+        drop(resource_key.and_then(|key| owner.core.disown(key, &*self)));
+        let Ok(message) = crate::failure::panics::contain(|| make(work)) else {
+            tracing::error!(path = %owner.core.path(), "the function that makes a message of work panicked");
+            return;
+        };
+        let mut context = MessageContext::new();
+        context.reservation = Some(ReservationGuard(self));
+        // If the mailbox is closed the message is dropped here, and the work goes back.
+        drop(owner.queue.force_push(Envelope::with(message, context)));
+    }
+}
+
+impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
+    fn incarnation(&self) -> u64 {
+        self.worker.1
+    }
+
+    fn is_void(&self) -> bool {
+        false
+    }
+
+    fn release(self: Arc<Self>) {}
+}
+
+impl<M: Send + 'static, T: Send + 'static> Resource for ActorPull<M, T> {
+    fn end(&self) {
+        let make = {
+            let mut state = self.state.locked();
+            state.resource_key = None;
+            state.make.take()
+        };
+        drop(make);
+        if let Some(queue) = self.queue.upgrade() {
+            // Dropped after the lock.
+            let withdrawn = queue.state.locked().pulls.remove(self.worker);
+            drop(withdrawn);
+        }
+    }
+}
