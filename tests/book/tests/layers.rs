@@ -8,7 +8,7 @@ use crate::manual::{read, root};
 const CYCLE_FILES_MAX: usize = 10;
 
 /// The crates whose `ARCHITECTURE.md` lists their layers and their upward imports.
-const LAYERED_CRATES: [&str; 1] = ["runtime/core"];
+const LAYERED_CRATES: [&str; 3] = ["runtime/core", "supervisor", "cluster/remote"];
 const TOP_LEVEL_MODULES_MAX: usize = 15;
 const UPWARD_PERCENT_MAX: usize = 10;
 
