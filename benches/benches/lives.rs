@@ -1,6 +1,6 @@
 //! Microbenchmarks of starting, restarting and stopping actors, on a current_thread runtime.
 //!
-//! Run them with `cargo bench -p treewarden-benches --bench lives`. The `peers` program compares
+//! Run them with `cargo bench --manifest-path benches/Cargo.toml --bench lives`. The `peers` program compares
 //! Treewarden with other systems.
 
 #![allow(

@@ -1,7 +1,7 @@
 //! Microbenchmarks of each step of message delivery. They use a current_thread runtime, which
 //! excludes the costs of other cores and parked workers.
 //!
-//! Run them with `cargo bench -p treewarden-benches --bench messages`. The `peers` program compares
+//! Run them with `cargo bench --manifest-path benches/Cargo.toml --bench messages`. The `peers` program compares
 //! Treewarden with other systems.
 
 #![allow(

@@ -1,7 +1,7 @@
 //! The cost of an actor timer with few and with a million other timers, on a current_thread
 //! runtime.
 //!
-//! Run it with `cargo bench -p treewarden-benches --bench timers`. The runtime's clock is paused,
+//! Run it with `cargo bench --manifest-path benches/Cargo.toml --bench timers`. The runtime's clock is paused,
 //! so the results include no waiting time.
 
 #![allow(

@@ -1,7 +1,7 @@
 //! The main promises of `App`, with its defaults, in one process and on three nodes.
 //!
 //! The full suite is in `tests/app/full`. This one has few entity types and short
-//! simulations, because it is part of a contributor's first `cargo test`.
+//! simulations, so it gives the quickest result after a change.
 
 use std::time::Duration;
 

@@ -1,9 +1,4 @@
-//! Checks the documentation and the manifests against the repository.
+//! Runs the README's programs, and tests the helpers that the other tests share.
 
-mod guarantees;
-mod layers;
-mod manifests;
-mod manual;
 mod readme;
-mod statics;
 mod support;

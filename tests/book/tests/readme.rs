@@ -1,37 +1,8 @@
 //! The README's programs start, and do what it says.
 
-use std::fs;
-use std::path::Path;
-
 use treewarden_test_support::http::{request, status};
 use treewarden_test_support::run::Run;
 use treewarden_test_support::{built, free_port, temp_dir, until_blocking};
-
-#[test]
-fn examples_of_app_stay_short() {
-    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
-    let read = |file: &str| std::fs::read_to_string(examples.join(file)).unwrap();
-    assert!(read("counter/src/main.rs").lines().count() <= 40);
-    assert!(read("src/transfers/account.rs").lines().count() <= 60);
-    let orders = read("examples/orders/main.rs");
-    let setup = orders.lines().skip_while(|line| !line.starts_with("use "));
-    assert!(setup.filter(|line| !line.is_empty()).count() <= 30);
-}
-
-#[test]
-fn programs_of_the_readme_match_their_examples() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let readme = fs::read_to_string(root.join("README.md")).unwrap();
-    for file in [
-        "hello/src/main.rs",
-        "chat/src/main.rs",
-        "counter/src/main.rs",
-    ] {
-        let example = fs::read_to_string(root.join("examples").join(file)).unwrap();
-        let code = &example[example.find("\nuse ").unwrap()..];
-        assert!(readme.contains(code), "README.md differs from {file}");
-    }
-}
 
 #[test]
 fn hello_counts_on_after_a_crash() {

@@ -22,7 +22,6 @@ use self::cli::PROGRAM;
 
 mod account;
 mod app;
-#[path = "../../backup.rs"]
 mod backup;
 mod cli;
 mod cluster;

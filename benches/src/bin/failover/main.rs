@@ -2,7 +2,7 @@
 //! nodes ever run the singleton at the same time.
 //!
 //! ```sh
-//! cargo run --release -p treewarden-benches --bin failover -- [--runs N] [--nodes N] [--hosts loopback|netns] [--lease] [--json FILE] [--budget]
+//! cargo benchmark failover -- [--runs N] [--nodes N] [--hosts loopback|netns] [--lease] [--json FILE] [--budget]
 //! ```
 //!
 //! Every node is a process with the library's default settings: LAN timing, the keep-majority

@@ -3,8 +3,8 @@
 //!
 //! The neighbour and the subtree start on one runtime with two workers. A bulkhead moves the
 //! subtree elsewhere, or lets only one of its actors run at a time. The benchmark uses real time,
-//! because virtual time would hide a thread that blocks or spins. For the options, run `cargo run
-//! --release -p treewarden-benches --bin isolation -- --help`.
+//! because virtual time would hide a thread that blocks or spins. For the options, run
+//! `cargo benchmark isolation -- --help`.
 //!
 //! The modules are:
 //!

@@ -1,7 +1,7 @@
 //! `remote`: messages between two processes on loopback. It compares Treewarden's plain and TLS
 //! links with Erlang distribution, gRPC (tonic), ractor_cluster and plain TCP.
 //!
-//! `cargo run --release -p treewarden-benches --bin remote -- [--rounds N] [--quick] [--only
+//! `cargo benchmark remote -- [--rounds N] [--quick] [--only
 //! WORKLOAD] [--bytes N] [--system SYSTEM] [--json FILE]`
 //!
 //! The workloads are:

@@ -1,8 +1,6 @@
 //! Tests that remote start and stop requests are compatible with the released version, whose
 //! messages are defined in this file.
 
-#![cfg(feature = "cluster")]
-
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use treewarden_test_support::repository;
+use crate::manual::root;
 
 /// Returns the name and version of each pre-release in the lock file.
 fn locked_prereleases() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -32,7 +32,7 @@ fn version_is_above_that_of_every_recorded_release() {
     };
     let page = include_str!("../../../docs/reference/compatibility.md");
     let mut releases = 0;
-    for entry in std::fs::read_dir(repository().join("tests/released")).unwrap() {
+    for entry in std::fs::read_dir(root().join("tests/released")).unwrap() {
         let entry = entry.unwrap();
         if !entry.path().join("programs").is_dir() {
             continue;
@@ -54,7 +54,7 @@ fn tree(arguments: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--offline", "--prefix=none", "--format={p} [{f}]"])
         .args(arguments)
-        .current_dir(repository())
+        .current_dir(root())
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
@@ -77,7 +77,7 @@ fn rest() -> Vec<&'static str> {
 fn each_package_is_tested_by_one_command() {
     let roots = |selection: &[&str]| -> BTreeSet<String> {
         let lines = tree(&[selection, &["--depth=0"]].concat());
-        let names = lines.iter().filter_map(|line| line.split(' ').next());
+        let names = lines.iter().map(|line| package_of(line));
         names.map(str::to_owned).collect()
     };
     let end_to_end = ["-ptreewarden-tests", "-ptreewarden-gamedays"];
@@ -92,10 +92,42 @@ fn each_package_is_tested_by_one_command() {
     );
 }
 
+/// Returns the name of the package in a line of [`tree`].
+fn package_of(line: &str) -> &str {
+    line.split(' ').next().unwrap()
+}
+
 #[test]
-fn all_test_commands_share_one_build() {
+fn cargo_test_builds_nothing_of_the_durable_layer() {
+    let durable = ["app", "consensus", "entities", "persistence", "postgres"];
+    let built = tree(&[]);
+    for name in durable.map(|name| format!("treewarden-{name}")) {
+        assert!(built.iter().all(|line| package_of(line) != name), "{name}");
+    }
+}
+
+/// No other command runs the tests of these crates, so a test behind a missing feature would never
+/// run.
+#[test]
+fn cargo_test_enables_all_features_of_the_crates_that_it_tests() {
+    let roots = tree(&["--depth=0"]);
+    let tested: BTreeSet<_> = roots.iter().map(|line| package_of(line)).collect();
+    let built = tree(&[]);
     let whole = tree(&["--workspace"]);
-    for selection in [Vec::new(), rest()] {
+    let missing: Vec<_> = whole
+        .difference(&built)
+        .filter(|line| tested.contains(package_of(line)))
+        .collect();
+    assert!(
+        missing.is_empty(),
+        "add these features to tests/plain/Cargo.toml: {missing:#?}"
+    );
+}
+
+#[test]
+fn other_test_commands_share_one_build() {
+    let whole = tree(&["--workspace"]);
+    for selection in [vec!["-ptreewarden-app-tests"], rest()] {
         let part = tree(&selection);
         let differing: Vec<_> = part.difference(&whole).collect();
         assert!(
@@ -118,7 +150,7 @@ fn demonstrations_build_only_what_they_use() {
     ] {
         for line in tree(&["--edges=no-dev", "--package", package]) {
             // The directory of the checkout can contain any word.
-            let name = line.split(' ').next().unwrap();
+            let name = package_of(&line);
             let features = line.rsplit('[').next().unwrap();
             let is_used = |word: &&str| name.contains(word) || features.contains(word);
             assert!(

@@ -123,7 +123,7 @@ fn every_file_of_tests_is_run() {
 
 #[test]
 fn only_end_to_end_tests_can_be_skipped() {
-    let root = treewarden_test_support::repository();
+    let root = crate::manual::root();
     let workspace = fs::read_to_string(root.join("Cargo.toml")).unwrap();
     let members = workspace.split_once("members = [").unwrap().1;
     let members = members
@@ -140,10 +140,10 @@ fn only_end_to_end_tests_can_be_skipped() {
         "tests",
         "tests/book",
         "tests/support",
+        // This check names what it searches for.
+        "tests/text",
     ];
-    for member in
-        members.filter(|member| !exempt.contains(member) && !member.starts_with("benches"))
-    {
+    for member in members.filter(|member| !exempt.contains(member)) {
         let mut source = String::new();
         read_all(&root.join(member).join("src"), &mut source);
         read_all(&root.join(member).join("tests"), &mut source);

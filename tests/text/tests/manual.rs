@@ -26,7 +26,7 @@ pub(crate) fn crates() -> Vec<String> {
     let members = members.split('"').skip(1).step_by(2);
     members
         .filter(|folder| {
-            !["benches", "examples", "tests"]
+            !["examples", "tests"]
                 .iter()
                 .any(|ours| folder.starts_with(ours))
         })

@@ -1,0 +1,11 @@
+//! Tests the facade without the durable layer: the macros, placement, singletons and protection.
+#![allow(missing_docs)]
+
+mod actor;
+mod exclusive;
+mod placement;
+mod protection;
+mod released_placement;
+mod runtime_schedules;
+mod singleton;
+mod steps;

@@ -1,0 +1,8 @@
+//! Checks the sources, the documentation and the manifests as text.
+
+mod guarantees;
+mod layers;
+mod manifests;
+mod manual;
+mod readme;
+mod statics;

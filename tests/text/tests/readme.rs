@@ -1,0 +1,30 @@
+//! The README shows the programs of `examples`, and those stay short.
+
+use crate::manual::{read, root};
+
+fn example(file: &str) -> String {
+    read(root().join("examples").join(file))
+}
+
+#[test]
+fn examples_of_app_stay_short() {
+    assert!(example("counter/src/main.rs").lines().count() <= 40);
+    assert!(example("src/transfers/account.rs").lines().count() <= 60);
+    let orders = example("examples/orders/main.rs");
+    let setup = orders.lines().skip_while(|line| !line.starts_with("use "));
+    assert!(setup.filter(|line| !line.is_empty()).count() <= 30);
+}
+
+#[test]
+fn programs_of_the_readme_match_their_examples() {
+    let readme = read(root().join("README.md"));
+    for file in [
+        "hello/src/main.rs",
+        "chat/src/main.rs",
+        "counter/src/main.rs",
+    ] {
+        let example = example(file);
+        let code = &example[example.find("\nuse ").unwrap()..];
+        assert!(readme.contains(code), "README.md differs from {file}");
+    }
+}
