@@ -43,7 +43,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
-      # The scripts install Debian packages. The Rust version is the workspace's `rust-version`.
+      # The scripts install Debian packages. The tests need Rust 1.95.
       image: rust:1.95-bookworm
       # Some tests create network namespaces, and some expect orphaned processes to be reaped.
       options: --privileged --init
