@@ -5,6 +5,7 @@ mod ask;
 mod ask_cycles;
 mod blocking;
 mod common;
+mod cycle_model;
 mod deadlock;
 mod exits;
 mod groups;

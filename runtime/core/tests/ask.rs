@@ -4,8 +4,11 @@ use std::{sync::Arc, time::Duration};
 
 use crate::common::{Msg, Puppet, soon, system};
 use futures_util::poll;
-use tokio::sync::Notify;
-use treewarden_runtime::{AskError, DeadLetterReason, Mailbox, Overflow, Reply, SpawnOptions};
+use tokio::{sync::Notify, time::Instant};
+use treewarden_runtime::{
+    AskError, DeadLetterReason, Mailbox, MessageContext, Overflow, Reply, Router, Routing,
+    SpawnOptions,
+};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -194,5 +197,81 @@ async fn forwarded_ask_fails_when_the_last_handler_crashes() {
         other.kill();
         let answer = soon(heard).await.unwrap();
         assert_eq!(answer, Err(AskError::CrashedWhileHandling));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn earlier_of_the_timeout_and_the_contexts_deadline_applies() {
+    for (timeout, deadline) in [(SECOND, 9 * SECOND), (9 * SECOND, SECOND)] {
+        for route in ["context first", "timeout first", "router"] {
+            let actor = system().spawn(Puppet::default());
+            let router = Router::new(Routing::RoundRobin);
+            router.add(actor.clone());
+            let began = Instant::now();
+            let context = MessageContext::new().with_deadline(began + deadline);
+            let hang = |reply| Msg::AskedToWait(Arc::default(), reply);
+
+            let has_failed = match route {
+                "context first" => actor
+                    .ask(hang)
+                    .context(context)
+                    .timeout(timeout)
+                    .await
+                    .is_err(),
+                "timeout first" => actor
+                    .ask(hang)
+                    .timeout(timeout)
+                    .context(context)
+                    .await
+                    .is_err(),
+                _ => router
+                    .ask(hang)
+                    .context(context)
+                    .timeout(timeout)
+                    .await
+                    .is_err(),
+            };
+            assert!(has_failed);
+            assert_eq!(began.elapsed(), SECOND, "{route}, timeout {timeout:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn loops_of_calls_that_never_wait_yield_to_other_tasks() {
+    let system = system();
+    let ended = system.spawn(Puppet::default());
+    ended.kill();
+    ended.closed().await;
+    let empty = Router::<Msg>::new(Routing::RoundRobin);
+    let topic = system.topic::<u64>("news").unwrap();
+
+    let calls = [
+        "ask",
+        "ask with a timeout",
+        "routed ask",
+        "routed tell",
+        "broadcast",
+        "publish",
+    ];
+    for call in calls {
+        let other = tokio::spawn(async {});
+        for _ in 0..1000 {
+            match call {
+                "ask" => assert_eq!(ended.ask(Msg::Total).await, Err(AskError::Dead)),
+                "ask with a timeout" => {
+                    let answer = ended.ask(Msg::Total).timeout(Duration::ZERO).await;
+                    assert_eq!(answer, Err(AskError::Dead));
+                }
+                "routed ask" => assert!(empty.ask(Msg::Total).await.is_err()),
+                "routed tell" => assert!(empty.tell(Msg::Stop).await.is_err()),
+                "broadcast" => {
+                    let router = Router::new(Routing::RoundRobin);
+                    assert_eq!(router.broadcast(()).await.told, 0);
+                }
+                _ => assert_eq!(topic.publish(1).await.delivered, 0),
+            }
+        }
+        assert!(other.is_finished(), "{call}");
     }
 }

@@ -1,4 +1,4 @@
-//! Deadlocks between actors that wait for capacity in each other's mailboxes.
+//! Cycles of waiting actors in which a mailbox is full.
 
 use std::{
     collections::VecDeque,
@@ -10,14 +10,31 @@ use tokio::time::{Instant, timeout};
 use tracing::Level;
 use treewarden_runtime::{
     Actor, ActorRef, AskError, Context, Failure, Mailbox, Reply, SpawnOptions, System, TellError,
+    Work, WorkQueue,
 };
 use treewarden_testkit::{LogCapture, Logged};
+
+const SECOND: Duration = Duration::from_secs(1);
+/// The number of messages that a mailbox accepts beyond its capacity.
+const OVERDRAFT: usize = 16_384;
 
 enum Msg {
     /// Sends this many messages to the given actor.
     Flood(ActorRef<Msg>, usize),
+    /// Like `Flood`, with a task for each message.
+    FloodFromTasks(ActorRef<Msg>, usize),
     Ask(ActorRef<Msg>),
-    Count(Reply<()>),
+    /// Asks the given actor for a job, which first sends back this many messages.
+    Order(ActorRef<Msg>, usize),
+    Job(ActorRef<Msg>, usize, Reply<()>),
+    /// Asks its own actor from this many tasks.
+    AskMyself(usize),
+    /// Starts a task that sends its own actor this many messages, and stops.
+    StopBeforeTask(usize),
+    Produce(WorkQueue<ActorRef<Msg>>, usize),
+    Pull(WorkQueue<ActorRef<Msg>>),
+    Work(WorkQueue<ActorRef<Msg>>, Work<ActorRef<Msg>>),
+    Count(Reply<usize>),
     Sleep(Duration),
     Note,
 }
@@ -28,6 +45,7 @@ struct Returned(Arc<Mutex<VecDeque<String>>>);
 
 struct Talker {
     returned: Returned,
+    notes: usize,
 }
 
 impl Actor for Talker {
@@ -50,11 +68,54 @@ impl Actor for Talker {
             }
             Msg::Ask(whom) => match whom.ask(Msg::Count).await {
                 Err(AskError::Refused) => note("ask"),
-                answered => answered?,
+                answered => _ = answered?,
             },
-            Msg::Count(reply) => reply.send(()),
+            Msg::FloodFromTasks(to, count) => {
+                for _ in 0..count {
+                    let to = to.clone();
+                    cx.spawn(async move { to.tell(Msg::Note).await.unwrap() })
+                        .await;
+                }
+            }
+            Msg::Order(worker, count) => {
+                let myself = cx.myself();
+                worker.ask(|reply| Msg::Job(myself, count, reply)).await?;
+            }
+            Msg::Job(customer, count, reply) => {
+                for _ in 0..count {
+                    customer.tell(Msg::Note).await?;
+                }
+                reply.send(());
+            }
+            Msg::AskMyself(count) => {
+                for _ in 0..count {
+                    let myself = cx.myself();
+                    cx.pipe(async move { myself.ask(Msg::Count).await }, |_| Msg::Note)
+                        .await;
+                }
+            }
+            Msg::StopBeforeTask(count) => {
+                let myself = cx.myself();
+                let messages = (0..count).map(|_| Msg::Note);
+                cx.spawn(async move { drop(myself.tell_all(messages).await) })
+                    .await;
+                cx.stop();
+            }
+            Msg::Produce(queue, count) => {
+                for _ in 0..count {
+                    queue.push(cx.myself()).await?;
+                }
+            }
+            Msg::Pull(queue) => queue.clone().pull(cx, |work| Msg::Work(queue, work)),
+            Msg::Work(queue, work) => {
+                let producer = ActorRef::clone(&work);
+                work.done();
+                producer.tell(Msg::Note).await?;
+                queue.clone().pull(cx, |work| Msg::Work(queue, work));
+            }
+            Msg::Count(reply) => reply.send(self.notes),
             Msg::Sleep(time) => tokio::time::sleep(time).await,
-            Msg::Note => {}
+            Msg::Note => self.notes += 1,
         }
         Ok(())
     }
@@ -74,9 +135,15 @@ impl Scene {
     }
 
     fn talker(&self, name: &str) -> ActorRef<Msg> {
-        let options = SpawnOptions::new().name(name).mailbox(Mailbox::bounded(2));
+        self.talker_with(name, Mailbox::bounded(2))
+    }
+
+    fn talker_with(&self, name: &str, mailbox: Mailbox) -> ActorRef<Msg> {
+        let options = SpawnOptions::new().name(name).mailbox(mailbox);
         let returned = self.returned.clone();
-        let talker = self.system.spawn_with(options, Talker { returned });
+        let talker = self
+            .system
+            .spawn_with(options, Talker { returned, notes: 0 });
         talker.expect("the name is free")
     }
 
@@ -85,15 +152,19 @@ impl Scene {
     }
 }
 
-async fn all_go_on(talkers: &[ActorRef<Msg>]) {
-    for talker in talkers {
-        let answered = timeout(Duration::from_secs(20), talker.ask(Msg::Count)).await;
-        answered.expect("it goes on").expect("it answers");
-    }
+/// Returns the number of notes that a talker has handled three seconds from now.
+async fn notes_soon(talker: &ActorRef<Msg>) -> usize {
+    tokio::time::sleep(3 * SECOND).await;
+    let answered = talker.ask(Msg::Count).timeout(SECOND / 100).await;
+    answered.expect("the actor continues")
+}
+
+fn lines(log: &LogCapture) -> Vec<String> {
+    log.take().iter().map(Logged::to_string).collect()
 }
 
 #[tokio::test(start_paused = true)]
-async fn cycle_of_waiting_tells_is_broken_by_rejecting_one() {
+async fn cycle_of_waiting_tells_continues_and_loses_nothing() {
     let log = LogCapture::start(Level::WARN);
     for count in [2, 3, 50] {
         let scene = Scene::new();
@@ -101,15 +172,13 @@ async fn cycle_of_waiting_tells_is_broken_by_rejecting_one() {
         let talkers: Vec<_> = names.map(|name| scene.talker(&name)).collect();
         for (at, talker) in talkers.iter().enumerate() {
             let next = talkers[(at + 1) % count].clone();
-            talker.tell(Msg::Flood(next, 4)).await.unwrap();
+            talker.tell(Msg::Flood(next, 500)).await.unwrap();
         }
-        all_go_on(&talkers).await;
-        let returned = scene.returned();
-        assert!(
-            !returned.is_empty() && returned.len() < 2 * count,
-            "{returned:?}"
-        );
-        let lines: Vec<_> = log.take().iter().map(Logged::to_string).collect();
+
+        for talker in &talkers {
+            assert_eq!(notes_soon(talker).await, 500);
+        }
+        let lines = lines(&log);
         assert_eq!(lines.len(), 1, "{lines:#?}");
         assert!(lines[0].contains("deadlock") && lines[0].contains("try_tell"));
         for talker in &talkers {
@@ -119,7 +188,7 @@ async fn cycle_of_waiting_tells_is_broken_by_rejecting_one() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ask_that_completes_a_wait_cycle_is_refused() {
+async fn ask_that_closes_a_cycle_of_full_mailboxes_is_answered() {
     let scene = Scene::new();
     let a = scene.talker("a");
     let b = scene.talker("b");
@@ -132,8 +201,116 @@ async fn ask_that_completes_a_wait_cycle_is_refused() {
     for _ in 0..2 {
         b.tell(Msg::Note).await.unwrap();
     }
-    all_go_on(&[a, b]).await;
-    assert_eq!(scene.returned(), ["/a ask"]);
+
+    assert_eq!(notes_soon(&a).await, 4);
+    assert_eq!(scene.returned(), Vec::<String>::new());
+}
+
+#[tokio::test(start_paused = true)]
+async fn asked_actor_can_tell_its_asker_more_than_the_mailbox_holds() {
+    let log = LogCapture::start(Level::WARN);
+    let scene = Scene::new();
+    let customer = scene.talker("customer");
+    customer
+        .tell(Msg::Order(scene.talker("worker"), 2000))
+        .await
+        .unwrap();
+
+    assert_eq!(notes_soon(&customer).await, 2000);
+    let lines = lines(&log);
+    assert_eq!(lines.len(), 1, "{lines:#?}");
+    let cycle = "/worker waits for capacity in /customer, /customer asks /worker";
+    assert!(lines[0].contains(cycle), "{lines:#?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn cycle_through_the_tasks_of_actors_continues() {
+    let scene = Scene::new();
+    let a = scene.talker("a");
+    let b = scene.talker("b");
+    a.tell(Msg::FloodFromTasks(b.clone(), 1000)).await.unwrap();
+    b.tell(Msg::FloodFromTasks(a.clone(), 1000)).await.unwrap();
+
+    assert_eq!(notes_soon(&a).await, 1000);
+    assert_eq!(notes_soon(&b).await, 1000);
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_stops_although_its_task_fills_its_mailbox() {
+    let talker = Scene::new().talker("a");
+    talker.tell(Msg::StopBeforeTask(100)).await.unwrap();
+    timeout(3 * SECOND, talker.closed()).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn tasks_that_all_ask_their_own_actor_are_reported_once() {
+    let log = LogCapture::start(Level::WARN);
+    let scene = Scene::new();
+    let talker = scene.talker_with("a", Mailbox::bounded(100));
+    talker.tell(Msg::AskMyself(65)).await.unwrap();
+
+    tokio::time::sleep(600 * SECOND).await;
+    let lines = lines(&log);
+    assert_eq!(lines.len(), 1, "{lines:#?}");
+    assert!(lines[0].contains("a task of /a asks /a"), "{lines:#?}");
+    assert!(scene.system.snapshot().find("/a/deadlock").is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn workers_of_a_full_queue_can_tell_its_producer() {
+    let scene = Scene::new();
+    let queue = WorkQueue::new(4);
+    for name in ["a", "b", "c"] {
+        scene
+            .talker(name)
+            .tell(Msg::Pull(queue.clone()))
+            .await
+            .unwrap();
+    }
+    let producer = scene.talker("producer");
+    producer.tell(Msg::Produce(queue, 1000)).await.unwrap();
+
+    assert_eq!(notes_soon(&producer).await, 1000);
+}
+
+#[tokio::test(start_paused = true)]
+async fn failure_after_the_overdraft_names_the_cycle() {
+    let log = LogCapture::start(Level::WARN);
+    let scene = Scene::new();
+    let worker = scene.talker("worker");
+    let customer = scene.talker("customer");
+    customer
+        .tell(Msg::Order(worker.clone(), 2 + OVERDRAFT + 1))
+        .await
+        .unwrap();
+
+    let exit = timeout(3 * SECOND, worker.closed()).await.unwrap();
+    let cycle = "deadlock: /worker waits for capacity in /customer, /customer asks /worker";
+    assert!(format!("{exit:?}").contains(cycle), "{exit:?}");
+    let lines = lines(&log);
+    assert!(
+        lines
+            .iter()
+            .any(|line| line.contains("used up its overdraft")),
+        "{lines:#?}"
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn weighed_mailbox_overdraws_up_to_twice_its_limit() {
+    for (count, is_accepted) in [(20, true), (21, false)] {
+        let scene = Scene::new();
+        let mailbox = Mailbox::bounded(100).weigh(1000, |_: &Msg| 100);
+        let customer = scene.talker_with("customer", mailbox);
+        let worker = scene.talker("worker");
+        customer.tell(Msg::Order(worker, count)).await.unwrap();
+
+        tokio::time::sleep(3 * SECOND).await;
+        assert_eq!(
+            customer.ask(Msg::Count).await.ok(),
+            is_accepted.then_some(count)
+        );
+    }
 }
 
 #[tokio::test(start_paused = true)]

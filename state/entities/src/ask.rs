@@ -158,7 +158,6 @@ where
                 Route::Direct(ask.context(context), entities, hash)
             }
             Route::Later(mut later) => {
-                later.deadline = later.deadline.or(context.deadline());
                 later.context = Some(context);
                 Route::Later(later)
             }
@@ -294,18 +293,10 @@ where
     /// Builds the request, and sets `asking` to a future that sends it and waits for the reply.
     /// This runs at the first poll, so the inherited context is that of the polling handler.
     fn begin(&mut self, question: F) {
-        // Only an ask without its own context inherits one. The earlier deadline then applies.
-        let inherited = || {
-            let inherited = MessageContext::inherited();
-            self.deadline = self
-                .deadline
-                .into_iter()
-                .chain(inherited.as_ref().and_then(MessageContext::deadline))
-                .min();
-            inherited
-        };
-        let context = self.context.take().or_else(inherited);
-        let deadline = self.deadline;
+        // Only an ask without its own context inherits one. The earlier deadline applies.
+        let context = self.context.take().or_else(MessageContext::inherited);
+        let of_context = context.as_ref().and_then(MessageContext::deadline);
+        let deadline = self.deadline.into_iter().chain(of_context).min();
         // The deadline travels with the request, so that the host discards the request if it
         // expires in a queue.
         let context = match deadline {

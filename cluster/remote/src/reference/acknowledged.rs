@@ -85,9 +85,9 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         self
     }
 
-    /// Sends `context` with the message. Its deadline, if any, also applies to the delivery.
+    /// Sends `context` with the message. The delivery stops at the context's deadline, or at its own
+    /// if that is earlier.
     pub fn context(mut self, context: MessageContext) -> Self {
-        self.deadline = self.deadline.or(context.deadline());
         self.context = Some(context);
         self
     }
@@ -95,9 +95,9 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
     /// Sends attempts with backoff until one is acknowledged, an error is permanent, or the next
     /// attempt would start after the deadline.
     async fn run(self) -> Result<(), DeliveryError> {
-        let deadline = self
-            .deadline
-            .unwrap_or_else(|| Instant::now() + TIMEOUT_DEFAULT);
+        let of_context = self.context.as_ref().and_then(MessageContext::deadline);
+        let deadline = self.deadline.into_iter().chain(of_context).min();
+        let deadline = deadline.unwrap_or_else(|| Instant::now() + TIMEOUT_DEFAULT);
         let peer = &self.target.peer;
         let context = self.context.unwrap_or_default().with_deadline(deadline);
 

@@ -573,12 +573,12 @@ impl<M, T, F> RemoteAsk<'_, M, T, F> {
         self
     }
 
-    /// Sends `context` with the request. Its deadline, if any, also applies to the ask.
+    /// Sends `context` with the request. The ask fails at the context's deadline, or at its own if
+    /// that is earlier.
     ///
     /// By default, an ask that is first polled in a handler inherits the context of the current
     /// message, as [local asks](treewarden_runtime::Ask::context) do.
     pub fn context(mut self, context: MessageContext) -> Self {
-        self.deadline = self.deadline.or(context.deadline());
         self.context = Some(context);
         self
     }
@@ -602,6 +602,13 @@ where
     }
 }
 
+/// Returns the error of an ask that was not sent. A loop of such asks never waits, so it must
+/// sometimes yield.
+async fn fail_at_once<T>(error: RemoteAskError) -> Result<T, RemoteAskError> {
+    coop::consume_budget().await;
+    Err(error)
+}
+
 impl<M, T, F> RemoteAsk<'_, M, T, F>
 where
     M: RemoteMessage,
@@ -612,12 +619,10 @@ where
     #[doc(hidden)]
     pub async fn run(mut self) -> Result<T, RemoteAskError> {
         // Like a local ask, inherit the context of the current message unless one was given.
-        if self.context.is_none()
-            && let Some(inherited) = MessageContext::inherited()
-        {
-            self.deadline = self.deadline.into_iter().chain(inherited.deadline()).min();
-            self.context = Some(inherited);
-        }
+        self.context = self.context.or_else(MessageContext::inherited);
+        let of_context = self.context.as_ref().and_then(MessageContext::deadline);
+        self.deadline = self.deadline.into_iter().chain(of_context).min();
+
         let target = self.target;
         let peer = &*target.peer;
         let context = match (self.context, self.deadline) {
@@ -635,7 +640,7 @@ where
         }));
         let outgoing = match target.encode(&message, context, Some(note.clone())) {
             Ok(outgoing) => outgoing,
-            Err(error) => return Err(RemoteAskError::from_encode(error)),
+            Err(error) => return fail_at_once(RemoteAskError::from_encode(error)).await,
         };
 
         // The guard exists before the request is queued, so that every exit unregisters the ask.
@@ -646,7 +651,7 @@ where
             Ok(None) => hand_over(message),
             Err((unsent, outgoing)) => {
                 outgoing.disarm();
-                return Err(peer.ask_error(unsent));
+                return fail_at_once(peer.ask_error(unsent)).await;
             }
             // The request waits for credit or queue capacity. A `RemoteTell` withdraws it from the
             // wait queue on a timeout or cancellation.

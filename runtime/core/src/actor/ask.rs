@@ -15,15 +15,13 @@ use tokio::time::{Instant, Sleep, sleep_until};
 
 use crate::{
     actor::{
-        cell::{Cell, command},
-        deadlock::{
-            self,
-            asks::{PendingAsk, Question, Registration},
-        },
+        cell::Cell,
+        deadlock::{self, Question, Registration, Wait},
         reference::ActorRef,
     },
     mailbox::{Joined, MessageHeader, Rejected, Stop, WaitKey},
     message::{
+        coop,
         envelope::{Envelope, MessageContext},
         error::AskError,
         reply::{Answer, Reply},
@@ -39,7 +37,8 @@ use crate::{
 /// the reply.
 ///
 /// Actors that ask each other in their handlers wait forever. Such a cycle is logged as a warning
-/// within ten seconds, and snapshots show it below each of its actors.
+/// within ten seconds, and snapshots show it below each of its actors. An asked actor may tell the
+/// asker before it replies: a full mailbox then accepts those messages beyond its capacity.
 ///
 /// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
 /// you drop it later, the request is still handled, and its answer discarded and counted
@@ -64,22 +63,21 @@ struct More {
     deadline: Option<Instant>,
     /// Created if the reply is not immediately available.
     timer: Option<Pin<Box<Sleep>>>,
-    /// Set once the asker has been probed for a deadlock.
+    /// The deadlock detector's entry for the current wait, which is for capacity or for the reply.
     registration: Option<Box<Registration>>,
+    /// The error of an ask that has failed at once, and yields before it returns the error.
+    failure: Option<AskError>,
 }
 
 impl More {
     /// Returns the context to send with the request, and sets the ask's effective deadline.
     #[cold]
     fn make_context(&mut self) -> Option<Arc<MessageContext>> {
-        let context = match self.context.take() {
-            Some(given) => Some(given),
-            None => scope::inherited()
-                .inspect(|inherited| {
-                    self.deadline = self.deadline.into_iter().chain(inherited.deadline()).min();
-                })
-                .map(MessageContext::of_ask),
-        };
+        let given = self.context.take();
+        let context = given.or_else(|| scope::inherited().map(MessageContext::of_ask));
+        let of_context = context.as_ref().and_then(|context| context.deadline());
+        self.deadline = self.deadline.into_iter().chain(of_context).min();
+
         match (context, self.deadline) {
             (None, None) => None,
             (Some(context), deadline) if context.deadline() == deadline => Some(context),
@@ -145,7 +143,8 @@ where
         self
     }
 
-    /// Sends `context` along. If it has a deadline, that also applies to the ask.
+    /// Sends `context` along. The ask gives up at the context's deadline, or at its own if that is
+    /// earlier.
     ///
     /// Without this, an ask that is first polled inside a handler inherits the context of the
     /// current message: deadline, criticality, attempt, request id and trace parent. It then gives
@@ -154,7 +153,6 @@ where
     /// [`MessageContext::scope`].
     pub fn context(mut self, context: MessageContext) -> Self {
         let more = self.more.get_or_insert_default();
-        more.deadline = more.deadline.or(context.deadline());
         more.context = Some(Arc::new(context).of_ask());
         self
     }
@@ -167,7 +165,9 @@ where
         pending: impl FnOnce(&mut Self, &mut Context<'_>) -> Poll<Result<T, AskError>>,
     ) -> Poll<Result<T, AskError>> {
         if let Some(question) = self.question.take() {
-            self.send(question, cx)?;
+            if let Err(error) = self.send(question, cx) {
+                return self.fail_at_once(error, cx);
+            }
         } else if self.more.is_none() || self.poll_wait(cx)?.is_ready() {
             let answer = self.answer.as_mut();
             let answer = answer.expect("an ask is not polled after completion");
@@ -194,13 +194,13 @@ where
         let cell = &self.target.cell;
         // This is the actor or guest that is being polled, or 0 for code outside any actor.
         let asker = scope::current();
-        if asker != 0 {
+        if asker != 0 || scope::is_in_task() {
             if asker == cell.address() {
                 // The actor cannot handle the request while its handler waits for the reply.
                 return Err(AskError::SelfAsk);
             }
-            // This ask may close a cycle of asks. The search for such cycles starts from the sweep
-            // of the idle list, so the target must be on that list.
+            // This ask may close a cycle. The search for such cycles starts from the sweep of the
+            // idle list, so the target must be on that list.
             if !cell.core.is_listed() {
                 cell.join_idle_list();
             }
@@ -224,7 +224,7 @@ where
             header,
         };
         if let Err(rejected) = cell.push(envelope) {
-            self.more.get_or_insert_default().wait_key = wait_for_room(cell, rejected, cx)?;
+            wait_for_room(cell, rejected, &mut self.more, cx)?;
         }
         // The field was `None`, so nothing is leaked.
         self.answer = ManuallyDrop::new(Some(answer));
@@ -232,51 +232,63 @@ where
     }
 }
 
-/// Handles a rejected request. Returns its wait key, or `None` if it was queued after all.
+/// Handles a rejected request: it waits for capacity, is queued after all, or fails.
 #[cold]
 fn wait_for_room<M: Send + 'static>(
     cell: &Arc<Cell<M>>,
     rejected: Rejected<Envelope<M>>,
+    more: &mut Option<More>,
     cx: &mut Context<'_>,
-) -> Result<Option<WaitKey>, AskError> {
+) -> Result<(), AskError> {
     let rejected = match rejected {
         Rejected::Full(envelope) => match cell.join_wait(envelope, cx.waker()) {
-            Ok(Joined::Queued) => return Ok(None),
-            Ok(Joined::Waiting(key)) => return Ok(Some(key)),
+            Ok(Joined::Queued) => return Ok(()),
+            Ok(Joined::Waiting(key)) => {
+                let more = more.get_or_insert_default();
+                more.registration = deadlock::begin_capacity_wait(cell, &key, cx.waker());
+                more.wait_key = Some(key);
+                return Ok(());
+            }
             Err(rejected) => rejected,
         },
         rejected => rejected,
     };
-    Err(match Stop::split(rejected) {
+    Err(refused(rejected))
+}
+
+/// Drops a request that its mailbox has rejected, and returns the error of its ask.
+fn refused<M>(rejected: Rejected<Envelope<M>>) -> AskError {
+    match Stop::split(rejected) {
         (Stop::Closed, envelope) => unsent(envelope, AskError::Dead),
         (Stop::Full | Stop::Refused | Stop::Dropped | Stop::TooHeavy, envelope) => {
             unsent(envelope, AskError::Refused)
         }
-    })
+    }
 }
 
-/// Registers a pending ask of an actor that may be stuck, and passes the probe on to its target.
+/// Reports the wait for a reply to the deadlock detector.
 #[cold]
 #[inline(never)]
-fn answer_probe<M>(target: &Cell<M>, more: &mut Option<More>, constructor: &'static str) {
+fn answer_probe<M: Send + 'static>(
+    target: &Arc<Cell<M>>,
+    more: &mut Option<More>,
+    constructor: &'static str,
+    cx: &Context<'_>,
+) {
     let more = more.get_or_insert_default();
-    if more.registration.is_none() {
-        let ask = PendingAsk {
-            target: target.address(),
-            target_path: target.core.path(),
-            question: Question {
-                message: type_name::<M>(),
-                constructor,
-            },
-        };
-        more.registration = Some(Registration::new(&target.core.system, ask));
-    }
-
-    if let Some(registration) = &mut more.registration
-        && registration.accept_probe()
-    {
-        target.core.send_command(command::PROBE);
-        target.queue.signal().wake();
+    // A request that is not queued yet has reported its wait for capacity.
+    if more.wait_key.is_none() {
+        let message = type_name::<M>();
+        let wait = Wait::Reply(Question {
+            message,
+            constructor,
+        });
+        Registration::report(
+            &mut more.registration,
+            wait,
+            vec![target.clone()],
+            cx.waker(),
+        );
     }
 }
 
@@ -298,7 +310,7 @@ where
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.poll_with(cx, |this, cx| {
             if scope::is_probed() {
-                answer_probe(&this.target.cell, &mut this.more, type_name::<F>());
+                answer_probe(&this.target.cell, &mut this.more, type_name::<F>(), cx);
             }
             match *this.more {
                 Some(_) => this.poll_deadline(cx).map(Err),
@@ -313,29 +325,49 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         self.more.as_mut()?.wait_key.take()
     }
 
+    /// Returns the error of a request that was not sent. A loop of such asks never waits, so it
+    /// sometimes yields first.
+    #[cold]
+    fn fail_at_once(&mut self, error: AskError, cx: &Context<'_>) -> Poll<Result<T, AskError>> {
+        if coop::spend(1) && coop::must_yield() {
+            self.more.get_or_insert_default().failure = Some(error);
+            cx.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        Poll::Ready(Err(error))
+    }
+
     /// Whether the request has been queued.
     #[cold]
     fn poll_wait(&mut self, cx: &mut Context<'_>) -> Result<Poll<()>, AskError> {
-        let Some(wait_key) = self.take_wait_key() else {
+        let more = self.more.get_or_insert_default();
+        if let Some(error) = more.failure {
+            return Err(error);
+        }
+        let Some(key) = &more.wait_key else {
             return Ok(Poll::Ready(()));
         };
+
         let cell = &self.target.cell;
-        let (unsent_request, error) = match cell.queue.poll_wait(&wait_key, cx.waker()) {
-            Poll::Ready(Ok(())) => return Ok(Poll::Ready(())),
-            Poll::Ready(Err(envelope)) => (envelope, AskError::Dead),
-            Poll::Pending if deadlock::waits_on(cell, &wait_key) => {
-                match cell.queue.cancel_wait(&wait_key) {
-                    Some(envelope) => (envelope, AskError::Refused),
-                    None => return Ok(Poll::Ready(())),
-                }
-            }
+        let polled = match cell.queue.poll_wait(key, cx.waker()) {
+            Poll::Ready(queued) => Poll::Ready(queued.map_err(Rejected::Closed)),
             Poll::Pending => {
-                self.more.get_or_insert_default().wait_key = Some(wait_key);
-                return Ok(Poll::Pending);
+                deadlock::poll_capacity_wait(cell, key, &mut more.registration, cx.waker())
             }
         };
-        *self.answer = None;
-        Err(unsent(unsent_request, error))
+        let Poll::Ready(queued) = polled else {
+            return Ok(Poll::Pending);
+        };
+
+        more.wait_key = None;
+        more.registration = None;
+        match queued {
+            Ok(()) => Ok(Poll::Ready(())),
+            Err(rejected) => {
+                *self.answer = None;
+                Err(refused(rejected))
+            }
+        }
     }
 
     #[cold]
@@ -354,6 +386,9 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
 
     /// Ends the ask at its deadline, and returns the error.
     pub(crate) fn time_out(&mut self) -> AskError {
+        if let Some(error) = self.more.as_ref().and_then(|more| more.failure) {
+            return error;
+        }
         match self.give_up() {
             // It never got into the mailbox.
             Some(()) => AskError::Expired,

@@ -419,6 +419,6 @@ fn inspect_details(core: &crate::actor::cell::Core, address: usize) -> Vec<TreeS
         let state = format!("{} of {} running", tasks.running(), tasks.max());
         details.push(TreeSnapshot::new(path, "tasks", state));
     }
-    details.extend(core.system.deadlock_detector().asks.inspect(address));
+    details.extend(core.system.deadlock_detector().inspect(address));
     details
 }

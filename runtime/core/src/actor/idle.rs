@@ -8,7 +8,7 @@
 //! memory and leaves the list. The sweeper task runs only while the list is not empty.
 //!
 //! An actor that takes no messages may also be stuck, so the sweep starts the search for
-//! [cycles of asks](crate::actor::deadlock::asks).
+//! [deadlocks](crate::actor::deadlock).
 
 use std::{
     sync::{Arc, Mutex, Weak},

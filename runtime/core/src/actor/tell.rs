@@ -15,7 +15,10 @@ use std::{
 };
 
 use crate::{
-    actor::{cell::Cell, deadlock},
+    actor::{
+        cell::Cell,
+        deadlock::{self, Registration},
+    },
     mailbox::{Joined, Rejected, WaitKey},
     message::{coop, envelope::Envelope, error::TellError, scope},
 };
@@ -47,9 +50,7 @@ where
         cell.push_all(&mut chunk);
         // A mailbox with capacity never suspends the sender. The queued messages therefore count
         // against the thread's cooperative budget, so that other tasks get a turn.
-        if coop::spend(offered - chunk.len()) && coop::must_yield() {
-            tokio::task::yield_now().await;
-        }
+        coop::cooperate(offered - chunk.len()).await;
 
         // Send the first message that did not fit individually, so that it waits or gets an error.
         if let Some(envelope) = chunk.pop_front()
@@ -115,7 +116,7 @@ enum Stage<M> {
     Rejected(TellError<M>),
     /// The mailbox was full, and the future has not been polled yet.
     Full(Envelope<M>),
-    Waiting(WaitKey),
+    Waiting(WaitKey, Option<Box<Registration>>),
 }
 
 impl<M> Unpin for Tell<'_, M> {}
@@ -150,7 +151,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
 
     /// Returns whether the message is in the mailbox's wait list.
     pub(crate) fn is_waiting(&self) -> bool {
-        matches!(self.stage.as_deref(), Some(Stage::Waiting(_)))
+        matches!(self.stage.as_deref(), Some(Stage::Waiting(..)))
     }
 
     fn is_to_myself(&self) -> bool {
@@ -177,7 +178,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         mut stage: Box<Stage<M>>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<(), TellError<M>>> {
-        let key = match *stage {
+        let waiting = match *stage {
             // Count rejections against the budget, because the caller may retry in a loop.
             Stage::Rejected(_) if coop::spend(1) && coop::must_yield() => {
                 *self.stage = Some(stage);
@@ -187,39 +188,52 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
             Stage::Rejected(error) => return Poll::Ready(Err(error)),
             Stage::Full(envelope) => match self.cell.join_wait(envelope, cx.waker()) {
                 Ok(Joined::Queued) => return Poll::Ready(Ok(())),
+                Ok(Joined::Waiting(key)) if self.is_to_myself() => {
+                    // Suspending the handler publishes free capacity, which may serve this sender.
+                    // Poll again to check.
+                    cx.waker().wake_by_ref();
+                    Stage::Waiting(key, None)
+                }
                 Ok(Joined::Waiting(key)) => {
-                    if self.is_to_myself() {
-                        // Suspending the handler publishes free capacity, which may serve this
-                        // sender. Poll again to check.
-                        cx.waker().wake_by_ref();
-                    }
-                    key
+                    let registration = deadlock::begin_capacity_wait(self.cell, &key, cx.waker());
+                    Stage::Waiting(key, registration)
                 }
                 Err(rejected) => return Poll::Ready(Err(self.cell.tell_error(rejected))),
             },
-            Stage::Waiting(key) => match self.cell.queue.poll_wait(&key, cx.waker()) {
+            Stage::Waiting(key, mut registration) => match self
+                .cell
+                .queue
+                .poll_wait(&key, cx.waker())
+            {
                 Poll::Ready(Ok(())) => return Poll::Ready(Ok(())),
                 Poll::Ready(Err(envelope)) => {
                     let rejected = Rejected::Closed(envelope);
                     return Poll::Ready(Err(self.cell.tell_error(rejected)));
                 }
                 // An actor that waits for its own mailbox would wait forever, because no capacity
-                // can become free before its handler ends. For other senders, `waits_on` reports
-                // the wait to the deadlock detector, and returns `true` only if the detector has
-                // refused it.
-                Poll::Pending if self.is_to_myself() || deadlock::waits_on(self.cell, &key) => {
+                // can become free before its handler ends.
+                Poll::Pending if self.is_to_myself() => {
                     return Poll::Ready(match self.cell.queue.cancel_wait(&key) {
                         Some(envelope) => Err(TellError::Full(envelope.message)),
                         // The message was queued in the meantime.
                         None => Ok(()),
                     });
                 }
-                Poll::Pending => key,
+                Poll::Pending => {
+                    let cell = self.cell;
+                    match deadlock::poll_capacity_wait(cell, &key, &mut registration, cx.waker()) {
+                        Poll::Ready(Ok(())) => return Poll::Ready(Ok(())),
+                        Poll::Ready(Err(rejected)) => {
+                            return Poll::Ready(Err(cell.tell_error(rejected)));
+                        }
+                        Poll::Pending => Stage::Waiting(key, registration),
+                    }
+                }
             },
         };
 
         // The message is in the wait list. The box is reused for the key.
-        *stage = Stage::Waiting(key);
+        *stage = waiting;
         *self.stage = Some(stage);
         Poll::Pending
     }
@@ -238,7 +252,7 @@ impl<M> Tell<'_, M> {
         match *self.stage.take()? {
             Stage::Rejected(error) => Some(error.into_message()),
             Stage::Full(envelope) => Some(envelope.message),
-            Stage::Waiting(key) => {
+            Stage::Waiting(key, _registration) => {
                 let envelope = self.cell.queue.cancel_wait(&key)?;
                 Some(envelope.message)
             }
@@ -273,7 +287,7 @@ impl<M> fmt::Debug for Tell<'_, M> {
         f.write_str(match self.stage.as_deref() {
             None => "Tell(queued)",
             Some(Stage::Rejected(_)) => "Tell(rejected)",
-            Some(Stage::Full(_) | Stage::Waiting(_)) => "Tell(waiting)",
+            Some(Stage::Full(_) | Stage::Waiting(..)) => "Tell(waiting)",
         })
     }
 }

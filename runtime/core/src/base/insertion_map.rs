@@ -55,10 +55,6 @@ impl<K: Copy + Eq + Hash, V> InsertionMap<K, V> {
         self.in_order.values().map(|(_, value)| value)
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (K, &V)> {
-        self.in_order.values().map(|(key, value)| (*key, value))
-    }
-
     pub(crate) fn retain(&mut self, mut stays: impl FnMut(K, &V) -> bool) {
         let positions = &mut self.positions;
         self.in_order.retain(|_, (key, value)| {
@@ -95,7 +91,7 @@ mod tests {
         );
         assert!(map.contains(9) && !map.contains(2));
         map.retain(|key, _| key == 5);
-        assert_eq!(map.iter().collect::<Vec<_>>(), [(5, &50)]);
+        assert_eq!(map.values().collect::<Vec<_>>(), [&50]);
         assert!(!map.contains(9) && map.add(9, || 90));
         assert_eq!((map.len(), map.get(5), map.get(4)), (2, Some(&50), None));
     }

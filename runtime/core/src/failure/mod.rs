@@ -175,6 +175,17 @@ impl Failure {
         let first: &(dyn Error + 'static) = &**self.inner.error;
         std::iter::successors(Some(first), |&error| error.source())
     }
+
+    /// Appends a remark to the text. A failure that is already shared stays as it is.
+    pub(crate) fn with_remark(mut self, remark: &str) -> Self {
+        // The error's `Display` is the user's code.
+        if let Ok(text) = panics::contain(|| format!("{self} ({remark})"))
+            && let Some(inner) = Arc::get_mut(&mut self.inner)
+        {
+            inner.text = Some(text.into());
+        }
+        self
+    }
 }
 
 impl<E: Error + Send + Sync + 'static> From<E> for Failure {

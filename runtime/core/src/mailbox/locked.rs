@@ -270,6 +270,22 @@ impl<T> Locked<T> {
         Ok(())
     }
 
+    pub(super) fn overdraw(&self, value: T) -> Result<(), Rejected<T>> {
+        let message = self.weighed(value)?;
+        {
+            let mut state = lock(&self.state);
+            if state.closed {
+                return Err(Rejected::Closed(message.value));
+            }
+            if !self.load(&state).can_overdraw() {
+                return Err(Rejected::Full(message.value));
+            }
+            state.push(message, Tag::Plain);
+        }
+        self.notify();
+        Ok(())
+    }
+
     pub(super) fn push_all(&self, values: &mut VecDeque<T>) -> Batch<T> {
         let mut batch = Batch {
             pushed: 0,
@@ -392,8 +408,9 @@ impl<T> Locked<T> {
     }
 
     fn fits(&self, state: &State<T>, weight_bytes: usize) -> bool {
-        state.ordinary < self.capacity
-            && weight_bytes <= self.weight_bytes_max() - state.weight_bytes
+        // After an overdraft, the queue can weigh more than its limit.
+        let free_bytes = self.weight_bytes_max().checked_sub(state.weight_bytes);
+        state.ordinary < self.capacity && free_bytes.is_some_and(|free| weight_bytes <= free)
     }
 
     /// Returns whether at least half the capacity is free, by count and by weight. This threshold

@@ -384,6 +384,30 @@ fn loom_cancelled_send_is_either_returned_or_queued() {
 }
 
 #[test]
+fn loom_overdraft_is_queued_once_and_strands_no_waiting_sender() {
+    check(2, &both(1), |model| {
+        assert!(model.try_push(0));
+        let overdrawer = model.spawn(|model| {
+            let joined = model
+                .queue
+                .join_wait(model.message(1), std::task::Waker::noop());
+            if let Ok(Joined::Waiting(key)) = joined
+                && let Some(message) = model.queue.cancel_wait(&key)
+            {
+                assert!(model.queue.overdraw(message).is_ok());
+            }
+        });
+        let patient = model.spawn(|model| assert!(model.push(2)));
+
+        let mut taken = model.take(3);
+        join_all([overdrawer, patient]);
+        taken.sort_unstable();
+        assert_eq!(taken, [0, 1, 2]);
+        model.end();
+    });
+}
+
+#[test]
 fn loom_close_returns_messages_of_unserved_senders() {
     check(2, &both(1), |model| {
         assert!(model.try_push(0));

@@ -76,7 +76,18 @@ pub struct MailboxLoad {
     pub shed: ByClass,
 }
 
+/// How many messages a mailbox accepts beyond its capacity to end a deadlock. A cycle that only
+/// passes requests and results needs about one for each client that waits for it.
+const OVERDRAFT_MAX: usize = 16_384;
+
 impl MailboxLoad {
+    /// Returns whether the mailbox has some overdraft left. A weighed mailbox has none once it holds
+    /// twice its limit.
+    pub(crate) fn can_overdraw(&self) -> bool {
+        self.len < self.capacity.saturating_add(OVERDRAFT_MAX)
+            && self.weight_bytes < self.weight_bytes_max.saturating_mul(2)
+    }
+
     /// Returns the sum of refused and shed messages.
     pub(crate) fn given_up(&self) -> ByClass {
         let ByClass {

@@ -156,6 +156,17 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Queues a message beyond the capacity and ahead of the waiting senders, to end a deadlock.
+    /// Returns [`Rejected::Full`] if the [overdraft](MailboxLoad::can_overdraw) is used up.
+    pub(crate) fn overdraw(&self, value: T) -> Result<(), Rejected<T>> {
+        match &self.kind {
+            // Concurrent callers can each exceed the limit by one message.
+            Kind::Fifo { .. } if !self.load().can_overdraw() => Err(Rejected::Full(value)),
+            Kind::Fifo { fifo, .. } => fifo.force_push(value).map_err(Rejected::Closed),
+            Kind::Locked(locked) => locked.overdraw(value),
+        }
+    }
+
     /// Queues messages from the front as long as there is room; those that remain in `values` were
     /// not queued. Other senders' messages may come between them.
     pub(crate) fn push_all(&self, values: &mut VecDeque<T>) -> Batch<T> {

@@ -1,7 +1,7 @@
 //! Cooperative scheduling of tasks that tell: when such a task has to yield to others.
 //!
 //! A loop of tells that always find capacity, or are always refused, never waits and would occupy
-//! its tokio worker forever. A tell therefore occasionally returns `Pending` once, even though its
+//! its tokio worker forever, and so would a loop of asks that fail at once. A tell therefore occasionally returns `Pending` once, even though its
 //! message is queued. Messages are counted per thread, because counting per task would cost as much
 //! as the tell. The yield may thus affect a task that sent only one message, but that task is
 //! polled again soon. Each poll of an actor starts with a full budget.
@@ -53,6 +53,13 @@ pub(crate) fn must_yield() -> bool {
     let must_yield = is_alone || budgets >= BUDGETS;
     BUDGETS_SPENT.set(if must_yield { 0 } else { budgets });
     must_yield
+}
+
+/// Counts `count` messages, and yields if they have spent the budget.
+pub(crate) async fn cooperate(count: usize) {
+    if spend(count) && must_yield() {
+        tokio::task::yield_now().await;
+    }
 }
 
 #[cfg(test)]

@@ -18,9 +18,10 @@ pub enum TellError<M> {
     ///
     /// [`try_tell`](crate::ActorRef::try_tell) returns this under every policy that does not drop
     /// messages. [`tell`](crate::ActorRef::tell) returns it only if the policy is to refuse, or if
-    /// it would wait forever. That happens if an actor tells itself in its own handler, or if
-    /// actors wait in their handlers for capacity in each other's mailboxes. Such a deadlock is
-    /// detected after some seconds and logged, and one of the actors gets its message back.
+    /// it would wait forever. That happens if an actor tells itself in its own handler. It also
+    /// happens if actors wait for each other in a cycle, once the mailbox has accepted 16,384
+    /// messages beyond its capacity to let them continue. The log then names the cycle, and so
+    /// does the failure of a handler that returns this error.
     Full(M),
     /// The message alone weighs more than the mailbox may hold, so it can never be accepted.
     TooHeavy(M),
@@ -85,7 +86,8 @@ impl<M> std::error::Error for TellError<M> {}
 pub enum AskError {
     /// The request was not handled, for one of three reasons: the mailbox was full and its policy
     /// refuses or drops messages, the mailbox sheds load and did not expect to reach a request of
-    /// this class in time, or waiting for capacity would have deadlocked a cycle of actors.
+    /// this class in time, or a cycle of waiting actors has
+    /// [used up its overdraft](TellError::Full).
     Refused,
     /// The deadline passed while the request waited in the mailbox, or for mailbox capacity. It was
     /// dropped and not handled.

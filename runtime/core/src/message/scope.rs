@@ -36,7 +36,11 @@ thread_local! {
     /// Whether the handler was interrupted instead of returning, so its dropped replies count as a
     /// crash and not as forgotten.
     static INTERRUPTED: Cell<bool> = const { Cell::new(false) };
-    static IS_PROBED: Cell<bool> = const { Cell::new(false) };
+    static PROBE: Cell<Probe> = const { Cell::new(Probe::No) };
+    /// The address of the cell whose guest is being polled.
+    static HOST: Cell<usize> = const { Cell::new(0) };
+    /// The task of an actor that is being polled.
+    static TASK: Cell<Option<Waiter>> = const { Cell::new(None) };
     static IS_FENCED: Cell<bool> = const { Cell::new(false) };
     static FENCE: RefCell<Option<Fence>> = const { RefCell::new(None) };
     static INHERITS: Cell<bool> = const { Cell::new(false) };
@@ -53,6 +57,35 @@ type UnansweredReply = Box<dyn FnOnce(AskError) + Send>;
 
 /// A function that is called with the actor at the end of its poll.
 type Deferred = Box<dyn FnOnce(&Core)>;
+
+/// Code of an actor that can wait. The actor is identified by the address of its cell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Waiter {
+    /// A handler or a hook.
+    Actor(usize),
+    Task {
+        actor: usize,
+        number: u64,
+    },
+}
+
+impl Waiter {
+    pub(crate) fn actor(self) -> usize {
+        match self {
+            Self::Actor(actor) | Self::Task { actor, .. } => actor,
+        }
+    }
+}
+
+/// What the pending waits of a poll do for the [deadlock detector](crate::actor::deadlock).
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Probe {
+    No,
+    /// They register themselves.
+    Register,
+    /// They register themselves, and probe the actors that they wait for.
+    Chase,
+}
 
 /// A guard that marks this thread as polling the actor whose cell has the address `current`.
 pub(crate) struct Entered {
@@ -74,9 +107,11 @@ pub(crate) fn enter_guest(guest: usize, context: Option<&Arc<MessageContext>>) -
         None if INHERITS.load() => inherit_nothing(),
         None => {}
     }
-    Entered {
-        outer: CURRENT.swap(guest),
+    let outer = CURRENT.swap(guest);
+    if outer & 1 == 0 {
+        HOST.store(outer);
     }
+    Entered { outer }
 }
 
 /// Changes the identity of the guest that is being polled, until its scope ends.
@@ -143,18 +178,51 @@ pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
     }
 }
 
-/// Makes the pending asks of this poll [register themselves](crate::actor::deadlock::asks).
+/// Applies `probe` to the pending waits of the actor's current poll.
 #[cold]
-pub(crate) fn begin_probe() {
-    IS_PROBED.store(true);
-    defer(|_| IS_PROBED.store(false));
+pub(crate) fn begin_probe(probe: Probe) {
+    PROBE.store(probe);
+    defer(|_| PROBE.store(Probe::No));
+}
+
+/// Calls `poll`, which polls a task of an actor and does not panic.
+pub(crate) fn in_task<R>(task: Waiter, probe: Probe, poll: impl FnOnce() -> R) -> R {
+    TASK.store(Some(task));
+    PROBE.store(probe);
+    let polled = poll();
+    TASK.store(None);
+    PROBE.store(Probe::No);
+    polled
+}
+
+pub(crate) fn probe() -> Probe {
+    PROBE.load()
 }
 
 /// Returns whether the code on this thread is being probed. A guest is not, because its host keeps
-/// running while the guest waits.
+/// running while the guest waits for a reply.
 #[inline]
 pub(crate) fn is_probed() -> bool {
-    IS_PROBED.load() && current() & 1 == 0
+    PROBE.load() != Probe::No && current() & 1 == 0
+}
+
+#[inline]
+pub(crate) fn is_in_task() -> bool {
+    TASK.load().is_some()
+}
+
+/// Returns the handler or task that is being polled. A guest counts as its host, whose mailbox
+/// fills if its guests wait.
+pub(crate) fn waiter() -> Option<Waiter> {
+    let actor = match current() {
+        guest if guest & 1 == 1 => HOST.load(),
+        actor => actor,
+    };
+    if actor == 0 {
+        TASK.load()
+    } else {
+        Some(Waiter::Actor(actor))
+    }
 }
 
 /// Sets the fence while a handler that the watchdog may abandon is being polled.

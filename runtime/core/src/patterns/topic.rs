@@ -121,6 +121,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// they subscribed. The future then waits concurrently for the full subscribers whose policy is
     /// to wait. If it is dropped, those that are still full miss the message.
     pub async fn publish(&self, message: T) -> Published {
+        crate::message::coop::cooperate(1).await;
+
         // The list is copied, because the loop below runs the user's `Clone` and removes
         // subscribers, which takes this lock.
         let subscribers: Vec<_> = {

@@ -311,7 +311,7 @@ fn is_connected<M>(holder: &ClusterRef<M>) -> bool {
 /// Returns the deadline that an ask with these terms has, which it may inherit in a handler.
 fn deadline_of(terms: &AskTerms) -> Option<Instant> {
     if let Some(context) = &terms.context {
-        return terms.deadline.or(context.deadline());
+        return terms.deadline.into_iter().chain(context.deadline()).min();
     }
     let inherited = MessageContext::inherited().and_then(|context| context.deadline());
     terms.deadline.into_iter().chain(inherited).min()

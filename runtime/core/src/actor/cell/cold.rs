@@ -73,6 +73,14 @@ struct ColderState {
     idle: Option<(Instant, u64)>,
     /// A pending failure request: the incarnation number and the failure.
     failure: Option<(u64, Failure)>,
+    deadlock: Option<Box<Deadlock>>,
+}
+
+/// The last deadlock in which a handler's message was refused.
+struct Deadlock {
+    /// The count of handled messages at that time, which identifies the handler.
+    handled: u64,
+    cycle: String,
 }
 
 impl ColdState {
@@ -240,6 +248,26 @@ impl Core {
     pub(super) fn take_failure(&self) -> Option<Failure> {
         let (incarnation, failure) = self.cold()?.colder.as_mut()?.failure.take()?;
         (incarnation == self.incarnation()).then_some(failure)
+    }
+
+    /// Records that the running handler got a message back because of this cycle.
+    pub(crate) fn note_deadlock(&self, cycle: String) {
+        let handled = self.handled();
+        self.make_cold().colder().deadlock = Some(Box::new(Deadlock { handled, cycle }));
+    }
+
+    /// Adds the cycle to the failure of a handler that got a message back because of a deadlock.
+    #[cold]
+    pub(super) fn explain(&self, reason: ExitReason) -> ExitReason {
+        let deadlock = self
+            .cold()
+            .and_then(|mut cold| cold.colder.as_mut()?.deadlock.take());
+        match (reason, deadlock) {
+            (ExitReason::Failed(failure), Some(deadlock)) if deadlock.handled == self.handled() => {
+                ExitReason::Failed(failure.with_remark(&format!("deadlock: {}", deadlock.cycle)))
+            }
+            (reason, _) => reason,
+        }
     }
 
     pub(crate) fn last_exit(&self) -> Option<ExitReason> {

@@ -47,11 +47,15 @@ pub(crate) const INJECT: u32 = 1 << 14;
 /// With `SHUTDOWN`: pass all unhandled messages to the next incarnation, including stashed ones.
 pub(crate) const RENEW: u32 = 1 << 15;
 
-/// Poll the running code once, so that its [pending asks](crate::actor::deadlock::asks) are registered.
+/// Poll the running code once, so that its [pending waits](crate::actor::deadlock) are registered.
 pub(crate) const PROBE: u32 = 1 << 16;
 
 /// Drop the factory, between incarnations.
 pub(crate) const RELEASE: u32 = 1 << 17;
+
+/// Register the pending waits of every poll, because the actor has been part of a deadlock. The bit
+/// is never cleared.
+pub(super) const TRACE: u32 = 1 << 18;
 
 /// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
@@ -76,6 +80,14 @@ impl Core {
 
     pub(crate) fn is_draining(&self) -> bool {
         self.commands() & DRAIN != 0
+    }
+
+    pub(crate) fn is_traced(&self) -> bool {
+        self.commands() & TRACE != 0
+    }
+
+    pub(crate) fn trace(&self) {
+        self.send_command(TRACE);
     }
 
     /// Sets request bits. The caller must wake the run loop.

@@ -119,7 +119,7 @@ impl<F: Future> Code for Running<'_, F> {
 /// error that matches the outcome.
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
-    if core.commands() & (command::KILL | command::PROBE) != 0 {
+    if core.commands() & (command::KILL | command::PROBE | command::TRACE) != 0 {
         crate::base::cold_path();
         if core.commands() & command::KILL != 0 {
             // The future is dropped first, so that the replies that it owns are settled too.
@@ -127,9 +127,11 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
             settle(core, AskError::CrashedWhileHandling);
             return Poll::Ready(ended);
         }
-        // A probe makes the pending asks of this poll register with the deadlock detector.
-        core.take_commands(command::PROBE);
-        scope::begin_probe();
+        // The pending waits of this poll register with the deadlock detector.
+        scope::begin_probe(match core.take_commands(command::PROBE) {
+            0 => scope::Probe::Register,
+            _ => scope::Probe::Chase,
+        });
     }
 
     let (ended, error) = match panics::contain(|| code.poll(cx)) {

@@ -22,6 +22,7 @@ use super::{
     starter::Starter,
 };
 use crate::{
+    actor::deadlock::Target,
     actor::{
         Actor,
         context::{Context, Init},
@@ -98,7 +99,7 @@ where
             // The exit is reported after the tasks have ended, so that incarnations never overlap.
             if let Some(tasks) = cell.core.running_tasks() {
                 // The tasks were cancelled with the incarnation, and end at their next await.
-                Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
+                Box::pin(tasks.wait_below(1, cell.clone())).await;
             }
             // An address without an observer has only one incarnation.
             if !cell.core.report_at_rest(life) {
@@ -205,7 +206,9 @@ where
         let mut reason = match ended {
             Ended::Returned(Ok(None)) => return Outcome::Rests,
             Ended::Returned(Ok(Some(reason))) => reason,
-            Ended::Returned(Err(Interrupted::Failed(error))) => failed::<A>(error),
+            Ended::Returned(Err(Interrupted::Failed(error))) => {
+                cell.core.explain(failed::<A>(error))
+            }
             // `Handling` began the interruption, and the guard has settled the dropped replies as a
             // crash. The interruption ends here, so that it does not apply to `stopped`.
             Ended::Returned(Err(Interrupted::Overran(error))) => {
@@ -236,7 +239,7 @@ where
         let stopping = async {
             if reason.is_orderly()
                 && let Some(tasks) = cell.core.running_tasks()
-                && let Some(failure) = Box::pin(finish(&cell.core, tasks)).await
+                && let Some(failure) = Box::pin(finish(cx.cell.clone(), tasks)).await
             {
                 reason = ExitReason::Failed(failure);
             }
@@ -264,9 +267,9 @@ fn made<A: Actor>(
 }
 
 /// Waits for the tasks of an incarnation that is stopping normally. One of them may still fail it.
-async fn finish(core: &Core, tasks: Arc<Tasks>) -> Option<Failure> {
-    tasks.wait(|running| running == 0).await;
-    core.take_failure()
+async fn finish(actor: Arc<dyn Target>, tasks: Arc<Tasks>) -> Option<Failure> {
+    tasks.wait_below(1, actor.clone()).await;
+    actor.core().take_failure()
 }
 
 /// Returns the event for a starter that returned no instance: a failed start if a failure was

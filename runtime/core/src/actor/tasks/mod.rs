@@ -13,26 +13,23 @@
 //!
 //! Results are delivered through the same queue as [unstashed](crate::patterns::stash) messages.
 
+mod counter;
 pub(crate) mod owned;
 
 use std::{
-    future::Future,
+    future::{Future, poll_fn},
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     pin::{Pin, pin},
-    sync::{
-        Arc, Weak,
-        atomic::{AtomicUsize, Ordering},
-    },
+    sync::{Arc, Weak},
     task::{Context as TaskContext, Poll},
 };
 
 use pin_project_lite::pin_project;
-use tokio::{
-    runtime::Handle,
-    sync::{Notify, oneshot},
-};
+use tokio::{runtime::Handle, sync::oneshot};
 use treewarden_base::env::{self, thread::spawn_blocking};
 
+use self::counter::Entered;
+pub(crate) use self::counter::Tasks;
 use crate::{
     actor::{Actor, cell::Cell, context::Context, tasks::owned::OwnedTask},
     failure::{
@@ -46,9 +43,6 @@ use crate::{
     },
 };
 
-/// The default limit on an actor's concurrent tasks.
-const TASKS_MAX: usize = 64;
-
 impl<A: Actor> Context<A> {
     /// Runs `work` in a task while the actor handles other messages. `message` converts its output
     /// into a message, which is handled before those in the mailbox. If results keep arriving, the
@@ -60,7 +54,7 @@ impl<A: Actor> Context<A> {
     ///
     /// This waits only if the actor already has its [maximum number](Self::set_tasks_max) of tasks,
     /// until one of them ends. A task must therefore not wait for a reply from its own actor: if
-    /// all tasks did that, none could end.
+    /// all tasks did that, none could end, and the log would report a deadlock.
     ///
     /// Cancel safe: `work` is dropped if it was not started.
     ///
@@ -174,14 +168,15 @@ impl<A: Actor> Context<A> {
     /// Sets the maximum number of concurrent tasks of this actor, at least 1. The default is 64.
     /// Running tasks continue.
     pub fn set_tasks_max(&mut self, tasks_max: usize) {
-        let tasks = self.cell.core.tasks();
-        tasks.max.store(tasks_max.max(1), Ordering::Relaxed);
+        self.cell.core.tasks().set_max(tasks_max.max(1));
     }
 
     /// Waits until the task limit allows another task, and takes its slot.
     async fn free_place(&mut self) -> Arc<Entered> {
         let tasks = self.cell.core.tasks();
-        tasks.wait(|running| running < tasks.max()).await;
+        if tasks.running() >= tasks.max() {
+            Box::pin(tasks.clone().wait_below(tasks.max(), self.cell.clone())).await;
+        }
         Arc::new(tasks.enter())
     }
 
@@ -197,6 +192,8 @@ impl<A: Actor> Context<A> {
     ) where
         F: Future<Output: Send> + Send + 'static,
     {
+        let tasks = place.tasks().clone();
+        let waiter = tasks.next_waiter(self.cell.address());
         let running = Running {
             entered: Some(place),
             cell: self.cell.clone(),
@@ -219,7 +216,15 @@ impl<A: Actor> Context<A> {
             // Locals are dropped in reverse order, so the user's values are dropped before the task
             // stops counting as running.
             let done = done;
-            let output = output.await;
+            let output = {
+                let mut output = pin!(output);
+                let mut probed = pin!(tasks.probed());
+                poll_fn(|cx| {
+                    let probe = tasks.poll_probe(&running.cell.core, probed.as_mut(), cx);
+                    scope::in_task(waiter, probe, || output.as_mut().poll(cx))
+                })
+                .await
+            };
 
             // Converting the output also runs user code.
             let result = catch_unwind(AssertUnwindSafe(|| done.into_inner()(output)));
@@ -231,62 +236,6 @@ impl<A: Actor> Context<A> {
                     .fail_by_panic(task.incarnation(), "a task", &panic),
             }
         });
-    }
-}
-
-/// The tasks of an address.
-pub(crate) struct Tasks {
-    running: AtomicUsize,
-    max: AtomicUsize,
-    ended: Notify,
-}
-
-impl Default for Tasks {
-    fn default() -> Self {
-        Self {
-            running: AtomicUsize::new(0),
-            max: AtomicUsize::new(TASKS_MAX),
-            ended: Notify::new(),
-        }
-    }
-}
-
-impl Tasks {
-    pub(crate) fn running(&self) -> usize {
-        self.running.load(Ordering::SeqCst)
-    }
-
-    /// Returns the maximum number of concurrent tasks.
-    pub(crate) fn max(&self) -> usize {
-        self.max.load(Ordering::Relaxed)
-    }
-
-    /// Waits until the number of running tasks satisfies `is_wanted`.
-    pub(crate) async fn wait(&self, is_wanted: impl Fn(usize) -> bool) {
-        let mut ended = pin!(self.ended.notified());
-        loop {
-            ended.as_mut().enable();
-            if is_wanted(self.running()) {
-                return;
-            }
-            ended.as_mut().await;
-            ended.set(self.ended.notified());
-        }
-    }
-
-    fn enter(self: &Arc<Self>) -> Entered {
-        self.running.fetch_add(1, Ordering::SeqCst);
-        Entered(self.clone())
-    }
-}
-
-/// A guard that counts as one running task.
-struct Entered(Arc<Tasks>);
-
-impl Drop for Entered {
-    fn drop(&mut self) {
-        self.0.running.fetch_sub(1, Ordering::SeqCst);
-        self.0.ended.notify_waiters();
     }
 }
 

@@ -16,7 +16,7 @@ use super::{
     gather::{Gathered, Need, TooFew, collect},
     target::{AskTerms, InFlight, Outcome, Refusal, Target},
 };
-use crate::message::{envelope::MessageContext, reply::Reply};
+use crate::message::{coop, envelope::MessageContext, reply::Reply};
 
 /// The number of targets that the policy selects for one message before any target with capacity is
 /// accepted.
@@ -75,6 +75,7 @@ pub async fn tell<R: Routes>(
     key: Option<u64>,
     mut message: MessageOf<R>,
 ) -> Result<(), UnroutedOf<R::Target>> {
+    coop::cooperate(1).await;
     let mut unreachable = Vec::new();
     loop {
         let targets = router.targets();
@@ -202,7 +203,10 @@ where
     let balancer = router.balancer();
     match balancer.choose(key, &targets, |index| targets[index].is_current()) {
         Some(index) => ask_target(router, &targets[index], terms, question).await,
-        None => Err(R::ask_error(None)),
+        None => {
+            coop::cooperate(1).await;
+            Err(R::ask_error(None))
+        }
     }
 }
 
@@ -235,6 +239,7 @@ where
     R: Routes,
     MessageOf<R>: Clone,
 {
+    coop::cooperate(1).await;
     let targets = router.targets();
     let mut counts = Broadcast::default();
     let mut full = Vec::new();

@@ -18,7 +18,10 @@ mod pull;
 use std::{
     collections::VecDeque,
     fmt,
-    sync::{Arc, Mutex},
+    future::poll_fn,
+    pin::pin,
+    sync::{Arc, Mutex, Weak},
+    task::Waker,
 };
 
 use tokio::sync::{Notify, Semaphore, TryAcquireError};
@@ -26,7 +29,11 @@ use treewarden_base::sync::MutexExt;
 
 pub use self::held::Work;
 use self::pull::{Pull, WorkerId};
-use crate::base::insertion_map::InsertionMap;
+use crate::{
+    actor::deadlock::{Registration, Target, Wait},
+    base::insertion_map::InsertionMap,
+    message::scope,
+};
 
 /// A bounded queue from which workers take items when they are free. Producers wait while it is
 /// full.
@@ -110,6 +117,9 @@ struct State<T> {
     items: VecDeque<Item<T>>,
     /// Actors that wait for an item, longest-waiting first.
     pulls: InsertionMap<WorkerId, Arc<dyn Pull<T>>>,
+    /// The running actors that have ever pulled. A producer that waits for capacity waits for them.
+    workers: InsertionMap<WorkerId, Weak<dyn Target>>,
+    has_task_workers: bool,
     held: usize,
     is_closed: bool,
     done: u64,
@@ -171,6 +181,8 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                 state: Mutex::new(State {
                     items: VecDeque::new(),
                     pulls: InsertionMap::default(),
+                    workers: InsertionMap::default(),
+                    has_task_workers: false,
                     held: 0,
                     is_closed: false,
                     done: 0,
@@ -273,7 +285,17 @@ impl<T: Send + 'static> WorkQueue<T> {
     ///
     /// Cancel safety: dropping the future drops the item, unless it was added.
     pub async fn push(&self, item: T) -> Result<(), PushError<T>> {
-        match self.inner.room.acquire().await {
+        let mut acquiring = pin!(self.inner.room.acquire());
+        let mut registration = None;
+        let acquired = poll_fn(|cx| {
+            let polled = acquiring.as_mut().poll(cx);
+            if polled.is_pending() && scope::is_probed() {
+                self.inner.report_wait(&mut registration, cx.waker());
+            }
+            polled
+        });
+
+        match acquired.await {
             Ok(permit) => {
                 permit.forget();
                 self.inner.add(item)
@@ -311,6 +333,7 @@ impl<T: Send + 'static> WorkQueue<T> {
             available.as_mut().enable();
             {
                 let mut state = inner.state.locked();
+                state.has_task_workers = true;
                 if let Some(item) = inner.take(&mut state) {
                     return Some(Work::new(item, inner.clone(), None));
                 }
@@ -374,6 +397,18 @@ impl<T: Send + 'static> Inner<T> {
         drop(state);
         self.give_out();
         Ok(())
+    }
+
+    /// Reports a producer's wait to the deadlock detector, which cannot see what a task waits for.
+    #[cold]
+    fn report_wait(&self, registration: &mut Option<Box<Registration>>, waker: &Waker) {
+        let state = self.state.locked();
+        if state.has_task_workers {
+            return;
+        }
+        let workers = state.workers.values().filter_map(Weak::upgrade).collect();
+        drop(state);
+        Registration::report(registration, Wait::Workers, workers, waker);
     }
 
     /// Takes the first item, and releases its capacity to the next producer.

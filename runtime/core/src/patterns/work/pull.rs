@@ -68,11 +68,30 @@ impl<T: Send + 'static> WorkQueue<T> {
             let key = cx.cell.core.own(pull.clone());
             pull.state.locked().resource_key = Some(key);
             state.pulls.add(worker, || pull);
+            state.workers.add(worker, || {
+                let queue = Arc::downgrade(&self.inner);
+                cx.cell.core.own(Arc::new(Membership { queue, worker }));
+                Arc::downgrade(&cx.cell) as _
+            });
         }
 
         // An item may already be queued. `give_out` takes the lock itself, and runs `message`
         // without it.
         self.inner.give_out();
+    }
+}
+
+/// Keeps an incarnation among the workers of a queue until it ends.
+struct Membership<T: Send + 'static> {
+    queue: Weak<Inner<T>>,
+    worker: WorkerId,
+}
+
+impl<T: Send + 'static> Resource for Membership<T> {
+    fn end(&self) {
+        if let Some(queue) = self.queue.upgrade() {
+            queue.state.locked().workers.remove(self.worker);
+        }
     }
 }
 

@@ -1,0 +1,276 @@
+//! The wait-for graph: who waits for whom, and which waits form a cycle. It has no side effects.
+
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+
+use crate::message::scope::Waiter;
+
+/// Identifies a wait. The waits of one waiter sort in the order in which they were added.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct WaitId {
+    pub(super) waiter: Waiter,
+    number: u64,
+}
+
+/// The waiters that can end a wait. One of them is enough.
+#[derive(Clone, Debug)]
+pub(super) enum Awaited {
+    /// The handlers of the actors with these addresses.
+    Actors(Vec<usize>),
+    /// The tasks of an actor, which has `count` of them.
+    Tasks { actor: usize, count: usize },
+}
+
+struct Edge<T> {
+    awaited: Awaited,
+    details: T,
+}
+
+/// The reported waits of one system. `T` has the details of a wait, which the graph does not read.
+pub(super) struct WaitGraph<T> {
+    edges: BTreeMap<WaitId, Edge<T>>,
+    added: u64,
+}
+
+impl<T> Default for WaitGraph<T> {
+    fn default() -> Self {
+        Self {
+            edges: BTreeMap::new(),
+            added: 0,
+        }
+    }
+}
+
+impl<T> WaitGraph<T> {
+    pub(super) fn add(&mut self, waiter: Waiter, awaited: Awaited, details: T) -> WaitId {
+        let number = self.added;
+        self.added += 1;
+        let id = WaitId { waiter, number };
+        self.edges.insert(id, Edge { awaited, details });
+        id
+    }
+
+    pub(super) fn remove(&mut self, id: WaitId) -> Option<T> {
+        Some(self.edges.remove(&id)?.details)
+    }
+
+    /// Returns the details of a wait, which must be in the graph.
+    pub(super) fn get(&self, id: WaitId) -> &T {
+        &self.edges[&id].details
+    }
+
+    /// Returns the details of a wait, which must be in the graph.
+    pub(super) fn get_mut(&mut self, id: WaitId) -> &mut T {
+        let edge = self.edges.get_mut(&id);
+        &mut edge.expect("the wait is in the graph").details
+    }
+
+    pub(super) fn contains(&self, id: WaitId) -> bool {
+        self.edges.contains_key(&id)
+    }
+
+    pub(super) fn details(&self) -> impl Iterator<Item = &T> {
+        self.edges.values().map(|edge| &edge.details)
+    }
+
+    pub(super) fn waits_of(&self, waiter: Waiter) -> impl Iterator<Item = WaitId> {
+        self.waits_between(waiter, waiter)
+    }
+
+    fn waits_between(&self, first: Waiter, last: Waiter) -> impl Iterator<Item = WaitId> {
+        let id = |waiter, number| WaitId { waiter, number };
+        let edges = self.edges.range(id(first, 0)..=id(last, u64::MAX));
+        edges.map(|(id, _)| *id)
+    }
+
+    /// Returns a shortest cycle that begins with `first`. Each of its waits is for the waiter of the
+    /// next one. The search ignores the waits for which `is_blocking` returns `false`.
+    ///
+    /// A wait that several waiters can end is part of a cycle only if all of them lead back to it.
+    pub(super) fn cycle_from(
+        &self,
+        first: WaitId,
+        is_blocking: &dyn Fn(&T) -> bool,
+    ) -> Option<Vec<WaitId>> {
+        let mut search = Search {
+            graph: self,
+            is_blocking,
+            excluded: HashSet::new(),
+        };
+
+        // Each round excludes a wait that can still end, so the loop is finite.
+        while search.follows(first) {
+            let mut cycle = vec![first];
+            cycle.extend(search.path(&self.awaited_by(first), first.waiter)?);
+            match cycle.iter().find(|wait| !search.is_closed(**wait)) {
+                Some(open) => search.excluded.insert(*open),
+                None => return Some(cycle),
+            };
+        }
+        None
+    }
+
+    /// Returns the waiters that can end a wait. Returns none if one of them is known not to wait.
+    fn awaited_by(&self, id: WaitId) -> Vec<Waiter> {
+        match self.edges[&id].awaited {
+            Awaited::Actors(ref actors) => actors.iter().copied().map(Waiter::Actor).collect(),
+            Awaited::Tasks { actor, count } => {
+                // The graph knows only the tasks that wait.
+                let task = |number| Waiter::Task { actor, number };
+                let waits = self.waits_between(task(0), task(u64::MAX));
+                let mut tasks: Vec<_> = waits.map(|wait| wait.waiter).collect();
+                tasks.dedup();
+                if tasks.len() < count {
+                    tasks.clear();
+                }
+                tasks
+            }
+        }
+    }
+}
+
+struct Search<'a, T> {
+    graph: &'a WaitGraph<T>,
+    is_blocking: &'a dyn Fn(&T) -> bool,
+    /// The waits that a waiter outside the cycle can end.
+    excluded: HashSet<WaitId>,
+}
+
+impl<T> Search<'_, T> {
+    fn follows(&self, wait: WaitId) -> bool {
+        !self.excluded.contains(&wait) && (self.is_blocking)(self.graph.get(wait))
+    }
+
+    /// Returns whether every waiter that can end this wait depends on the wait's own waiter.
+    fn is_closed(&self, wait: WaitId) -> bool {
+        let awaited = self.graph.awaited_by(wait);
+        // The caller has already found the path of a single waiter.
+        awaited.len() == 1
+            || awaited
+                .iter()
+                .all(|other| self.path(&[*other], wait.waiter).is_some())
+    }
+
+    /// Returns the waits on a shortest path from one of `starts` to `goal`, by breadth-first search.
+    fn path(&self, starts: &[Waiter], goal: Waiter) -> Option<Vec<WaitId>> {
+        let mut reached_by: HashMap<Waiter, Option<WaitId>> =
+            starts.iter().map(|start| (*start, None)).collect();
+        let mut queue: VecDeque<Waiter> = starts.iter().copied().collect();
+
+        while !reached_by.contains_key(&goal) {
+            let waits = self.graph.waits_of(queue.pop_front()?);
+            for wait in waits.filter(|wait| self.follows(*wait)) {
+                for next in self.graph.awaited_by(wait) {
+                    reached_by.entry(next).or_insert_with(|| {
+                        queue.push_back(next);
+                        Some(wait)
+                    });
+                }
+            }
+        }
+
+        let backward = std::iter::successors(reached_by[&goal], |wait| reached_by[&wait.waiter]);
+        let mut path: Vec<_> = backward.collect();
+        path.reverse();
+        Some(path)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::hash::mix;
+
+    /// The details say whether a wait is blocking.
+    type Graph = WaitGraph<bool>;
+
+    fn wait(graph: &mut Graph, actor: usize, targets: &[usize]) -> WaitId {
+        graph.add(Waiter::Actor(actor), Awaited::Actors(targets.into()), true)
+    }
+
+    fn cycle(graph: &Graph, first: WaitId) -> Option<Vec<WaitId>> {
+        graph.cycle_from(first, &|is_blocking| *is_blocking)
+    }
+
+    #[test]
+    fn cycle_of_any_length_is_found_from_each_of_its_waits() {
+        let mut graph = Graph::default();
+        let mut ring: Vec<_> = (0..10_000)
+            .map(|actor| wait(&mut graph, actor, &[(actor + 1) % 10_000]))
+            .collect();
+        let incoming = wait(&mut graph, 20_000, &[5]);
+        let outgoing = wait(&mut graph, 5, &[30_000]);
+
+        ring.rotate_left(77);
+        assert_eq!(cycle(&graph, ring[0]).as_ref(), Some(&ring));
+        assert_eq!(cycle(&graph, incoming), None);
+        assert_eq!(cycle(&graph, outgoing), None);
+        *graph.get_mut(ring[9]) = false;
+        assert_eq!(cycle(&graph, ring[0]), None);
+    }
+
+    #[test]
+    fn wait_for_tasks_is_in_a_cycle_only_if_every_task_is() {
+        let mut graph = Graph::default();
+        let mut task_waits = |number, target| {
+            let task = Waiter::Task { actor: 1, number };
+            graph.add(task, Awaited::Actors(vec![target]), true)
+        };
+        let first_task = task_waits(0, 2);
+        let second_task = task_waits(1, 3);
+        let back = wait(&mut graph, 2, &[1]);
+        let tasks = |count| Awaited::Tasks { actor: 1, count };
+        let three_tasks = graph.add(Waiter::Actor(1), tasks(3), true);
+        let two_tasks = graph.add(Waiter::Actor(1), tasks(2), true);
+        assert_eq!(cycle(&graph, back), None, "actor 3 can end a task");
+
+        wait(&mut graph, 3, &[2]);
+        assert_eq!(cycle(&graph, back), Some(vec![back, two_tasks, first_task]));
+        assert_eq!(cycle(&graph, three_tasks), None, "a third task is running");
+        graph.remove(second_task);
+        assert_eq!(cycle(&graph, back), None);
+    }
+
+    #[test]
+    fn only_real_cycles_are_found_and_breaking_them_leaves_no_deadlock() {
+        for seed in 0..300_u64 {
+            let mut random = (1..).map(|turn| mix(mix(seed) ^ turn) as usize);
+            let mut draw = |below: usize| random.next().expect("there is no end") % below;
+            let actors = 2 + draw(12);
+            let mut graph = Graph::default();
+
+            // As in the detector, each new wait is searched, and one wait of its cycle is released.
+            for _ in 0..draw(25) {
+                let targets: Vec<_> = (0..1 + draw(4) / 3).map(|_| draw(actors)).collect();
+                let added = wait(&mut graph, draw(actors), &targets);
+                while let Some(found) = cycle(&graph, added) {
+                    for (position, wait) in found.iter().enumerate() {
+                        let next = found[(position + 1) % found.len()].waiter;
+                        assert!(*graph.get(*wait), "seed {seed}");
+                        assert!(graph.awaited_by(*wait).contains(&next), "seed {seed}");
+                    }
+                    *graph.get_mut(found[draw(found.len())]) = false;
+                }
+                assert_eq!(deadlocked(&graph), [], "seed {seed}");
+            }
+        }
+    }
+
+    /// Returns the waits that never end, by repeatedly removing each one that a free actor can end.
+    fn deadlocked(graph: &Graph) -> Vec<WaitId> {
+        let mut left: Vec<_> = graph.edges.keys().copied().collect();
+        left.retain(|wait| *graph.get(*wait));
+        loop {
+            let blocked: HashSet<_> = left.iter().map(|wait| wait.waiter).collect();
+            let before = left.len();
+            left.retain(|wait| {
+                graph
+                    .awaited_by(*wait)
+                    .iter()
+                    .all(|other| blocked.contains(other))
+            });
+            if left.len() == before {
+                return left;
+            }
+        }
+    }
+}

@@ -1,0 +1,387 @@
+//! Keeps the graph up to date with the waits of handlers and tasks, and acts on its cycles.
+
+use std::{
+    fmt,
+    sync::Arc,
+    task::{Poll, Waker},
+    time::Duration,
+};
+
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+
+use super::{
+    DeadlockDetector, Target,
+    cycle::{Cycle, Step},
+    graph::{Awaited, WaitGraph, WaitId},
+};
+use crate::{
+    actor::{cell::Cell, tasks::Tasks},
+    mailbox::{Rejected, WaitKey},
+    message::{
+        envelope::Envelope,
+        scope::{self, Probe, Waiter},
+    },
+    monitoring::snapshot::TreeSnapshot,
+};
+
+/// A wait passes on at most one probe in this time. Otherwise a probe would circle forever.
+const PROBE_PAUSE: Duration = Duration::from_secs(1);
+/// Known cycles are logged again at most once in this time, and so are refusals.
+const LOG_PAUSE: Duration = Duration::from_secs(60);
+
+/// What a handler or a task waits for.
+#[derive(Clone)]
+pub(crate) enum Wait {
+    /// Capacity in a mailbox. The ticket is the sender's place in the wait list.
+    Capacity {
+        ticket: u64,
+    },
+    Reply(Question),
+    /// The end of a task, because the actor has its maximum number of them.
+    Tasks(Arc<Tasks>),
+    /// Capacity in a work queue, which any of its workers can free.
+    Workers,
+}
+
+/// The names of an ask's types. They describe its message without any cost to the ask.
+#[derive(Clone, Copy)]
+pub(crate) struct Question {
+    /// The type of the message.
+    pub(crate) message: &'static str,
+    /// The type of the function that has built the message, which is often an enum variant.
+    pub(crate) constructor: &'static str,
+}
+
+impl fmt::Display for Question {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.constructor.split_once("::{{closure}}") {
+            Some((function, _)) => write!(f, "{} in {function}", self.message),
+            None => f.write_str(self.constructor.trim_end_matches("::{{constructor}}")),
+        }
+    }
+}
+
+/// The registered waits of one system.
+#[derive(Default)]
+pub(super) struct Waits {
+    graph: WaitGraph<Entry>,
+    overdraft_log: Pause,
+    refusal_log: Pause,
+}
+
+struct Entry {
+    wait: Wait,
+    /// The actors that can end the wait. A wait for tasks has the actor that owns them.
+    targets: Vec<Arc<dyn Target>>,
+    waker: Waker,
+    /// The path of the waiting actor, for the warning about a long wait for capacity.
+    path: Option<Arc<str>>,
+    /// The cycle that this wait was chosen to break. Its next poll does that.
+    breaks: Option<Arc<Cycle>>,
+    /// Whether the log has named this wait as part of an endless cycle.
+    is_reported: bool,
+}
+
+impl Entry {
+    /// A sender stays registered until its next poll, although it may have been served.
+    fn is_blocking(&self) -> bool {
+        match self.wait {
+            Wait::Capacity { ticket } => {
+                self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
+            }
+            Wait::Reply(_) | Wait::Tasks(_) | Wait::Workers => true,
+        }
+    }
+}
+
+/// Lets an action happen at most once in a period.
+#[derive(Default)]
+struct Pause(Option<Instant>);
+
+impl Pause {
+    fn admits(&mut self, period: Duration) -> bool {
+        let now = Instant::now();
+        let is_over = self.0.is_none_or(|last| now - last >= period);
+        if is_over {
+            self.0 = Some(now);
+        }
+        is_over
+    }
+}
+
+/// What a search has found. It is acted on after the lock is released.
+#[derive(Default)]
+struct Findings {
+    /// The senders that were chosen to break a cycle.
+    chosen: Vec<Waker>,
+    /// A broken cycle that is due to be logged.
+    broken: Option<Arc<Cycle>>,
+    endless: Option<Cycle>,
+}
+
+impl Waits {
+    /// Breaks the cycles through a wait, as far as they have a wait for capacity.
+    fn search(&mut self, wait: WaitId, probe: Probe) -> Findings {
+        let mut findings = Findings::default();
+        while let Some(mut waits) = self.graph.cycle_from(wait, &Entry::is_blocking) {
+            let Some(position) = self.choose_sender(&waits) else {
+                // Without a probe the actors may be running, and an ask may already have its reply.
+                if probe == Probe::Chase && self.mark_reported(&waits) {
+                    findings.endless = Some(self.describe(&waits));
+                }
+                break;
+            };
+            waits.rotate_left(position);
+            let cycle = Arc::new(self.describe(&waits));
+
+            let mut is_new = false;
+            for step in &cycle.0 {
+                is_new |= !step.actor.core().is_traced();
+                step.actor.core().trace();
+            }
+            if self.overdraft_log.admits(LOG_PAUSE) || is_new {
+                findings.broken.get_or_insert_with(|| cycle.clone());
+            }
+
+            let sender = self.graph.get_mut(waits[0]);
+            sender.breaks = Some(cycle);
+            findings.chosen.push(sender.waker.clone());
+        }
+        findings
+    }
+
+    /// Returns the position of the first wait for capacity whose mailbox has some overdraft left, or
+    /// else that of the first wait for capacity.
+    fn choose_sender(&self, cycle: &[WaitId]) -> Option<usize> {
+        let entries = cycle.iter().map(|wait| self.graph.get(*wait)).enumerate();
+        let mut senders = entries.filter(|(_, entry)| matches!(entry.wait, Wait::Capacity { .. }));
+        let first = senders.clone().next();
+        let with_overdraft = senders.find(|(_, entry)| entry.targets[0].can_overdraw());
+        with_overdraft.or(first).map(|(position, _)| position)
+    }
+
+    /// Marks the waits of an endless cycle, and returns whether the cycle is new. One reported wait
+    /// makes it a known one, because each task of a blocked actor has a cycle of its own.
+    fn mark_reported(&mut self, cycle: &[WaitId]) -> bool {
+        let is_new = cycle.iter().all(|wait| !self.graph.get(*wait).is_reported);
+        for wait in cycle {
+            self.graph.get_mut(*wait).is_reported = true;
+        }
+        is_new
+    }
+
+    fn describe(&self, cycle: &[WaitId]) -> Cycle {
+        // A wait knows only its targets, so each waiter is found among those of the previous wait.
+        let previous = cycle.last().into_iter().chain(cycle);
+        let steps = previous.zip(cycle).map(|(previous, wait)| {
+            let mut targets = self.graph.get(*previous).targets.iter();
+            let actor = targets.find(|target| target.address() == wait.waiter.actor());
+            Step {
+                waiter: wait.waiter,
+                actor: actor.expect("the previous wait is for this actor").clone(),
+                wait: self.graph.get(*wait).wait.clone(),
+            }
+        });
+        Cycle(steps.collect())
+    }
+
+    /// Returns the path of the actor that has waited longest for capacity in a mailbox.
+    pub(super) fn first_sender_to(&self, target: &dyn Target) -> Option<Arc<str>> {
+        let senders = self.graph.details().filter_map(|entry| match entry.wait {
+            Wait::Capacity { ticket } if entry.targets[0].address() == target.address() => {
+                Some((ticket, entry.path.clone()?))
+            }
+            _ => None,
+        });
+        senders.min().map(|(_, path)| path)
+    }
+}
+
+impl DeadlockDetector {
+    /// Returns the node that a snapshot shows below an actor, if that actor is part of a cycle.
+    pub(crate) fn inspect(&self, actor: usize) -> Option<TreeSnapshot> {
+        let cycle = {
+            let waits = self.waits.locked();
+            let mut own = waits.graph.waits_of(Waiter::Actor(actor));
+            let cycle = own.find_map(|wait| waits.graph.cycle_from(wait, &Entry::is_blocking))?;
+            waits.describe(&cycle)
+        };
+        let path = format!("{}/deadlock", cycle.0[0].actor.core().path());
+        Some(TreeSnapshot::new(path, "cycle of asks", cycle.to_string()))
+    }
+}
+
+/// Keeps a wait in the graph until it is dropped.
+pub(crate) struct Registration {
+    detector: Arc<DeadlockDetector>,
+    id: WaitId,
+    probes: Pause,
+}
+
+impl Registration {
+    /// Reports that the handler or task on this thread waits for one of `targets`. Registers the
+    /// wait in `slot` if that is empty, and passes a probe on. Does nothing in other code.
+    #[cold]
+    pub(crate) fn report(
+        slot: &mut Option<Box<Self>>,
+        wait: Wait,
+        targets: Vec<Arc<dyn Target>>,
+        waker: &Waker,
+    ) {
+        let probe = scope::probe();
+        let is_new = slot.is_none();
+        if is_new {
+            *slot = Self::new(wait.clone(), targets.clone(), waker);
+        }
+        let Some(registration) = slot else {
+            return;
+        };
+
+        let is_chased = probe == Probe::Chase && registration.probes.admits(PROBE_PAUSE);
+        if is_new || is_chased {
+            registration.search(probe);
+        }
+        match wait {
+            _ if !is_chased => {}
+            Wait::Tasks(tasks) => tasks.probe(),
+            _ => targets.iter().for_each(|target| target.probe()),
+        }
+    }
+
+    fn new(wait: Wait, targets: Vec<Arc<dyn Target>>, waker: &Waker) -> Option<Box<Self>> {
+        let waiter = scope::waiter()?;
+        let detector = targets.first()?.core().system.deadlock_detector().clone();
+        let awaited = match &wait {
+            Wait::Tasks(tasks) => Awaited::Tasks {
+                actor: waiter.actor(),
+                count: tasks.running(),
+            },
+            _ => Awaited::Actors(targets.iter().map(|target| target.address()).collect()),
+        };
+        let entry = Entry {
+            wait,
+            targets,
+            waker: waker.clone(),
+            path: None,
+            breaks: None,
+            is_reported: false,
+        };
+        let id = detector.waits.locked().graph.add(waiter, awaited, entry);
+        Some(Box::new(Self {
+            detector,
+            id,
+            probes: Pause::default(),
+        }))
+    }
+
+    fn search(&self, probe: Probe) {
+        let findings = self.detector.waits.locked().search(self.id, probe);
+        if let Some(cycle) = findings.broken {
+            cycle.warn_of_overdraft();
+        }
+        if let Some(cycle) = findings.endless {
+            cycle.warn_of_endless_wait();
+        }
+        findings.chosen.into_iter().for_each(Waker::wake);
+    }
+
+    /// Returns the cycle that this wait must break. Otherwise `waker` is woken once there is one.
+    fn cycle_to_break(&self, waker: &Waker) -> Option<Arc<Cycle>> {
+        // The previous waker is dropped after the lock.
+        let mut waker = waker.clone();
+        let mut waits = self.detector.waits.locked();
+        let entry = waits.graph.get_mut(self.id);
+        std::mem::swap(&mut entry.waker, &mut waker);
+        entry.breaks.clone()
+    }
+
+    /// Records the path of the waiting actor, which is known only at the end of its poll.
+    fn note_path(&self) {
+        let detector = self.detector.clone();
+        let id = self.id;
+        scope::defer(move |core| {
+            let path = core.path();
+            let mut waits = detector.waits.locked();
+            if waits.graph.contains(id) {
+                waits.graph.get_mut(id).path = Some(path);
+            }
+        });
+    }
+
+    /// Makes a refusal known. Its error has no room for the cycle, so the log and the failure of the
+    /// refused handler name it.
+    fn note_refusal(&self, cycle: &Cycle) {
+        let sender = &cycle.0[0];
+        if matches!(sender.waiter, Waiter::Actor(_)) {
+            sender.actor.core().note_deadlock(cycle.to_string());
+        }
+        let is_due = self.detector.waits.locked().refusal_log.admits(LOG_PAUSE);
+        if is_due {
+            cycle.warn_of_refusal();
+        }
+    }
+}
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        // The entry may have the last reference to an actor, so it is dropped after the lock.
+        let _entry = self.detector.waits.locked().graph.remove(self.id);
+    }
+}
+
+/// Begins a wait for capacity. It registers at once only if a cycle is known to be near.
+#[cold]
+pub(crate) fn begin_capacity_wait<M: Send + 'static>(
+    cell: &Arc<Cell<M>>,
+    key: &WaitKey,
+    waker: &Waker,
+) -> Option<Box<Registration>> {
+    let mut registration = None;
+    if scope::probe() != Probe::No || cell.core.is_traced() {
+        report_capacity_wait(cell.clone(), key, &mut registration, waker);
+    }
+    registration
+}
+
+/// Reports a sender that was polled again and still waits at `key`. If the sender must break a
+/// cycle, this ends its wait: the message is queued as an overdraft, or is returned.
+#[cold]
+pub(crate) fn poll_capacity_wait<M: Send + 'static>(
+    cell: &Arc<Cell<M>>,
+    key: &WaitKey,
+    registration: &mut Option<Box<Registration>>,
+    waker: &Waker,
+) -> Poll<Result<(), Rejected<Envelope<M>>>> {
+    report_capacity_wait(cell.clone(), key, registration, waker);
+    let Some(registration) = registration else {
+        return Poll::Pending;
+    };
+    let Some(cycle) = registration.cycle_to_break(waker) else {
+        return Poll::Pending;
+    };
+
+    // The consumer may have served the sender in the meantime.
+    let Some(envelope) = cell.queue.cancel_wait(key) else {
+        return Poll::Ready(Ok(()));
+    };
+    let result = cell.queue.overdraw(envelope);
+    if let Err(Rejected::Full(_)) = result {
+        registration.note_refusal(&cycle);
+    }
+    Poll::Ready(result)
+}
+
+fn report_capacity_wait(
+    target: Arc<dyn Target>,
+    key: &WaitKey,
+    slot: &mut Option<Box<Registration>>,
+    waker: &Waker,
+) {
+    let is_new = slot.is_none();
+    let ticket = key.ticket();
+    Registration::report(slot, Wait::Capacity { ticket }, vec![target], waker);
+    if is_new && let Some(registration) = slot {
+        registration.note_path();
+    }
+}

@@ -1,0 +1,141 @@
+//! Counts the tasks of an actor, and lets the actor wait for them.
+
+use std::{
+    future::poll_fn,
+    pin::{Pin, pin},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, AtomicUsize, Ordering},
+    },
+    task::Context,
+};
+
+use tokio::sync::{Notify, futures::Notified};
+
+use crate::{
+    actor::{
+        cell::Core,
+        deadlock::{Registration, Target, Wait},
+    },
+    message::scope::{self, Probe, Waiter},
+};
+
+/// The default limit on an actor's concurrent tasks.
+const TASKS_MAX: usize = 64;
+
+/// The tasks of an address.
+pub(crate) struct Tasks {
+    running: AtomicUsize,
+    max: AtomicUsize,
+    started: AtomicU64,
+    ended: Notify,
+    probed: Notify,
+}
+
+impl Default for Tasks {
+    fn default() -> Self {
+        Self {
+            running: AtomicUsize::new(0),
+            max: AtomicUsize::new(TASKS_MAX),
+            started: AtomicU64::new(0),
+            ended: Notify::new(),
+            probed: Notify::new(),
+        }
+    }
+}
+
+impl Tasks {
+    pub(crate) fn running(&self) -> usize {
+        self.running.load(Ordering::SeqCst)
+    }
+
+    /// Returns the maximum number of concurrent tasks.
+    pub(crate) fn max(&self) -> usize {
+        self.max.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_max(&self, max: usize) {
+        self.max.store(max, Ordering::Relaxed);
+    }
+
+    /// Waits until fewer than `limit` tasks run. `actor` owns the tasks.
+    pub(crate) async fn wait_below(self: Arc<Self>, limit: usize, actor: Arc<dyn Target>) {
+        loop {
+            let mut ended = pin!(self.ended.notified());
+            ended.as_mut().enable();
+            if self.running() < limit {
+                return;
+            }
+
+            // The tasks may be waiting for this actor. Each round registers anew, because the
+            // detector needs their current number.
+            actor.clone().expect_probe();
+            let mut registration = None;
+            poll_fn(|cx| {
+                let polled = ended.as_mut().poll(cx);
+                if polled.is_pending() && scope::is_probed() {
+                    let wait = Wait::Tasks(self.clone());
+                    Registration::report(&mut registration, wait, vec![actor.clone()], cx.waker());
+                }
+                polled
+            })
+            .await;
+        }
+    }
+
+    pub(super) fn enter(self: &Arc<Self>) -> Entered {
+        self.running.fetch_add(1, Ordering::SeqCst);
+        Entered(self.clone())
+    }
+
+    /// Returns the identity of a new task for the deadlock detector.
+    pub(super) fn next_waiter(&self, actor: usize) -> Waiter {
+        let number = self.started.fetch_add(1, Ordering::Relaxed);
+        Waiter::Task { actor, number }
+    }
+
+    /// Polls each task once, so that its pending waits register with the deadlock detector.
+    pub(crate) fn probe(&self) {
+        self.probed.notify_waiters();
+    }
+
+    /// Returns the future that a task passes to [`poll_probe`](Self::poll_probe).
+    pub(super) fn probed(&self) -> Notified<'_> {
+        self.probed.notified()
+    }
+
+    /// Returns what the waits of a task's next poll must do, and wakes the task at the next probe.
+    pub(super) fn poll_probe<'a>(
+        &'a self,
+        actor: &Core,
+        mut probed: Pin<&mut Notified<'a>>,
+        cx: &mut Context<'_>,
+    ) -> Probe {
+        let mut probe = if actor.is_traced() {
+            Probe::Register
+        } else {
+            Probe::No
+        };
+        while probed.as_mut().poll(cx).is_ready() {
+            probe = Probe::Chase;
+            probed.set(self.probed());
+        }
+        probe
+    }
+}
+
+/// A guard that counts as one running task.
+pub(super) struct Entered(Arc<Tasks>);
+
+impl Entered {
+    pub(super) fn tasks(&self) -> &Arc<Tasks> {
+        &self.0
+    }
+}
+
+impl Drop for Entered {
+    fn drop(&mut self) {
+        self.0.running.fetch_sub(1, Ordering::SeqCst);
+        self.0.ended.notify_waiters();
+    }
+}
