@@ -125,6 +125,10 @@
 //! | `ractor` | actors of the ractor crate as children |
 //! | `unstable-machines` | the sans-I/O state machine as public items, for tests. It may change with any version |
 
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 // A struct with public fields can gain fields only if users cannot construct it as a literal.

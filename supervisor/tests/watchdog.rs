@@ -404,3 +404,14 @@ async fn handler_that_blocks_after_an_await_is_abandoned() {
     assert_eq!(scene.ask(Order::Incarnation).await, Ok((incarnation, 1)));
     drop(scene.gate);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn handler_that_blocks_after_an_await_is_reported_as_blocking() {
+    for budget in [HandlerBudget::report(BUDGET), HandlerBudget::cancel(BUDGET)] {
+        let mut scene = scene(&system(), budget).await;
+        scene.worker.tell(Order::AwaitAndBlock).await.unwrap();
+        // The budget usually ends before the block alone has lasted that long.
+        while scene.overrun().await.whereabouts != OverrunLocation::Blocking {}
+        scene.gate.send(()).expect("it waits");
+    }
+}

@@ -211,7 +211,7 @@ impl Channels {
     fn spawn_expiry(&self, entity: &str) {
         let buffers = self.buffers.clone();
         let entity = entity.to_owned();
-        task::spawn(async move {
+        task::detach(async move {
             loop {
                 sleep(RETENTION).await;
                 let mut buffers = buffers.locked();

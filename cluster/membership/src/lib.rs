@@ -14,6 +14,10 @@
 //!
 //! The `skewed-clocks` feature lets tests move clocks. It is not part of the stable API.
 
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![forbid(unsafe_code)]
 
 pub mod agent;

@@ -74,6 +74,10 @@
 //! |---|---|
 //! | `file` | Node configuration from a TOML file |
 //! | `fuzzing` | Internal API for the fuzz targets, which can change in any version |
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 

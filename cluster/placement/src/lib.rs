@@ -42,6 +42,10 @@
 //! singleton](treewarden_cluster::singleton::SingletonConfig::exclusive) or a fencing token.
 //!
 #![doc = include_str!("../docs/guide.md")]
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![forbid(unsafe_code)]
 
 mod host;

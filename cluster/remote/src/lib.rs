@@ -33,6 +33,10 @@
 //! or its deadline passes.
 //!
 #![doc = include_str!("../docs/guide.md")]
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![forbid(unsafe_code)]
 
 mod codec;

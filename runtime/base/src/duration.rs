@@ -1,10 +1,22 @@
-//! The syntax of durations in every file, variable and flag.
+//! The syntax of durations in every file, variable and flag, and their upper limit.
 //!
 //! A duration is one or more numbers, each followed by a unit: `500ms`, `1.5s`, `1m 30s` or
 //! `2 weeks`. The units and their lengths are those of the `humantime` crate, except that `M` is
 //! rejected: it is too easily written for minutes.
 
 use std::{fmt, time::Duration};
+
+/// The longest duration that code computes with: 100 years. It leaves a wide margin before a sum or
+/// a small multiple overflows a `Duration` or an `Instant`.
+pub const LONGEST: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+
+/// Limits a duration to [`LONGEST`]. Programs write `Duration::MAX` for "never", so pass each
+/// setting through this function before it is added or multiplied.
+#[inline]
+#[must_use]
+pub fn capped(duration: Duration) -> Duration {
+    duration.min(LONGEST)
+}
 
 const SECOND: u128 = 1_000_000_000;
 const DAY: u128 = 24 * 3600 * SECOND;

@@ -83,6 +83,10 @@
 //! | `console` | names each task by its path for tokio-console; needs `--cfg tokio_unstable` |
 //! | `metrics` | reports what [`Observed`] measures, and the state of [`protection`]s, to a recorder of the `metrics` crate |
 
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod actor;

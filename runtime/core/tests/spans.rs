@@ -113,3 +113,16 @@ async fn span_closes_when_the_handler_returns() {
         );
     });
 }
+
+#[tokio::test(start_paused = true)]
+async fn observed_actor_handles_a_message_from_the_span_of_another_subscriber() {
+    use tracing::instrument::WithSubscriber;
+
+    let _own = subscribe(Registry::default().with(Identity::new()));
+    let witness = system().spawn(Observed::new(Witness));
+    let request = async {
+        let ask = async { witness.ask(Job::Spans).await };
+        ask.instrument(info_span!("request")).await
+    };
+    assert!(request.with_subscriber(Registry::default()).await.is_ok());
+}

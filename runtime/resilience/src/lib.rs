@@ -79,6 +79,10 @@
 //! logs, and reads the deadline of the current request.
 //!
 #![doc = include_str!("../docs/policies.md")]
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
+)]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 // A struct with public fields can gain fields only if users cannot construct it as a literal.

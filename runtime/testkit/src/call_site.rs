@@ -4,6 +4,8 @@ use std::{fmt::Debug, panic::Location, time::Duration};
 
 use tokio::time::Instant;
 
+use treewarden_base::duration::capped;
+
 /// A line in a test. An async function cannot track its caller, so expectations are plain functions
 /// that record the location and return a future.
 #[derive(Clone, Copy)]
@@ -38,8 +40,7 @@ pub(crate) fn shown<T: Debug>(value: &T) -> String {
 
 /// Returns the instant `within` from now, capped at a century to avoid overflow.
 pub(crate) fn deadline(within: Duration) -> Instant {
-    const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
-    Instant::now() + within.min(CENTURY)
+    Instant::now() + capped(within)
 }
 
 /// Returns the output of `future`, or `None` if `within` elapses first on tokio's clock.

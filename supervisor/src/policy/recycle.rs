@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use treewarden_base::duration::capped;
 use treewarden_runtime::plumbing::Contained;
 
 /// The minimum age, because each renewal costs a start.
@@ -47,7 +48,7 @@ impl Recycle {
 
     /// Recycles the child after this time, reduced by up to 10% jitter. The minimum is one second.
     pub fn age(mut self, age: Duration) -> Self {
-        self.age = Some(age.max(AGE_MIN));
+        self.age = Some(capped(age).max(AGE_MIN));
         self
     }
 

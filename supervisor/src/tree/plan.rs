@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use tokio::time::{Instant, timeout_at};
+use treewarden_base::duration::capped;
 use treewarden_runtime::plumbing::{Contained, contain};
 
 use super::Tree;
@@ -145,9 +146,7 @@ impl Phase {
     /// remaining steps are dropped on return.
     async fn run(self, tree: &Tree) -> PhaseReport {
         let began = Instant::now();
-        // Cap the deadline at a year, so that the addition cannot overflow.
-        let year = Duration::from_secs(365 * 24 * 3600);
-        let deadline = began + self.deadline.min(year);
+        let deadline = began + capped(self.deadline);
 
         let mut unfinished: Vec<_> = self.steps.iter().map(|(name, _)| name.clone()).collect();
         let mut steps: FuturesUnordered<_> = self

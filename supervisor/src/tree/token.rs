@@ -29,7 +29,7 @@ impl TaskContext {
             let all = CancellationToken::new();
             let commands = self.stop_receiver();
             let cancelled = all.clone();
-            task::spawn(async move {
+            task::detach(async move {
                 commands.cancelled().await;
                 cancelled.cancel();
             });

@@ -3,6 +3,7 @@
 
 mod actor;
 mod exclusive;
+mod extreme_settings;
 mod placement;
 mod protection;
 mod released_placement;

@@ -45,7 +45,7 @@ impl Batches {
     pub(super) fn start(schema: Arc<dyn Schema>) -> Self {
         let (sender, queue) = mpsc::channel(REQUESTS_MAX);
         let latencies = Arc::<Latencies>::default();
-        task::spawn(run(schema, queue, latencies.clone()));
+        task::detach(run(schema, queue, latencies.clone()));
         Self { sender, latencies }
     }
 

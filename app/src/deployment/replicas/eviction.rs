@@ -77,7 +77,7 @@ impl Watchers {
         let (stop, stopped) = oneshot::channel();
         let evictor = self.evictor.clone();
         let is_starting = self.is_starting;
-        task::spawn(async move {
+        task::detach(async move {
             // The reply to a granted request can arrive together with the rows that lack the peer.
             tokio::select! {
                 biased;

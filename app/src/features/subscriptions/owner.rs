@@ -145,7 +145,7 @@ fn open(shared: &Arc<Shared>, store: &Store, id: u64) {
     watchers.count.fetch_add(1, Ordering::SeqCst);
     watchers.sessions.locked().insert(id, session.clone());
     let shared = Arc::downgrade(shared);
-    task::spawn(async move {
+    task::detach(async move {
         sleep(UNUSED_MAX).await;
         while std::mem::take(&mut session.state.locked().is_used) {
             sleep(UNUSED_MAX).await;

@@ -131,7 +131,7 @@ impl Servers {
             }
         }
         let (requests, waiting) = mpsc::channel(WAITING_MAX);
-        task::spawn(serve(stream, waiting, session / 3));
+        task::detach(serve(stream, waiting, session / 3));
         Ok(Connection {
             requests,
             last: AtomicI32::new(0),

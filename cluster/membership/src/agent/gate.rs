@@ -19,7 +19,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
-use treewarden_base::task::erased;
+use treewarden_base::task;
 
 use super::DatagramTransport;
 
@@ -216,12 +216,12 @@ impl<T: DatagramTransport> GatedDatagrams<T> {
             return;
         }
         let datagram = datagram.to_vec();
-        runtime.spawn(erased(async move {
+        task::detach_on(&runtime, async move {
             tokio::time::sleep(delay).await;
             shared.delayed.fetch_sub(1, Ordering::Relaxed);
             // Losses are not reported, as on a real network.
             let _ = inner.try_send_to(&datagram, to);
-        }));
+        });
     }
 }
 

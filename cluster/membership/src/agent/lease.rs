@@ -26,7 +26,7 @@ impl LeaseDesk {
         let lease = self.lease.clone();
         let timeout = self.timeout;
         let commands = self.commands.clone();
-        task::spawn(async move {
+        task::detach(async move {
             // The provider may panic, so it runs in a nested task. Without a result, the policy
             // would never decide.
             let asked = task::spawn(async move {

@@ -36,7 +36,7 @@ use std::net::SocketAddr;
 
 use tokio::sync::{broadcast, mpsc};
 use treewarden_base::env::net::{TcpListener, UdpSocket};
-use treewarden_base::task::erased;
+use treewarden_base::task;
 
 use lease::LeaseDesk;
 use prepared::Prepared;
@@ -196,12 +196,12 @@ impl Agent {
             .filter(|seed| seed.addr().is_none())
             .collect();
         if !seeds_to_resolve.is_empty() {
-            tokio::spawn(erased(seeds::look_again_and_again(
+            task::detach(seeds::look_again_and_again(
                 seeds_to_resolve,
                 config.resolver,
                 config.resolve_interval,
                 commands.downgrade(),
-            )));
+            ));
         }
         let streams = Streams::start(
             incoming,
@@ -248,7 +248,7 @@ impl Agent {
             handle.view(),
             conduct,
         );
-        tokio::spawn(erased(driver.run(inbox)));
+        task::detach(driver.run(inbox));
         Ok(handle)
     }
 }

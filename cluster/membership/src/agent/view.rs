@@ -5,11 +5,23 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::watch;
 
-use crate::swim::{BootUid, Machine, MemberInfo, Metadata, NodeId, NodeName, State};
+use crate::swim::{BootUid, DownReason, Machine, MemberInfo, Metadata, NodeId, NodeName, State};
 use treewarden_base::sync::MutexExt;
 
 /// Shared between the task, which writes, and the handles.
 pub(super) type SharedView = Arc<Mutex<View>>;
+
+/// Shows this member as down if the driver panics, for example in the program's partition policy.
+/// The policies of the other members reach the same verdict, because it no longer responds.
+pub(super) struct DownOnPanic(pub(super) SharedView);
+
+impl Drop for DownOnPanic {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            lock(&self.0).my_state = State::Down(DownReason::Policy);
+        }
+    }
+}
 
 #[derive(Debug)]
 pub(super) struct View {

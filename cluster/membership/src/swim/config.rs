@@ -5,15 +5,17 @@
 
 use std::time::Duration;
 
+use treewarden_base::duration::{LONGEST, capped};
+
 use super::wire::{VERSION_MAX, VERSION_MIN, Versions};
 
 /// The smallest allowed [`Config::packet_bytes_max`]. It fits the largest record beside any header
 /// and body.
 pub const PACKET_BYTES_MIN: usize = 1100;
 
-/// The longest duration that the protocol computes with. It leaves a wide margin before a sum or a
-/// multiple overflows.
-const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+/// The lowest [`Config::pause_threshold`]. Tokio's timers are routinely a few milliseconds late. If
+/// that counted as a pause, the protocol's clock would never advance.
+const PAUSE_THRESHOLD_MIN: Duration = Duration::from_millis(10);
 
 /// The components of Lifeguard (Dadgar, Phillips and Currey, 2018), which can be disabled
 /// individually for experiments.
@@ -86,7 +88,8 @@ pub struct Config {
     /// declared down tries five times as often as this interval while it gets responses, and
     /// otherwise twice as often.
     pub contact_interval: Duration,
-    /// A timer that fires later than this indicates that the process was paused.
+    /// A timer that fires later than this indicates that the process was paused. A value
+    /// below 10 ms is treated as 10 ms.
     pub pause_threshold: Duration,
     /// How long a departed member is remembered.
     pub tombstone_for: Duration,
@@ -226,7 +229,8 @@ impl Config {
         Ok(())
     }
 
-    /// Limits each duration to a century, so that the protocol can add and multiply them.
+    /// Limits each duration to a century, so that the protocol can add and multiply them, and
+    /// applies the minimum of the pause threshold.
     pub(super) fn cap_durations(&mut self) {
         for duration in [
             &mut self.probe_interval,
@@ -238,8 +242,9 @@ impl Config {
             &mut self.tombstone_for,
             &mut self.leave_linger,
         ] {
-            *duration = CENTURY.min(*duration);
+            *duration = capped(*duration);
         }
+        self.pause_threshold = self.pause_threshold.max(PAUSE_THRESHOLD_MIN);
     }
 
     /// Returns the protocol versions that this configuration reads and writes.
@@ -250,7 +255,7 @@ impl Config {
     /// Returns how often a member sends one notice in a cluster of `members`. That is twice as
     /// often as an update, because anti-entropy does not repair lost notices.
     pub fn notice_transmits(&self, members: usize) -> u32 {
-        self.retransmits(members) * 2
+        self.retransmits(members).saturating_mul(2)
     }
 
     /// Returns how often a member sends one update in a cluster of `members`.
@@ -288,8 +293,8 @@ impl Config {
 
 /// Multiplies a duration by a factor, and returns at most a century.
 fn capped_product(duration: Duration, factor: f64) -> Duration {
-    if duration.as_secs_f64() * factor >= CENTURY.as_secs_f64() {
-        CENTURY
+    if duration.as_secs_f64() * factor >= LONGEST.as_secs_f64() {
+        LONGEST
     } else {
         duration.mul_f64(factor)
     }

@@ -470,7 +470,7 @@ impl ClusterGroups {
         let target = target.to_owned();
         // The task holds only the monitor, so that it does not keep the address alive.
         let mut monitor = actor.monitor();
-        task::spawn_on(links.runtime(), async move {
+        task::detach_on(links.runtime(), async move {
             while let Some(event) = monitor.next().await {
                 if !matches!(event, MonitorEvent::Gone { .. }) {
                     continue;

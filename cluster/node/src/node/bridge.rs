@@ -124,7 +124,7 @@ pub(super) async fn look_at_suspects(node: Weak<Inner>, mut events: Events) {
         };
         if let Event::MemberSuspected { id, .. } = event {
             let agent = node.agent.clone();
-            task::spawn(async move { agent.look_whether_gone(id).await });
+            task::detach(async move { agent.look_whether_gone(id).await });
         }
     }
 }

@@ -68,7 +68,7 @@ impl Node {
 
         let mut events = self.events();
         let agent = self.agent().clone();
-        task::spawn(async move {
+        task::detach(async move {
             while has_peers && agent.members().is_empty() {
                 if events.next().await.is_none() {
                     return;

@@ -301,30 +301,30 @@ impl Node {
         // The tasks hold weak references, so that dropping the node ends them.
         if inner.consensus.is_some() {
             // This logs a warning if the program never starts the configured Raft store.
-            task::spawn(consensus::hint(Arc::downgrade(&inner)));
+            task::detach(consensus::hint(Arc::downgrade(&inner)));
         }
 
         // This lets the messages of this node carry references to actors.
         groups::calls::add_site(&directory);
         let look = Membership(Arc::downgrade(&inner));
-        task::spawn(groups::run(
+        task::detach(groups::run(
             directory,
             directory_actor,
             inner.agent.subscribe(),
             look,
         ));
-        task::spawn(tell_links(Arc::downgrade(&inner), events));
+        task::detach(tell_links(Arc::downgrade(&inner), events));
         observe::show_figures(Arc::downgrade(&inner));
         observe::check_health(&inner);
         actions::offer(&inner);
         secrets::watch(&inner, key_file, keyring);
         let events_to_report = inner.agent.subscribe();
-        task::spawn(observe::tell_events(
+        task::detach(observe::tell_events(
             Arc::downgrade(&inner),
             events_to_report,
         ));
         let suspicions = inner.agent.subscribe();
-        task::spawn(look_at_suspects(Arc::downgrade(&inner), suspicions));
+        task::detach(look_at_suspects(Arc::downgrade(&inner), suspicions));
 
         // This makes the node appear in the system's snapshot, and stop when the system shuts down.
         let root: Weak<dyn Root> = Arc::downgrade(&inner) as Weak<dyn Root>;

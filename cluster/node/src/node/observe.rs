@@ -72,7 +72,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         // are fetched in the background, so each scrape reports those from the previous one.
         let agent = node.agent.clone();
         let stats = stats.clone();
-        task::spawn_on(&runtime, async move {
+        task::detach_on(&runtime, async move {
             if let Ok(Ok(now)) = tokio::time::timeout(ANSWER_TIME_MAX, agent.stats()).await {
                 *stats.locked() = now;
             }

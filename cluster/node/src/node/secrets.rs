@@ -49,7 +49,7 @@ pub(super) fn renewed_until(metadata: &Metadata) -> Option<Duration> {
 pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyring) {
     if let Some(path) = key_file {
         let mut status = Status::new(node, "gossip keys");
-        task::spawn(async move {
+        task::detach(async move {
             while status.next_check().await {
                 let result = reload_keys(&status.node, &path, &mut keys).await;
                 status.record(result.map_err(|error| format!("{}: {error}", path.display())));
@@ -79,7 +79,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
     // Credentials from memory can expire too, but there is nothing to reload.
     if credentials.has_files() {
         let mut status = Status::new(node, "certificates");
-        task::spawn(async move {
+        task::detach(async move {
             while status.next_check().await {
                 let result = reload_certificates(&status.node, &credentials).await;
                 status.record(result.map_err(|error| error.to_string()));

@@ -58,7 +58,7 @@ impl Candidacies {
     /// Starts a task that passes each change to the agent, until all clones are dropped.
     pub(super) fn publish(agent: AgentHandle) -> Self {
         let (all, mut changes) = watch::channel(BTreeMap::new());
-        task::spawn(async move {
+        task::detach(async move {
             while changes.changed().await.is_ok() {
                 let all = changes.borrow_and_update().values().copied().collect();
                 agent.set_candidacies(all).await;
@@ -87,7 +87,7 @@ impl Candidacies {
             return;
         }
         let candidacies = self.clone();
-        task::spawn_on(&self.runtime, async move {
+        task::detach_on(&self.runtime, async move {
             tokio::time::sleep(delay).await;
             candidacies.set(election, None);
         });

@@ -257,7 +257,7 @@ impl Claim {
         active_work.set(number, true);
         // A separate task completes the release even if the caller is cancelled. A failure is
         // logged.
-        task::spawn(async move {
+        task::detach(async move {
             let _ = held.release().await;
             active_work.set(number, false);
         });

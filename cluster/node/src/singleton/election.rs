@@ -474,7 +474,7 @@ impl SingletonElection {
         if let (None, Some(SingletonCommand::Begin(Term { epoch }))) = (&self.claim, command) {
             // Use a task, because an await here would lose the command on cancellation.
             let agent = self.agent.clone();
-            task::spawn(async move { agent.note_epoch(epoch).await });
+            task::detach(async move { agent.note_epoch(epoch).await });
         }
         command
     }

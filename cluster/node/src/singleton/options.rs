@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use treewarden_base::duration::capped;
 use treewarden_base::lease::Lease;
 
 use super::machine::SingletonConfig;
@@ -66,7 +67,7 @@ impl SingletonOptions {
     #[must_use]
     pub fn ttl(mut self, ttl: Duration) -> Self {
         if let Some(right) = &mut self.right {
-            right.ttl = ttl;
+            right.ttl = capped(ttl);
         }
         self
     }

@@ -52,7 +52,7 @@ impl QuorumContact {
     pub(super) fn new(agent: AgentHandle, contact: Duration) -> Self {
         let (part, parts) = watch::channel(Part::Bystander);
         let (seeing, seen) = watch::channel(Seen::default());
-        task::spawn(watch_over(agent, contact.max(CONTACT_LEAST), parts, seeing));
+        task::detach(watch_over(agent, contact.max(CONTACT_LEAST), parts, seeing));
         Self {
             part,
             seen,

@@ -46,10 +46,9 @@ impl Alarm {
     }
 }
 
-/// Returns the instant `time` from now, capped at some decades to avoid overflow.
+/// Returns the instant `time` from now, capped at a century to avoid overflow.
 pub(crate) fn after(time: std::time::Duration) -> Instant {
-    const FAR: std::time::Duration = std::time::Duration::from_secs(1 << 30);
-    Instant::now() + time.min(FAR)
+    Instant::now() + treewarden_base::duration::capped(time)
 }
 
 #[cfg(test)]

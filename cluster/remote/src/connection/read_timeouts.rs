@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use treewarden_base::duration::capped;
+
 use crate::{config::LinkConfig, error::LinkError};
 
 /// A sans-I/O state machine that computes the read deadline from the times of reads.
@@ -22,8 +24,8 @@ pub(crate) struct ReadTimeouts {
 impl ReadTimeouts {
     pub(crate) fn new(config: &LinkConfig, now: Instant) -> Self {
         Self {
-            silence_max: config.silence_max,
-            frame_timeout: config.frame_timeout,
+            silence_max: capped(config.silence_max),
+            frame_timeout: capped(config.frame_timeout),
             heard_at: now,
             begun_at: None,
         }

@@ -32,7 +32,7 @@ use tokio::{
 };
 use treewarden_base::{drivers::MissingDriver, env::HashMap, sync::MutexExt};
 use treewarden_membership::swim::NodeId;
-use treewarden_runtime::plumbing::{erased, wire::Site};
+use treewarden_runtime::plumbing::wire::Site;
 
 use self::{
     accepting::{Served, accept},
@@ -297,10 +297,11 @@ impl Shared {
         });
     }
 
+    #[track_caller]
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut tasks = self.tasks.locked();
         while tasks.try_join_next().is_some() {}
-        tasks.spawn_on(erased(task), &self.runtime);
+        tasks.spawn_on(treewarden_base::task::reporting(task), &self.runtime);
     }
 }
 

@@ -76,7 +76,7 @@ impl RemoteMonitor {
 
     /// Starts a task that passes the events to a monitoring actor, for as long as it needs them.
     pub(crate) fn forward_to(mut self, mut feed: MonitorFeed) {
-        task::spawn(async move {
+        task::detach(async move {
             loop {
                 let event = tokio::select! {
                     biased;

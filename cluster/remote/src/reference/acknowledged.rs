@@ -73,10 +73,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
 
     /// Stops retrying after `timeout` from now.
     pub fn timeout(self, timeout: Duration) -> Self {
-        let now = Instant::now();
-        // If the sum overflows, one year stands in for no deadline.
-        let year = Duration::from_secs(365 * 24 * 3600);
-        self.deadline(now.checked_add(timeout).unwrap_or(now + year))
+        self.deadline(Instant::now() + treewarden_base::duration::capped(timeout))
     }
 
     /// Stops retrying at `deadline`.

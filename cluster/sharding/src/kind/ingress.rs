@@ -22,7 +22,7 @@ use treewarden_cluster::remote::endpoint::{Endpoint, Entrance, Offered};
 use treewarden_cluster::remote::{OpenRefusal, RemoteMessage};
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::NotTaken;
-use treewarden_runtime::plumbing::{erased, guest};
+use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{AskError, DeadLetterReason, Failure, MessageContext};
 
 use super::wire::{Command, Foreign, HandoffMsg, INGRESS_FLAG, IngressMsg, handoff_of};
@@ -195,14 +195,14 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
     #[inline(never)]
     fn start_task(&self) {
         let ingress = self.myself.upgrade().expect("the caller has a reference");
-        self.exposure.runtime.spawn(erased(async move {
+        task::detach_on(&self.exposure.runtime, async move {
             let mut withdrawn = ingress.exposure.is_withdrawn.subscribe();
             tokio::select! {
                 biased;
                 () = ingress.handle_queue() => {}
                 _ = withdrawn.wait_for(|is_withdrawn| *is_withdrawn) => {}
             }
-        }));
+        });
     }
 
     async fn handle_queue(&self) {

@@ -19,10 +19,10 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::{KeyHash, NotTaken, Undelivered};
-use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{DeadLetterReason, TellError};
 
@@ -159,7 +159,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 drop(parking);
                 // The first message of a key creates its queue, and each queue has one task.
                 if is_first {
-                    tokio::spawn(erased(self.myself().serve_queue(range, hash)));
+                    task::detach(self.myself().serve_queue(range, hash));
                 }
                 return None;
             }

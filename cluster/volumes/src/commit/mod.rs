@@ -55,7 +55,7 @@ impl Shared {
     pub(crate) async fn commit(self: &Arc<Self>, volume: u16, command: Command) -> Written {
         let queue = self.committer.0.get_or_init(|| {
             let (queue, writes) = mpsc::unbounded_channel();
-            task::spawn_on(&self.handle, run(Arc::downgrade(self), writes));
+            task::detach_on(&self.handle, run(Arc::downgrade(self), writes));
             queue
         });
         let (done, written) = oneshot::channel();

@@ -146,7 +146,7 @@ impl Operate {
 
         // This task runs the health checks periodically, so that the age of a problem does not
         // depend on requests.
-        task::spawn_on(runtime.get().handle(), self.clone().time_problems());
+        task::detach_on(runtime.get().handle(), self.clone().time_problems());
         let thread = thread::Builder::new().name("operate".into());
         thread.spawn(move || runtime.get().block_on(run(listeners, stopped)))?;
 

@@ -100,7 +100,7 @@ impl IdleList {
             let sweeper = Sweeper {
                 list: Arc::downgrade(self),
             };
-            runtime.spawn(crate::base::erased(sweeper.run()));
+            treewarden_base::task::detach_on(&runtime, sweeper.run());
         } else {
             holder.leave_list();
         }

@@ -10,6 +10,7 @@ use std::{
 
 use treewarden_base::env::Home;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task::Crashes;
 
 /// A problem that a health check reports for as long as its cause lasts.
 ///
@@ -84,6 +85,9 @@ impl fmt::Display for HealthProblem {
 ///
 /// `treewarden-operate` reads them for its readiness probe, its metrics and its dashboard.
 ///
+/// One check is built in. If a background task of Treewarden panics, such as the membership agent,
+/// the systems that exist in the process at that time become unready, with the component `tasks`.
+///
 /// # Examples
 ///
 /// ```
@@ -108,6 +112,7 @@ impl fmt::Display for HealthProblem {
 #[derive(Default)]
 pub struct HealthChecks {
     checks: Mutex<Vec<Check>>,
+    crashes: Crashes,
     home: Home,
 }
 
@@ -143,7 +148,12 @@ impl HealthChecks {
 
     fn collect(&self) -> Vec<HealthProblem> {
         let checks = self.checks.locked().clone();
-        let mut problems = Vec::new();
+        let crashed = |site| {
+            HealthProblem::not_ready("tasks", "a background task panicked").with_detail(
+                format_args!("it was spawned at {site}; restart the process"),
+            )
+        };
+        let mut problems: Vec<_> = self.crashes.sites().into_iter().map(crashed).collect();
         for check in checks {
             match catch_unwind(AssertUnwindSafe(&*check.run)) {
                 Ok(Some(found)) => problems.extend(found),

@@ -32,7 +32,7 @@ use std::{
 };
 
 use tokio::runtime::Handle;
-use treewarden_base::task::erased;
+use treewarden_base::task;
 
 use crate::{
     actor::{
@@ -303,11 +303,11 @@ impl System {
             return;
         }
         // Use a separate task, because the caller may be an actor that this shutdown stops.
-        let ending = tokio::spawn(erased(async move {
+        let ending = task::spawn(async move {
             for root in roots.into_iter().rev() {
                 root.shutdown().await;
             }
-        }));
+        });
         // It does not panic, and is aborted only with its runtime.
         let _ = ending.await;
     }

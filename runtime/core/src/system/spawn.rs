@@ -303,6 +303,7 @@ impl System {
     ///
     /// This is for implementing supervisors.
     #[doc(hidden)]
+    #[allow(clippy::disallowed_methods, reason = "the task reports its own exit")]
     pub fn spawn_task(&self, runtime: &Handle, task: impl Future<Output = ()> + Send + 'static) {
         let task = task_of(task);
         match &self.inner.task_scheduler {
@@ -330,6 +331,7 @@ impl System {
 
     /// Spawns the task of an address on the caller's runtime. It avoids a `Handle`, whose reference
     /// count all workers share.
+    #[allow(clippy::disallowed_methods, reason = "the task reports its own exit")]
     pub(crate) fn spawn_task_here(
         &self,
         core: &Core,

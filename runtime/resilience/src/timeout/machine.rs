@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::{Duration, Instant};
 
+use treewarden_base::duration::capped;
+
 /// The instant after which the caller no longer waits for a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Deadline(Instant);
@@ -17,8 +19,7 @@ impl Deadline {
     /// Creates a deadline `duration` after `now`, capped at about a century.
     #[must_use]
     pub fn after(duration: Duration, now: Instant) -> Self {
-        let century = Duration::from_secs(100 * 365 * 24 * 3600);
-        Self(now + duration.min(century))
+        Self(now + capped(duration))
     }
 
     /// Returns the instant of the deadline.

@@ -20,7 +20,7 @@ use tokio::sync::{Semaphore, SemaphorePermit, mpsc, oneshot};
 use tokio::time::timeout;
 use tokio_postgres::Row;
 use tokio_postgres::types::Type;
-use treewarden_base::task::erased;
+use treewarden_base::task::{self, erased};
 use treewarden_postgres::SHOW_WARNINGS;
 use treewarden_postgres::pool::Parameter;
 
@@ -148,7 +148,7 @@ impl Batches {
                 share
             };
             let (queue, calls) = mpsc::channel(4 * CALLS_MAX);
-            runtime.spawn(erased(collect(pool.clone(), calls, share)));
+            task::detach_on(runtime, collect(pool.clone(), calls, share));
             queue
         });
         Self {

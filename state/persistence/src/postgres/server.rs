@@ -5,7 +5,7 @@ use std::thread;
 
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Mutex, oneshot};
-use treewarden_base::task::erased;
+use treewarden_base::task;
 use treewarden_postgres::Address;
 
 use super::batch::Batches;
@@ -55,9 +55,10 @@ impl Server {
         })?;
         let pool = Arc::new(Pool::new(address, limits));
         let connections = pool.connections.clone();
-        runtime.spawn(erased(
+        task::detach_on(
+            &runtime,
             connections.close_idle_connections(limits.idle_timeout),
-        ));
+        );
         Ok(Self {
             batches: Batches::start(&pool, &runtime),
             committer: Committer::start(&pool, &runtime),

@@ -123,7 +123,7 @@ async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<St
         old: old.into(),
         progress,
     });
-    task::spawn(run(weak, removal, sender));
+    task::detach(run(weak, removal, sender));
     Ok(format!("started to {verb} {old}"))
 }
 

@@ -19,7 +19,7 @@ use super::socket::SocketsGuard;
 use super::solitude::Solitude;
 use super::streams::Streams;
 use super::transport::DatagramTransport;
-use super::view::{SharedView, lock};
+use super::view::{DownOnPanic, SharedView, lock};
 use crate::datagram::{Keyring, Opened, SecureSessions};
 use crate::swim::{DownReason, Event, Machine, NodeName, Notice, State, canonical};
 
@@ -88,6 +88,7 @@ impl<T: DatagramTransport> Driver<T> {
 
     /// Runs until the member has left, the agent is shut down, or all handles are dropped.
     pub(super) async fn run(mut self, mut commands: mpsc::Receiver<Command>) {
+        let _down_on_panic = DownOnPanic(self.view.clone());
         loop {
             // The flush comes first, because it sends the last packets and can itself set `ended`.
             self.flush();

@@ -376,7 +376,13 @@ mod tests {
 
     #[test]
     fn largest_valid_durations_and_factors_do_not_overflow() {
-        let changes: [fn(&mut Config); 10] = [
+        let changes: [fn(&mut Config); 16] = [
+            |c| c.pause_threshold = Duration::ZERO,
+            |c| c.indirect_probes = usize::MAX,
+            |c| c.gossip_fanout = usize::MAX,
+            |c| c.suspicion_confirmations = usize::MAX,
+            |c| c.retransmit_factor = u32::MAX,
+            |c| c.health_max = u32::MAX,
             |c| c.tombstone_for = Duration::MAX,
             |c| c.leave_linger = Duration::MAX,
             |c| c.probe_interval = Duration::MAX,

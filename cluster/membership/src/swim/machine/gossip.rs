@@ -223,6 +223,7 @@ impl Machine {
     /// Chooses up to `count` distinct live members at random, other than `except`.
     pub(super) fn choose_live(&mut self, count: usize, except: Option<RowIndex>) -> Vec<RowIndex> {
         let live = self.table.group(Group::Live);
+        let count = count.min(live.len());
         let mut chosen: Vec<RowIndex> = Vec::with_capacity(count);
         if live.len() <= count * 2 {
             chosen.extend(live.iter().filter(|slot| Some(**slot) != except));

@@ -348,7 +348,7 @@ impl Machine {
         let times = if flapping {
             1
         } else {
-            self.config.gossip_fanout as u32
+            u32::try_from(self.config.gossip_fanout).unwrap_or(u32::MAX)
         };
 
         // `add_to` takes the number of transmissions that count as already made, which leaves

@@ -198,7 +198,10 @@ impl Machine {
     /// A few members volunteer, so that a real failure is confirmed quickly, and a false suspicion
     /// reaches its subject on several paths. Each decides at random, which needs no coordination.
     pub(super) fn volunteer(&mut self, slot: RowIndex) {
-        let volunteers = self.config.suspicion_confirmations * VOLUNTEERS_FOR_EACH_CONFIRMATION;
+        let volunteers = self
+            .config
+            .suspicion_confirmations
+            .saturating_mul(VOLUNTEERS_FOR_EACH_CONFIRMATION);
         let probability = volunteers as f64 / self.live_count() as f64;
         if self.config.lifeguard.dynamic_suspicion
             && self.probes.urgent.len() < URGENT_MAX

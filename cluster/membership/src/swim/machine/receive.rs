@@ -185,7 +185,9 @@ impl Machine {
         // The header has no record, so an unknown name or a newer boot is asked to send one. A
         // sender that is leaving or down is not about to join, and is not asked.
         let Some(slot) = self.table.find(&sender.name) else {
-            if header.phase == Phase::Up {
+            // A full table would refuse the record. Two full members that do not know each other
+            // would then answer each other's introductions forever.
+            if header.phase == Phase::Up && self.table.len() < self.config.members_max {
                 self.introduce_to(from, None);
             }
             return None;

@@ -14,6 +14,7 @@ use tokio::{
     sync::Semaphore,
     time::{Instant, sleep, timeout_at},
 };
+use treewarden_base::duration::capped;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms};
 
@@ -30,9 +31,6 @@ const REDIAL_INTERVAL: Duration = Duration::from_millis(100);
 /// that its supervisor can start again keeps its name, and the call then fails.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Longer waits are shortened to this, so that their deadline cannot overflow.
-const WAIT_MAX: Duration = Duration::from_secs(365 * 24 * 3600);
-
 /// The limits for calls that wait while a name has no holder. See [`ClusterGroups::named_with`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
@@ -46,7 +44,7 @@ impl WaitLimits {
     ///
     /// The call then fails with `NoReceiver`. The default is 30 seconds.
     pub fn time(mut self, time: Duration) -> Self {
-        self.time = time.min(WAIT_MAX);
+        self.time = capped(time);
         self
     }
 

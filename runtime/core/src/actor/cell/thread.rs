@@ -38,7 +38,7 @@ pub(crate) fn serve<M: Send + 'static>(
     Box::new(move || {
         let (over, is_over) = oneshot::channel();
         let guard = RuntimeGuard(Arc::downgrade(&cell));
-        runtime.spawn(erased(guard.hold(is_over)));
+        treewarden_base::task::detach_on(&runtime, guard.hold(is_over));
         runtime.block_on(host);
         let _: Result<(), ()> = over.send(());
     })

@@ -68,7 +68,7 @@ impl DeadlockDetector {
             // A runtime that shuts down drops the task at once, and the drop takes the lock.
             drop(watched);
             let checker = Checker(Arc::downgrade(self));
-            runtime.spawn(crate::base::erased(checker.run()));
+            treewarden_base::task::detach_on(&runtime, checker.run());
         }
     }
 

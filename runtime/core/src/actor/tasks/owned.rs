@@ -56,6 +56,7 @@ impl OwnedTask {
         // Each type of task takes hundreds of functions to compile, so a debug build boxes it.
         #[cfg(debug_assertions)]
         let work = crate::base::erased(work);
+        #[allow(clippy::disallowed_methods, reason = "a panic fails the task's actor")]
         let spawned = tokio::spawn(work);
         let _ = task.handle.set(spawned.abort_handle());
         // The incarnation may have ended before there was a handle.

@@ -25,6 +25,7 @@ use std::sync::{Arc, Mutex, Weak, atomic::AtomicBool};
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::duration::capped;
 use treewarden_base::sync::MutexExt;
 
 pub(crate) use self::wheel::Wheels;
@@ -162,7 +163,7 @@ impl<A: Actor> Context<A> {
         message: impl FnMut() -> A::Msg + Send + 'static,
     ) -> Timer {
         assert!(!period.is_zero(), "the period of a timer must not be zero");
-        let period = period.max(STEP);
+        let period = capped(period).max(STEP);
         let plan = Plan::Every {
             period,
             missed,
@@ -182,7 +183,7 @@ impl<A: Actor> Context<A> {
     ) -> Timer {
         self.cell.core.watch_idleness();
         let plan = Plan::Idle {
-            after,
+            after: capped(after),
             make: Some(Box::new(message)),
         };
         self.set(later(after), plan)
@@ -194,7 +195,7 @@ impl<A: Actor> Context<A> {
     pub fn receive_timeout(&mut self, after: Duration, message: A::Msg) -> Timer {
         self.cell.core.watch_idleness();
         let plan = Plan::Receive {
-            after,
+            after: capped(after),
             handled: self.cell.core.handled(),
             message: Some(message),
         };
@@ -408,10 +409,9 @@ impl<M: Send + 'static> ArmedTimer<M> {
     }
 }
 
-/// Returns the instant `delay` from now. The delay is capped at a century to avoid overflow.
+/// Returns the instant `delay` from now.
 fn later(delay: Duration) -> Instant {
-    const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
-    Instant::now() + delay.min(CENTURY)
+    Instant::now() + capped(delay)
 }
 
 /// Returns the number of ticks from `due` to `now`, including both ends.

@@ -89,7 +89,7 @@ impl Wheel {
         // A runtime that shuts down drops the task at once, and its drop takes the lock.
         drop(state);
         if !was_turned {
-            task::spawn(turn(Turned(Some(self.clone()))));
+            task::detach(turn(Turned(Some(self.clone()))));
         }
         wheel_key
     }

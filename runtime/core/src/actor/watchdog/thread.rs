@@ -241,6 +241,13 @@ impl Watchdog {
     ) -> Option<(OverrunLocation, Measure)> {
         let last_report = tracked.seen.as_ref()?.told;
         match (tracked.entry.budget.on_overrun, blocks, last_report) {
+            // A handler that was reported at an await is reported once more if it then blocks.
+            (
+                OnOverrun::Report | OnOverrun::Cancel,
+                true,
+                Some((OverrunLocation::Awaiting, measure)),
+            ) => Some((OverrunLocation::Blocking, measure)),
+
             (OnOverrun::Report, _, Some(_)) => None,
             (OnOverrun::Report, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
             (OnOverrun::Report, false, None) => {

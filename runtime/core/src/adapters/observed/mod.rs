@@ -9,7 +9,7 @@
 
 use std::{any::type_name, fmt, sync::Arc};
 
-use tracing::{Instrument, Span, field::Empty};
+use tracing::{Instrument, Span, dispatcher, field::Empty};
 
 use crate::{
     actor::{Actor, context::Context},
@@ -142,6 +142,18 @@ impl<A: Actor> Observed<A> {
 
         let Some(context) = context else {
             return (make(), None);
+        };
+
+        // The ID of the sender's span means something only to that span's subscriber, which may be
+        // a scoped one. Any other subscriber would panic, or choose an unrelated parent.
+        let make = || {
+            let in_its_subscriber = |parent: &Span| {
+                parent.with_subscriber(|(_, subscriber)| dispatcher::with_default(subscriber, make))
+            };
+            context
+                .span()
+                .and_then(in_its_subscriber)
+                .unwrap_or_else(make)
         };
 
         // In a trace, this span becomes the parent of the handler's own asks. A subscriber layer

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use treewarden_base::duration::capped;
+
 /// The load-shedding policy of a mailbox that receives more than its actor can handle. See
 /// [`Mailbox::shed`](crate::Mailbox::shed).
 ///
@@ -111,7 +113,7 @@ impl Shedding {
     /// as overload.
     #[must_use]
     pub fn target(mut self, target: Duration) -> Self {
-        self.target = target.max(Duration::from_micros(1));
+        self.target = capped(target).max(Duration::from_micros(1));
         self
     }
 
@@ -121,7 +123,7 @@ impl Shedding {
     /// waits in a congested queue for at most half of this interval.
     #[must_use]
     pub fn interval(mut self, interval: Duration) -> Self {
-        self.interval = interval.max(Duration::from_micros(1));
+        self.interval = capped(interval).max(Duration::from_micros(1));
         self
     }
 }

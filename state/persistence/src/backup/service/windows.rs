@@ -77,7 +77,7 @@ impl Windows {
     fn window(&self, key: Key) -> Window {
         let mut recent = self.recent.locked();
         if recent.is_empty() {
-            task::spawn(expire(Arc::downgrade(&self.recent)));
+            task::detach(expire(Arc::downgrade(&self.recent)));
         }
         let cached = recent.iter().position(|(other, _)| *other == key);
         let cached = cached.and_then(|at| recent.remove(at));

@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
-use treewarden_base::task::erased;
+use treewarden_base::task::{self, erased};
 
 use super::statement::{self, Draft, Form, Target, Texts};
 use super::window::Window;
@@ -82,7 +82,7 @@ impl Committer {
             window: Window::new(slots),
             driver: None,
         })));
-        runtime.spawn(erased(committer.clone().run(pool.clone())));
+        task::detach_on(runtime, committer.clone().run(pool.clone()));
         committer
     }
 

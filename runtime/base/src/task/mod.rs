@@ -3,6 +3,11 @@
 //! Tokio compiles about 240 functions for each type of future that is spawned, and about 100 for
 //! each blocking closure. The functions here box the work and its output instead. They cost one or
 //! two more allocations, so hot paths call tokio directly.
+//!
+//! Use [`spawn`] if the caller awaits the result, and [`detach`] otherwise. In the stable crates,
+//! clippy rejects tokio's own functions.
+
+mod detached;
 
 use std::any::Any;
 use std::future::poll_fn;
@@ -12,6 +17,8 @@ use std::task::{Context, Poll};
 
 use tokio::runtime::Handle;
 use tokio::task::{AbortHandle, JoinError, JoinHandle};
+
+pub use self::detached::{Crashes, detach, detach_on, reporting};
 
 pub(crate) type AnyOutput = Box<dyn Any + Send>;
 
