@@ -174,7 +174,7 @@ async fn a_request_brings_its_deadline_criticality_and_trace_to_the_actor() {
     assert_eq!(heard(critical, &[]).await, "Some(500ms) Critical no trace");
     assert_eq!(
         heard(critical, &all).await,
-        format!("Some(500ms) Sheddable {TRACE}")
+        format!("Some(500ms) Critical {TRACE}")
     );
     assert_eq!(
         heard(strict.trust_priority(), &more).await,

@@ -52,7 +52,7 @@ pub mod routing {
         patterns::router::{
             AskTerms, Balancer, Candidates, Draw, Health, Latency, Measured, Need, Outcome,
             Refusal, RefusalOf, Routes, Target, Targets, Unrouted, UnroutedOf, ask, broadcast,
-            choose, collect, note, tell, try_tell,
+            choose, collect, note, report, tell, try_tell,
         },
     };
 }

@@ -362,7 +362,7 @@ async fn least_loaded_counts_asks_in_flight_and_queued_messages() {
     pool.router.readmit(&pool.workers[2]);
     let loads = pool.router.workers();
     let outstanding: Vec<_> = loads.iter().map(|load| load.outstanding()).collect();
-    assert_eq!(outstanding, [1, 1, 0]);
+    assert_eq!(outstanding, [2, 1, 0]);
     for _ in 0..10 {
         assert_eq!(who(&pool.router).await, Ok(2));
     }
@@ -481,6 +481,44 @@ async fn never_more_than_a_share_of_the_workers_is_ejected() {
     }
     let loads = pool.router.workers();
     assert_eq!(loads.iter().filter(|load| load.is_ejected).count(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn message_in_the_handler_counts_as_load_until_it_ends() {
+    for routing in [
+        Routing::LeastLoaded,
+        Routing::PowerOfTwo(PeakEwma::default()),
+    ] {
+        let pool = Pool::of(2, seeded(routing)).await;
+        let release = Arc::new(Notify::new());
+        let long_job = Msg::Wait(release.clone());
+        pool.workers[0].tell(long_job).await.unwrap();
+        for _ in 0..8 {
+            settle().await;
+            pool.router.tell(Msg::Count).await.unwrap();
+        }
+        settle().await;
+        assert_eq!(pool.handled[1].load(Ordering::SeqCst), 8, "{routing:?}");
+
+        release.notify_one();
+        settle().await;
+        let loads = pool.router.workers();
+        assert!(loads.iter().all(|load| load.outstanding() == 0));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn answers_that_are_reported_as_errors_eject_a_worker() {
+    let router = Router::builder(Routing::RoundRobin).eject(Ejection::after(5));
+    let pool = Pool::of(2, router.build()).await;
+    let mut errors = 0;
+    for _ in 0..40 {
+        if who(&pool.router).await == Ok(0) {
+            errors += 1;
+            pool.router.report(&pool.workers[0], false);
+        }
+    }
+    assert_eq!(errors, 5);
 }
 
 #[tokio::test(start_paused = true)]

@@ -253,14 +253,18 @@ fn wait_for_room<M: Send + 'static>(
         },
         rejected => rejected,
     };
-    Err(refused(rejected))
+    Err(refused(cell, rejected))
 }
 
 /// Drops a request that its mailbox has rejected, and returns the error of its ask.
-fn refused<M>(rejected: Rejected<Envelope<M>>) -> AskError {
+fn refused<M>(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> AskError {
     match Stop::split(rejected) {
         (Stop::Closed, envelope) => unsent(envelope, AskError::Dead),
-        (Stop::Full | Stop::Refused | Stop::Dropped | Stop::TooHeavy, envelope) => {
+        (Stop::TooHeavy, envelope) => {
+            let bytes_max = u32::try_from(cell.queue.weight_bytes_max()).unwrap_or(u32::MAX);
+            unsent(envelope, AskError::TooLarge { bytes_max })
+        }
+        (Stop::Full | Stop::Refused | Stop::Dropped, envelope) => {
             unsent(envelope, AskError::Refused)
         }
     }
@@ -365,7 +369,7 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
             Ok(()) => Ok(Poll::Ready(())),
             Err(rejected) => {
                 *self.answer = None;
-                Err(refused(rejected))
+                Err(refused(cell, rejected))
             }
         }
     }

@@ -329,6 +329,13 @@ impl<M> ActorRef<M> {
         self.cell.queue.len()
     }
 
+    /// Returns whether the actor is handling a message. The routers of other crates need it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_handling(&self) -> bool {
+        self.cell.core.is_handling() && self.state() == AddressState::Running
+    }
+
     /// How full the mailbox is, and how much it refused and shed. May have changed by the time this
     /// returns.
     pub fn mailbox_load(&self) -> MailboxLoad {

@@ -401,7 +401,7 @@ impl<T> Locked<T> {
         })
     }
 
-    fn weight_bytes_max(&self) -> usize {
+    pub(super) fn weight_bytes_max(&self) -> usize {
         self.weigher
             .as_ref()
             .map_or(usize::MAX, |weigher| weigher.weight_bytes_max)

@@ -262,6 +262,14 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Returns the limit on the total weight of the queued messages.
+    pub(crate) fn weight_bytes_max(&self) -> usize {
+        match &self.kind {
+            Kind::Fifo { .. } => usize::MAX,
+            Kind::Locked(locked) => locked.weight_bytes_max(),
+        }
+    }
+
     /// Whether nothing is queued. It can have changed when this returns.
     pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0

@@ -112,8 +112,9 @@ pub enum AskError {
     SelfAsk,
     /// The link to the actor's node was lost. The request may have been handled.
     Disconnected,
-    /// The actor rejected the request because something that it would store exceeds a size limit,
-    /// such as an event or a key. Nothing was stored, and a retry fails in the same way.
+    /// The request weighs more than the mailbox may hold, or something that the actor would store
+    /// exceeds a size limit, such as an event or a key. Nothing was stored, and a retry fails in the
+    /// same way.
     TooLarge {
         /// The limit in bytes.
         bytes_max: u32,
@@ -146,7 +147,7 @@ impl AskError {
             Self::Timeout | Self::CrashedWhileHandling | Self::NoReply | Self::Disconnected => {
                 false
             }
-            // The handler has run, and it would reject the request again.
+            // The handler may have run, and the request would be rejected again.
             Self::TooLarge { .. } | Self::TooMany { .. } | Self::NotEncoded => false,
         }
     }

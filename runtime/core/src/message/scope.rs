@@ -137,8 +137,7 @@ impl Drop for Entered {
 pub(crate) fn inherit(context: &Arc<MessageContext>) {
     // A monitor message has a context only to hold its reserved slot.
     if context.reservation.is_none() {
-        INHERITS.store(true);
-        INHERITED.set(Some(context.clone()));
+        replace_inherited(Some(context.clone()));
         if let Some(span) = context.span() {
             SENDER_SPAN.set(Some(span.clone().entered()));
         }
@@ -149,8 +148,7 @@ pub(crate) fn inherit(context: &Arc<MessageContext>) {
 /// panicking handler cannot leak its context.
 #[cold]
 pub(crate) fn inherit_nothing() {
-    INHERITS.store(false);
-    INHERITED.set(None);
+    replace_inherited(None);
     drop(SENDER_SPAN.take());
 }
 
@@ -159,6 +157,10 @@ pub(crate) fn inherit_nothing() {
 pub(crate) fn replace_inherited(
     context: Option<Arc<MessageContext>>,
 ) -> Option<Arc<MessageContext>> {
+    // The resilience policies cannot read a context, so they get a copy of its deadline.
+    let deadline = context.as_ref().and_then(|context| context.deadline());
+    treewarden_base::deadline::set(deadline.map(Into::into));
+
     INHERITS.store(context.is_some());
     INHERITED.replace(context)
 }

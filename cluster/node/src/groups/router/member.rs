@@ -92,6 +92,13 @@ impl<M: RemoteMessage> Target for Member<M> {
         }
     }
 
+    fn is_handling(&self) -> bool {
+        match &self.reference {
+            ClusterRef::Local(actor) => actor.is_handling(),
+            ClusterRef::Remote(_) => false,
+        }
+    }
+
     fn try_tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         self.reference.try_tell(message).map_err(refusal)
     }

@@ -21,8 +21,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     Broadcast, Gather, Gathered, Reply, RoutedAsk, TooFew,
     routing::{
-        AskTerms, Balancer, Outcome, Routes, Target, Targets, Unrouted, ask, broadcast, hash_of,
-        note, tell, try_tell,
+        AskTerms, Balancer, Routes, Target, Targets, Unrouted, ask, broadcast, hash_of, report,
+        tell, try_tell,
     },
 };
 
@@ -284,12 +284,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     /// or the result of a tell. It counts like the outcome of an ask. Returns `false` if the member
     /// is unknown.
     pub fn report(&self, member: &Address, went_well: bool) -> bool {
-        let outcome = if went_well {
-            Outcome::Answered
-        } else {
-            Outcome::Failed
-        };
-        self.with_member(member, |member| note(self, member, outcome))
+        self.with_member(member, |member| report(self, member, went_well))
     }
 
     pub(super) fn groups(&self) -> &ClusterGroups {

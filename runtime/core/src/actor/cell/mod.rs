@@ -118,7 +118,8 @@ pub(crate) struct Core {
     /// The full path, if the address has a name.
     name: Option<Arc<str>>,
     pub(crate) system: System,
-    /// How many messages were taken into a handler, over all incarnations.
+    /// Twice the number of messages that were taken into a handler, over all incarnations. The
+    /// lowest bit is [`HANDLING`].
     handled: AtomicU64,
     cold: Mutex<Option<Box<ColdState>>>,
     commands: AtomicU32,
@@ -135,6 +136,10 @@ pub(crate) struct Core {
 }
 
 const NO_ROOT: u32 = u32::MAX;
+
+/// Set from the start of a handler until the mailbox is empty. It shares a word with the counter, so
+/// that a message costs a single store.
+const HANDLING: u64 = 1;
 
 impl Core {
     pub(crate) fn new(id: ActorId, name: Option<Arc<str>>, system: System, commands: u32) -> Self {
@@ -234,13 +239,27 @@ impl Core {
 
     #[inline]
     pub(crate) fn handled(&self) -> u64 {
-        self.handled.load(Ordering::Relaxed)
+        self.handled.load(Ordering::Relaxed) >> 1
+    }
+
+    /// Returns whether a handler is running. It is also true between two queued messages.
+    #[inline]
+    pub(crate) fn is_handling(&self) -> bool {
+        self.handled.load(Ordering::Relaxed) & HANDLING != 0
     }
 
     /// Counts a message. Only the run loop writes the counter, so no read-modify-write is needed.
     #[inline]
     fn begin_handling(&self) {
-        self.handled.store(self.handled() + 1, Ordering::Relaxed);
+        let word = self.handled.load(Ordering::Relaxed);
+        self.handled.store((word | HANDLING) + 2, Ordering::Relaxed);
+    }
+
+    /// Records that the run loop has no message to handle.
+    #[inline]
+    fn end_handling(&self) {
+        let word = self.handled.load(Ordering::Relaxed);
+        self.handled.store(word & !HANDLING, Ordering::Relaxed);
     }
 
     /// Increments the incarnation number. Only the run loop calls this.

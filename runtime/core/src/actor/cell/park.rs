@@ -27,6 +27,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
             return Parked::No;
         }
         let core = &self.cell.core;
+        core.end_handling();
         if core.is_idleness_watched() {
             core.note_idle();
         }

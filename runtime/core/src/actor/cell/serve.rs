@@ -81,6 +81,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                 // Senders on this worker run during the yield, so their messages arrive as one
                 // batch.
                 Next::Park if budget.expects_more() => {
+                    serving.cell.core.end_handling();
                     serving.consumer.publish();
                     YieldNow::default().await;
                     budget = budget.next();

@@ -9,7 +9,7 @@ use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
         let mut response = (self.status(), format!("{self}\n")).into_response();
-        if self == Self::Busy {
+        if self.asks_for_retry() {
             response.headers_mut().insert(RETRY_AFTER, RETRY_AFTER_SECS);
         }
         response.extensions_mut().insert(self);

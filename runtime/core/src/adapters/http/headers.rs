@@ -61,8 +61,24 @@ fn grpc_timeout(text: &str) -> Option<Duration> {
     }
 }
 
-/// Maps the urgency of RFC 9218 to a criticality. The RFC's default urgency is 3.
+/// Maps the urgency of a trusted caller to a criticality.
 pub(super) fn criticality(headers: &HeaderMap) -> Option<Criticality> {
+    match urgency(headers)? {
+        0..=2 => Some(Criticality::Critical),
+        3 => Some(Criticality::Default),
+        4..=7 => Some(Criticality::Sheddable),
+        _ => None,
+    }
+}
+
+/// Returns whether any client marks this request as background work. An urgency of 4 does not,
+/// because a browser can send it with every `fetch`.
+pub(super) fn is_background(headers: &HeaderMap) -> bool {
+    matches!(urgency(headers), Some(5..=7))
+}
+
+/// Returns the urgency of RFC 9218. The RFC's default urgency is 3.
+fn urgency(headers: &HeaderMap) -> Option<u8> {
     let lines = headers.get_all(&PRIORITY).into_iter();
     let members = lines.filter_map(|line| line.to_str().ok());
     let members = members.flat_map(|line| line.split(','));
@@ -71,12 +87,7 @@ pub(super) fn criticality(headers: &HeaderMap) -> Option<Criticality> {
         let member = member.split(';').next()?.trim();
         member.strip_prefix("u=")?.parse::<u8>().ok()
     });
-    match urgency.next_back()? {
-        0..=2 => Some(Criticality::Critical),
-        3 => Some(Criticality::Default),
-        4..=7 => Some(Criticality::Sheddable),
-        _ => None,
-    }
+    urgency.next_back()
 }
 
 /// Returns the W3C `traceparent` header if it is valid.
@@ -109,6 +120,9 @@ pub(super) fn trace_state(headers: &HeaderMap) -> impl Iterator<Item = &str> {
 /// deadline (`grpc-timeout`), its criticality (`priority`) and its trace (`traceparent`). Without a
 /// current context, it does nothing.
 ///
+/// It replaces the priority and the trace that `headers` already has, so a proxy does not forward
+/// those of an untrusted client. It keeps a `grpc-timeout` that is shorter.
+///
 /// The layer of this module reads these headers, for both gRPC and plain HTTP requests.
 pub fn outgoing_headers(headers: &mut HeaderMap) {
     let Some(context) = MessageContext::inherited() else {
@@ -116,6 +130,8 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
     };
     if let Some(deadline) = context.deadline() {
         let left = deadline.saturating_duration_since(Instant::now());
+        let given = text(headers, &GRPC_TIMEOUT).and_then(grpc_timeout);
+        let left = given.map_or(left, |given| given.min(left));
         let timeout = match left.as_millis() {
             // Send at least 1 ms, because some receivers treat 0 as invalid.
             ms if ms <= GRPC_NUMBER_MAX => format!("{}m", ms.max(1)),
@@ -125,13 +141,14 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
     }
     match context.criticality() {
         Criticality::Critical => insert(headers, PRIORITY, "u=1"),
-        Criticality::Default => {}
+        Criticality::Default => drop(headers.remove(PRIORITY)),
         Criticality::Sheddable => insert(headers, PRIORITY, "u=5"),
     }
     if let Some(parent) = context.trace_parent() {
         insert(headers, TRACE_PARENT, parent);
-        if let Some(state) = context.trace_state() {
-            insert(headers, TRACE_STATE, state);
+        match context.trace_state() {
+            Some(state) => insert(headers, TRACE_STATE, state),
+            None => drop(headers.remove(TRACE_STATE)),
         }
     }
 }
@@ -230,6 +247,25 @@ mod tests {
         ] {
             let headers = headers(&[("traceparent", &parent)]);
             assert_eq!(trace_parent(&headers).is_some(), is_one, "{parent}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn outgoing_headers_replace_what_a_client_has_sent() {
+        let context = MessageContext::new()
+            .with_deadline(Instant::now() + Duration::from_secs(2))
+            .with_trace_parent("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01");
+        for (given, expected) in [("9S", "2000m"), ("1S", "1000m")] {
+            let mut sent = headers(&[
+                ("priority", "u=0"),
+                ("priority", "u=1"),
+                ("tracestate", "another=trace"),
+                ("grpc-timeout", given),
+            ]);
+            let write = async { outgoing_headers(&mut sent) };
+            context.clone().scope(write).await;
+            assert!(!sent.contains_key(PRIORITY) && !sent.contains_key(TRACE_STATE));
+            assert_eq!(sent[GRPC_TIMEOUT], expected);
         }
     }
 

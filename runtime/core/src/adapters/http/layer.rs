@@ -27,7 +27,7 @@ type BoxError = Box<dyn Error + Send + Sync>;
 /// service. [The module](crate::http) lists the headers that it reads.
 ///
 /// **A caller can only tighten the layer's limits**, with a shorter deadline or a lower
-/// criticality.
+/// criticality. A critical route stays critical, because browsers choose priorities by themselves.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestLayer {
     timeout: Option<Duration>,
@@ -80,7 +80,7 @@ impl RequestLayer {
         self
     }
 
-    /// Lets callers raise the criticality of a request above that of the layer.
+    /// Lets the `priority` header of a request decide its criticality, instead of the layer.
     ///
     /// Use it only for internal services. An untrusted client could mark every request as critical,
     /// and would be served before all others.
@@ -100,10 +100,12 @@ impl RequestLayer {
         if let Some(deadline) = deadlines.chain(context.deadline()).min() {
             context = context.with_deadline(deadline);
         }
-        let criticality = match (headers::criticality(headers), self.trusts_priority) {
-            (Some(said), true) => said,
-            (Some(said), false) => said.min(self.criticality),
-            (None, _) => self.criticality,
+        let criticality = if self.trusts_priority {
+            headers::criticality(headers).unwrap_or(self.criticality)
+        } else if self.criticality != Criticality::Critical && headers::is_background(headers) {
+            Criticality::Sheddable
+        } else {
+            self.criticality
         };
         context = context.with_criticality(criticality);
         match headers::trace_parent(headers) {

@@ -29,9 +29,9 @@
 //!
 //! - `grpc-timeout`, `connect-timeout-ms` and `x-envoy-expected-rq-timeout-ms` set the deadline.
 //!   The earliest one applies, including that of the layer.
-//! - `priority` (RFC 9218) sets the criticality: `u=0` to `u=2` is critical, `u=3` is the default,
-//!   and `u=4` to `u=7` is sheddable. It can only lower the layer's criticality, unless the callers
-//!   are [trusted](RequestLayer::trust_priority).
+//! - `priority` (RFC 9218) makes a request sheddable with `u=5` to `u=7`, unless the layer is
+//!   critical. If the callers are [trusted](RequestLayer::trust_priority), it sets the criticality:
+//!   `u=0` to `u=2` is critical, `u=3` is the default, and `u=4` to `u=7` is sheddable.
 //! - `traceparent` sets the trace, unless an outer layer has started a span.
 //!
 //! All asks that are made while the request is handled inherit these values, as do the asks of the

@@ -35,6 +35,9 @@ pub enum Refusal {
     TooLarge,
     /// The actor failed while it handled the request, or never answered. 500; `INTERNAL`.
     Failed,
+    /// The client has exceeded its own limit. The request was not handled, and can be retried. 429
+    /// with `Retry-After`; `RESOURCE_EXHAUSTED` with `grpc-retry-pushback-ms`.
+    OverLimit,
 }
 
 impl Refusal {
@@ -47,6 +50,7 @@ impl Refusal {
             Self::Gone => StatusCode::BAD_GATEWAY,
             Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
             Self::Failed => StatusCode::INTERNAL_SERVER_ERROR,
+            Self::OverLimit => StatusCode::TOO_MANY_REQUESTS,
         }
     }
 
@@ -56,7 +60,7 @@ impl Refusal {
         match self {
             Self::Busy | Self::Gone => 14,
             Self::TooLate => 4,
-            Self::TooLarge => 8,
+            Self::TooLarge | Self::OverLimit => 8,
             Self::Failed => 13,
         }
     }
@@ -70,7 +74,13 @@ impl Refusal {
             Self::Gone => "a part of the service is unavailable",
             Self::TooLarge => "the request is too large",
             Self::Failed => "the service failed while handling the request",
+            Self::OverLimit => "too many requests: nothing was done, try again later",
         }
+    }
+
+    /// Returns whether the response names a delay for a retry.
+    pub(super) fn asks_for_retry(self) -> bool {
+        matches!(self, Self::Busy | Self::OverLimit)
     }
 
     /// Classifies a service error by the first known error in its chain. Unknown errors are
@@ -93,12 +103,13 @@ impl Refusal {
     }
 
     /// Builds a response without a body, for gRPC or plain HTTP.
-    pub(super) fn respond<B: Default>(self, is_grpc: bool) -> Response<B> {
+    #[doc(hidden)]
+    pub fn respond<B: Default>(self, is_grpc: bool) -> Response<B> {
         let mut response = Response::new(B::default());
         response.extensions_mut().insert(self);
         if !is_grpc {
             *response.status_mut() = self.status();
-            if self == Self::Busy {
+            if self.asks_for_retry() {
                 response.headers_mut().insert(RETRY_AFTER, RETRY_AFTER_SECS);
             }
             return response;
@@ -108,7 +119,7 @@ impl Refusal {
         headers.insert("grpc-status", u16::from(self.grpc_code()).into());
         // The text contains no characters that need escaping.
         headers.insert("grpc-message", HeaderValue::from_static(self.text()));
-        if self == Self::Busy {
+        if self.asks_for_retry() {
             headers.insert(PUSHBACK, HeaderValue::from_static(PUSHBACK_MS));
         }
         response

@@ -1,18 +1,23 @@
-//! Converts actor errors into a tonic `Status`, so that a handler can use `?`.
+//! Converts actor errors into a tonic `Status`, so that a handler can use `?`, and lets tonic
+//! route to a server in a [`RequestLayer`](super::RequestLayer).
 
-use tonic::{Code, Status, metadata::MetadataValue};
+use tonic::{Code, Status, metadata::MetadataValue, server::NamedService};
 
 use super::{
-    Refusal,
+    Refusal, RequestService,
     refusal::{PUSHBACK, PUSHBACK_MS},
 };
 use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
+
+impl<S: NamedService> NamedService for RequestService<S> {
+    const NAME: &'static str = S::NAME;
+}
 
 impl From<Refusal> for Status {
     fn from(refusal: Refusal) -> Self {
         let code = Code::from(i32::from(refusal.grpc_code()));
         let mut status = Status::new(code, refusal.text());
-        if refusal == Refusal::Busy {
+        if refusal.asks_for_retry() {
             let pushback = MetadataValue::from_static(PUSHBACK_MS);
             status.metadata_mut().insert(PUSHBACK, pushback);
         }

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 
 use super::{
-    ejection::Ejection,
+    ejection::{Ejection, Evidence},
     policy::{Candidates, Draw, PeakEwma, Routing, choose},
     target::{Measured, Outcome, Target},
 };
@@ -148,14 +148,24 @@ pub fn note<R: Routes>(router: &R, target: &R::Target, outcome: Outcome) {
     let measured = target.measured();
     match outcome {
         Outcome::Answered if measured.has_history() => {
-            measured.health(|health| health.succeeded(Instant::now()));
+            measured.health(|health| health.answered(Instant::now()));
         }
-        Outcome::Failed => note_failure(router, target),
+        Outcome::Failed => note_failure(router, target, Evidence::Observed),
         Outcome::Answered | Outcome::NotToBlame | Outcome::Dropped => {}
     }
 }
 
-fn note_failure<R: Routes>(router: &R, target: &R::Target) {
+/// Updates a target's health with the caller's judgment of an answer or of a tell.
+pub fn report<R: Routes>(router: &R, target: &R::Target, went_well: bool) {
+    let measured = target.measured();
+    if !went_well {
+        note_failure(router, target, Evidence::Reported);
+    } else if measured.has_history() {
+        measured.health(|health| health.succeeded(Instant::now()));
+    }
+}
+
+fn note_failure<R: Routes>(router: &R, target: &R::Target, evidence: Evidence) {
     let Balancer {
         ejection: Some(ejection),
         ejecting,
@@ -176,11 +186,20 @@ fn note_failure<R: Routes>(router: &R, target: &R::Target) {
             let others_out = others.filter(|other| other.is_ejected()).count();
             ejection.has_room(others_out, targets.len())
         };
-        health.failed(Instant::now(), ejection, has_room)
+        match evidence {
+            Evidence::Observed => health.failed(Instant::now(), ejection, has_room),
+            Evidence::Reported => health.reported(Instant::now(), ejection, has_room),
+        }
     });
     if is_ejected {
         router.ejected(target);
     }
+}
+
+/// Returns the load of a target. An ask in flight is usually also queued or being handled, so this
+/// takes the maximum.
+pub(super) fn load(in_flight: usize, queued: usize, is_handling: bool) -> usize {
+    in_flight.max(queued + usize::from(is_handling))
 }
 
 /// The targets as the policy sees them.
@@ -210,11 +229,14 @@ impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> 
         self.targets[index].identity()
     }
 
-    /// The visible load. Queued asks appear in both numbers, so this takes the maximum.
     fn outstanding(&self, index: usize) -> usize {
         let target = &self.targets[index];
         let in_flight = target.measured().in_flight();
-        in_flight.max(target.queued().unwrap_or(0))
+        load(
+            in_flight,
+            target.queued().unwrap_or(0),
+            target.is_handling(),
+        )
     }
 
     fn latency(&self, index: usize) -> Option<f64> {

@@ -86,10 +86,32 @@ impl Ejection {
     }
 }
 
+/// The number of answers without a report after which they all count as successes. Until then, each
+/// message to the worker takes the lock of its health.
+const UNJUDGED_MAX: u32 = 256;
+
+/// How a router has learned of a failure.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Evidence {
+    /// An ask through the router has failed.
+    Observed,
+    /// The caller has reported it.
+    Reported,
+}
+
 /// The health of one worker, as a sans-I/O state machine over outcomes and `now`.
+///
+/// An answer can contain an error, which the caller reports afterwards. An answer therefore does not
+/// end a run of failures at once. Answers and the reports that follow them form a batch, and the run
+/// ends if a batch has more answers than reported failures.
 #[derive(Debug, Default)]
 pub struct Health {
+    /// The consecutive failures, if every unjudged answer turns out to be a failure too.
     failures: u32,
+    /// The answers of the current batch for which no failure was reported.
+    unjudged: u32,
+    /// The reported failures of the current batch.
+    reported: u32,
     /// The number of ejections since the worker last recovered.
     times: u32,
     out: Option<Out>,
@@ -120,7 +142,7 @@ impl Health {
 
     /// Ejects the worker for `length` or, with `None`, until it is [readmitted](Self::readmit).
     pub fn eject_by_hand(&mut self, now: Instant, length: Option<Duration>) {
-        self.failures = 0;
+        self.forget_failures();
         self.out = Some(Out {
             since: now,
             until: length.and_then(|length| now.checked_add(length)),
@@ -132,18 +154,25 @@ impl Health {
         *self = Self::default();
     }
 
-    /// Records a successful ask. Outcomes that arrive during an ejection are ignored.
+    /// Records a certain success. Outcomes that arrive during an ejection are ignored.
     pub fn succeeded(&mut self, now: Instant) {
         if self.is_ejected(now) {
             return;
         }
-        self.failures = 0;
-        let has_recovered = self.out.is_none_or(|Out { since, until }| {
-            until.is_none_or(|until| now.duration_since(until) >= until.duration_since(since))
-        });
-        if has_recovered {
-            self.readmit();
+        self.forget_failures();
+        self.forget_old_ejection(now);
+    }
+
+    /// Records an answer, which is a success unless the caller [reports](Self::reported) it.
+    pub fn answered(&mut self, now: Instant) {
+        if self.failures == 0 || self.unjudged >= UNJUDGED_MAX {
+            return self.succeeded(now);
         }
+        if self.reported > 0 {
+            self.end_batch();
+        }
+        self.unjudged += 1;
+        self.forget_old_ejection(now);
     }
 
     /// Records a failed ask. Returns `true` if this ejects the worker, which `has_room` must allow.
@@ -156,11 +185,70 @@ impl Health {
         if self.is_ejected(now) {
             return false;
         }
+        self.end_batch();
         self.failures = self.failures.saturating_add(1);
-        if self.failures < ejection.failures || !has_room() {
+        self.eject_if_due(now, ejection, has_room)
+    }
+
+    /// Like [`failed`](Self::failed), for a failure that the caller has found in an answer.
+    pub fn reported(
+        &mut self,
+        now: Instant,
+        ejection: &Ejection,
+        has_room: impl FnOnce() -> bool,
+    ) -> bool {
+        if self.is_ejected(now) {
             return false;
         }
+        self.unjudged = self.unjudged.saturating_sub(1);
+        self.reported = self.reported.saturating_add(1);
+        self.failures = self.failures.saturating_add(1);
+        self.eject_if_due(now, ejection, has_room)
+    }
+
+    /// Returns the failures since the last answer that may have been a success.
+    fn failures_in_a_row(&self) -> u32 {
+        if self.unjudged > 0 {
+            self.reported
+        } else {
+            self.failures
+        }
+    }
+
+    /// Takes the unjudged answers as successes.
+    fn end_batch(&mut self) {
+        self.failures = self.failures_in_a_row();
+        self.unjudged = 0;
+        self.reported = 0;
+    }
+
+    fn forget_failures(&mut self) {
         self.failures = 0;
+        self.unjudged = 0;
+        self.reported = 0;
+    }
+
+    /// Resets the length of ejections once the worker has been back for as long as the last one.
+    fn forget_old_ejection(&mut self, now: Instant) {
+        let has_recovered = self.out.is_none_or(|Out { since, until }| {
+            until.is_none_or(|until| now.duration_since(until) >= until.duration_since(since))
+        });
+        if has_recovered {
+            self.times = 0;
+            self.out = None;
+        }
+    }
+
+    fn eject_if_due(
+        &mut self,
+        now: Instant,
+        ejection: &Ejection,
+        has_room: impl FnOnce() -> bool,
+    ) -> bool {
+        if self.failures_in_a_row() < ejection.failures || !has_room() {
+            return false;
+        }
+        self.forget_failures();
         self.times = self.times.saturating_add(1);
         self.out = Some(Out {
             since: now,
@@ -204,6 +292,45 @@ mod tests {
             assert!(!health.is_ejected(now) && health.is_clean());
         }
         assert_eq!(eject(&mut health, now), SECOND);
+    }
+
+    #[test]
+    fn reported_failure_replaces_the_answer_before_it() {
+        // `a` is an answer, `r` a reported failure, `f` a failed ask and `s` a reported success.
+        for (outcomes, ejects_at_the_end) in [
+            ("ararar", true),
+            ("faaaararar", true),
+            ("arfar", true),
+            ("aarraar", false),
+            ("aarraarr", true),
+            ("araararaar", false),
+            ("ararasarar", false),
+            ("ffaffaff", false),
+        ] {
+            let now = Instant::now();
+            let mut health = Health::default();
+            for outcome in outcomes.chars() {
+                assert!(!health.is_ejected(now), "{outcomes}");
+                match outcome {
+                    'a' => health.answered(now),
+                    's' => health.succeeded(now),
+                    'r' => drop(health.reported(now, &law(), || true)),
+                    _ => drop(health.failed(now, &law(), || true)),
+                }
+            }
+            assert_eq!(health.is_ejected(now), ejects_at_the_end, "{outcomes}");
+        }
+    }
+
+    #[test]
+    fn answers_that_are_never_reported_clear_the_history() {
+        let now = Instant::now();
+        let mut health = Health::default();
+        health.reported(now, &law(), || true);
+        for _ in 0..=UNJUDGED_MAX {
+            health.answered(now);
+        }
+        assert!(health.is_clean());
     }
 
     #[test]

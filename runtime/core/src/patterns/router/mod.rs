@@ -50,7 +50,7 @@ use crate::{
 };
 
 pub use self::{
-    balancer::{Balancer, Routes, Targets, note},
+    balancer::{Balancer, Routes, Targets, note, report},
     ejection::{Ejection, Health},
     error::{RouteError, RoutedAskError},
     gather::{Gather, Gathered, Need, TooFew, collect},
@@ -219,6 +219,7 @@ impl<M: Send + 'static> Router<M> {
             worker: worker.reference.clone(),
             in_flight: worker.measured.in_flight(),
             queued: worker.reference.queue_depth(),
+            is_handling: worker.is_handling(),
             latency: balancer.latency(&worker.measured),
             is_eligible: balancer.is_eligible(worker),
             is_ejected: worker.measured.is_ejected(),
@@ -250,15 +251,12 @@ impl<M: Send + 'static> Router<M> {
     }
 
     /// Reports an outcome that the router cannot see: an answer that contains an error, or the
-    /// result of a tell. It counts like the end of an ask. Returns false if the worker is not
-    /// there.
+    /// result of a tell. Returns false if the worker is not there.
+    ///
+    /// A reported failure counts like a failed ask, in the place of the answer before it. An answer
+    /// that is not reported counts as a success.
     pub fn report(&self, worker: &ActorRef<M>, went_well: bool) -> bool {
-        let outcome = if went_well {
-            Outcome::Answered
-        } else {
-            Outcome::Failed
-        };
-        self.with_worker(worker, |worker| note(self, worker, outcome))
+        self.with_worker(worker, |worker| report(self, worker, went_well))
     }
 
     fn with_worker(&self, worker: &ActorRef<M>, act: impl FnOnce(&Worker<M>)) -> bool {
@@ -463,6 +461,8 @@ pub struct WorkerLoad<M> {
     pub in_flight: usize,
     /// Messages in its mailbox, from wherever they come.
     pub queued: usize,
+    /// Whether it is handling a message, which is not among the queued ones.
+    pub is_handling: bool,
     /// The expected reply time. It is known only with [`Routing::PowerOfTwo`], after the first
     /// reply.
     pub latency: Option<Duration>,
@@ -476,7 +476,7 @@ impl<M> WorkerLoad<M> {
     /// Returns the worker's load, as [`Routing::LeastLoaded`] computes it.
     #[must_use]
     pub fn outstanding(&self) -> usize {
-        self.in_flight.max(self.queued)
+        balancer::load(self.in_flight, self.queued, self.is_handling)
     }
 }
 

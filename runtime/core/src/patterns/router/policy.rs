@@ -22,8 +22,9 @@ use crate::base::hash::mix;
 pub enum Routing {
     /// Chooses the workers in turn. Use it for uniform workers and messages.
     RoundRobin,
-    /// Chooses the worker with the lowest load: its pending asks through this router or its queued
-    /// messages, whichever is more. It reads all loads for each message, and breaks ties in turn.
+    /// Chooses the worker with the lowest load: its pending asks through this router, or its
+    /// queued messages and the one that it is handling, whichever is more. It reads all loads for
+    /// each message, and breaks ties in turn.
     LeastLoaded,
     /// Picks two workers at random, and chooses the one with the lower product of latency and load
     /// (Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 1996; Finagle's

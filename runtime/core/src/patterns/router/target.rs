@@ -45,6 +45,10 @@ pub trait Target: Send + Sync {
     }
     /// Returns the number of messages in the target's mailbox, if that is known locally.
     fn queued(&self) -> Option<usize>;
+    /// Returns whether the target is known to be handling a message.
+    fn is_handling(&self) -> bool {
+        false
+    }
 
     /// Queues a message without waiting.
     ///

@@ -77,6 +77,10 @@ impl<M: Send + 'static> Target for Worker<M> {
         Some(self.reference.queue_depth())
     }
 
+    fn is_handling(&self) -> bool {
+        self.reference.is_handling()
+    }
+
     #[inline]
     fn try_tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         self.reference.try_tell(message).map_err(refusal)
