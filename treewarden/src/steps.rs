@@ -39,10 +39,13 @@ use std::future::Future;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use treewarden_base::backoff::grown;
 use treewarden_runtime::{AskError, Criticality, MessageContext};
 
-/// The timeout of each attempt of [`insist`].
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
+/// The timeout of the first attempt of [`insist`].
+const TIMEOUT_FIRST: Duration = Duration::from_secs(1);
+/// The longest timeout, which only keeps the deadline from overflowing.
+const TIMEOUT_MAX: Duration = Duration::from_secs(365 * 24 * 3600);
 /// The first delay between attempts.
 const PAUSE_FIRST: Duration = Duration::from_millis(50);
 /// The longest delay between attempts.
@@ -69,8 +72,9 @@ where
 
 /// Retries an ask until it gets a reply, regardless of load and of the request's deadline.
 ///
-/// Each attempt is critical and has a timeout of one second. The actor may handle the request more
-/// than once, so the request must be idempotent.
+/// Each attempt is critical. The first one has a timeout of one second, and each further one twice
+/// as long, so a slow step or a long queue only delays the reply. The actor may handle the request
+/// more than once, so the request must be idempotent.
 ///
 /// # Errors
 ///
@@ -81,13 +85,17 @@ pub async fn insist<T, A>(ask: impl Fn() -> A) -> Result<T, AskError>
 where
     A: IntoFuture<Output = Result<T, AskError>>,
 {
-    let mut pause = PAUSE_FIRST;
+    let mut attempt: u32 = 1;
     let mut crashes = 0;
     loop {
+        // With a fixed timeout, an actor with a backlog would start every request just before its
+        // deadline. No reply would be in time, and the retries would keep the backlog forever.
+        let timeout = grown(TIMEOUT_FIRST, TIMEOUT_MAX, 2.0, attempt);
         let context = MessageContext::inherited().unwrap_or_default();
         let context = context.with_criticality(Criticality::Critical);
-        let context = context.with_deadline(Instant::now() + ANSWER_TIME_MAX);
+        let context = context.with_deadline(Instant::now() + timeout);
         let answer = context.scope(async { ask().await }).await;
+
         crashes += u32::from(matches!(answer, Err(AskError::CrashedWhileHandling)));
         match answer {
             Ok(_) | Err(AskError::Dead | AskError::SelfAsk) => return answer,
@@ -97,7 +105,8 @@ where
             Err(_) if crashes == CRASHES_MAX => return answer,
             Err(_) => {}
         }
-        sleep(pause).await;
-        pause = (2 * pause).min(PAUSE_MAX);
+
+        sleep(grown(PAUSE_FIRST, PAUSE_MAX, 2.0, attempt)).await;
+        attempt = attempt.saturating_add(1);
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden::{
     prelude::*,
-    runtime::{Criticality, MessageContext},
+    runtime::{Criticality, MessageContext, Shedding},
     steps,
 };
 
@@ -14,6 +14,7 @@ struct Clerk;
 
 enum Msg {
     Settle(Reply<Criticality>),
+    Work(Duration, Reply<()>),
     Rest,
     Crash(Reply<()>),
 }
@@ -27,6 +28,10 @@ impl Actor for Clerk {
             Msg::Settle(reply) => {
                 let context = cx.message().cloned().unwrap_or_default();
                 reply.send(context.criticality());
+            }
+            Msg::Work(time, reply) => {
+                sleep(time).await;
+                reply.send(());
             }
             Msg::Rest => sleep(Duration::from_secs(10)).await,
             Msg::Crash(_reply) => return Err(Failure::msg("as told")),
@@ -99,4 +104,46 @@ async fn a_rejected_request_is_not_retried() {
         let asked = steps::insist(|| std::future::ready(Err::<(), _>(error)));
         assert_eq!(treewarden_test_support::soon(asked).await, Err(error));
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn insist_returns_the_reply_of_a_slow_step() {
+    let sheds = Mailbox::default().shed(Shedding::adaptive());
+    for mailbox in [Mailbox::default(), sheds] {
+        let options = SpawnOptions::new().mailbox(mailbox);
+        let clerk = System::new("test").spawn_with(options, Clerk).unwrap();
+        for step in [Duration::from_millis(1500), Duration::from_secs(100)] {
+            let insisted = steps::insist(|| clerk.ask(|reply| Msg::Work(step, reply)));
+            assert_eq!(timeout(10 * step, insisted).await, Ok(Ok(())), "{step:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn insisted_steps_all_return_after_a_burst() {
+    const STEP: Duration = Duration::from_millis(100);
+    let clerk = System::new("test").spawn(Clerk);
+    let mut callers = tokio::task::JoinSet::new();
+    for _ in 0..200 {
+        let clerk = clerk.clone();
+        callers.spawn(
+            async move { steps::insist(|| clerk.ask(|reply| Msg::Work(STEP, reply))).await },
+        );
+        sleep(STEP / 4).await;
+    }
+    let replies = timeout(3 * 200 * STEP, callers.join_all()).await;
+    assert_eq!(replies, Ok(vec![Ok(()); 200]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn ask_above_the_weight_limit_is_too_large_and_not_retried() {
+    let mailbox = Mailbox::bounded(16).weigh(1000, |_: &Msg| 1001);
+    let options = SpawnOptions::new().mailbox(mailbox);
+    let clerk = System::new("test").spawn_with(options, Clerk).unwrap();
+    let insisted = steps::insist(|| clerk.ask(Msg::Settle));
+    let too_large = AskError::TooLarge { bytes_max: 1000 };
+    assert_eq!(
+        treewarden_test_support::soon(insisted).await,
+        Err(too_large)
+    );
 }
