@@ -7,6 +7,7 @@
 //! | `hello` | A supervised actor |
 //! | `chat` | A cluster of three processes, with a group, a singleton and keys that kill nodes |
 //! | `service` | An order service behind HTTP, on plain actors |
+//! | `gateway` | An API gateway with retries, breakers, a fallback and a rate for each tenant |
 //! | `embedded-server` | A TCP server whose listener, connections and writer are supervised |
 //! | `counter` | A durable counter that runs alone, on PostgreSQL or as a cluster |
 //! | `auction` | Live bids in a browser, a slow job, a nightly report and an indexed view |

@@ -317,6 +317,8 @@
 //! | [`supervisor`] | | Supervision trees of actors, tasks and supervisors |
 //! | [`resilience`] | | Circuit breakers, retries, budgets and limits, also without actors |
 //! | [`protection`] | | Monitoring for the policies of `resilience` |
+//! | [`classify`] | | Classifiers of asks, HTTP responses and gRPC statuses, for retries and breakers |
+//! | `layers` | `tower`, `http` | The policies of `resilience` as tower layers, for clients and servers |
 //! | [`steps`] | | Multi-step operations that must not stop halfway |
 //! | `actor` | `macros` | The macro shown above |
 //! | `http` | `http`, `axum`, `tonic` | Status codes for actor errors, and deadline propagation |
@@ -430,6 +432,9 @@ pub use treewarden_supervisor::config;
 #[doc(inline)]
 pub use treewarden_volumes as volumes;
 
+pub mod classify;
+#[cfg(feature = "tower")]
+pub mod layers;
 pub mod protection;
 pub mod steps;
 #[cfg(feature = "testkit")]

@@ -2,8 +2,10 @@
 #![allow(missing_docs)]
 
 mod actor;
+mod classify;
 mod exclusive;
 mod extreme_settings;
+mod layers;
 mod placement;
 mod protection;
 mod released_placement;

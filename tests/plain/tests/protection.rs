@@ -8,8 +8,10 @@ use treewarden::protection::{need, register, register_adjustable};
 use treewarden::resilience::breaker::{Breaker, BreakerConfig};
 use treewarden::resilience::budget::BudgetConfig;
 use treewarden::resilience::bulkhead::BulkheadConfig;
+use treewarden::resilience::dependency::{DependencyConfig, Reason};
 use treewarden::resilience::limiter::{Algorithm, LimiterConfig};
 use treewarden::resilience::rate::RateConfig;
+use treewarden::resilience::retry::{Class, Idempotency};
 use treewarden::resilience::throttle::ThrottleConfig;
 use treewarden::runtime::ActionOrder;
 
@@ -121,4 +123,38 @@ async fn a_child_is_not_restarted_while_the_breaker_that_it_needs_is_open() {
     // The breaker stays open for 5 s. The child then restarts, because only a call can close it.
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert_eq!(state(), "running");
+}
+
+#[tokio::test(start_paused = true)]
+async fn dependency_is_registered_with_its_counters_parts_and_actions() {
+    let system = System::new("shop");
+    let bank = DependencyConfig::new(Duration::from_secs(1))
+        .breaker(BreakerConfig::default().min_calls(2))
+        .bulkhead(BulkheadConfig::new(4));
+    let bank = bank.build().unwrap();
+    register_adjustable(&system, "bank", &bank);
+
+    let logs = treewarden::testkit::LogCapture::start(tracing::Level::WARN);
+    let hang = std::future::pending::<Result<(), ()>>;
+    let failed = bank.call(Idempotency::Natural, |()| Class::MaybeHandled, hang);
+    assert_eq!(failed.await.unwrap_err().reason, Reason::TimedOut);
+    let log = format!("{:?}", logs.take());
+    assert!(
+        log.contains("breaker opened") && log.contains("bank"),
+        "{log}"
+    );
+
+    let text = system.snapshot().to_string();
+    let counters = "calls 1, failures 1, retries 1, timeouts 2, rejections 1";
+    assert!(text.contains(counters), "{text}");
+    let seen = system.protections().snapshot();
+    let kinds: Vec<_> = seen.iter().map(|seen| seen.kind).collect();
+    assert_eq!(kinds, ["dependency", "breaker", "throttle", "bulkhead"]);
+    let actions = system.actions().all();
+    let is_offered = |path: &str| actions.iter().any(|action| *action.path == *path);
+    assert!(is_offered("breaker/bank") && is_offered("bulkhead/bank"));
+
+    drop(bank);
+    assert!(system.protections().snapshot().is_empty());
+    assert!(system.actions().all().is_empty());
 }

@@ -7,6 +7,7 @@ use std::time::Instant;
 use treewarden_resilience::ConfigError;
 use treewarden_resilience::breaker::Breaker;
 use treewarden_resilience::bulkhead::Bulkhead;
+use treewarden_resilience::dependency::Dependency;
 use treewarden_resilience::limiter::Limiter;
 use treewarden_resilience::rate::Rate;
 use treewarden_resilience::status::Watch;
@@ -19,7 +20,7 @@ use super::register;
 ///
 /// An operator can set the concurrency of a bulkhead or limiter, the permits per second of a rate
 /// limit, the factor of a throttle, and the failure rate that opens a circuit breaker. A breaker
-/// can also be forced open or closed, and released.
+/// can also be forced open or closed, and released. A dependency offers the changes of its parts.
 pub trait Adjust: Watch {
     #[doc(hidden)]
     fn offer(&self, path: Arc<str>) -> Offer;
@@ -212,5 +213,23 @@ impl Adjust for Arc<Throttle> {
             set: |throttle, k| Some(throttle.upgrade()?.set_k(k)),
         };
         limit.offer()
+    }
+}
+
+impl Adjust for Dependency {
+    fn offer(&self, name: Arc<str>) -> Offer {
+        let mut parts = vec![
+            self.breaker().offer(name.clone()),
+            self.throttle().offer(name.clone()),
+        ];
+        parts.extend(self.bulkhead().map(|bulkhead| bulkhead.offer(name.clone())));
+        parts.extend(self.rate().map(|rate| rate.offer(name.clone())));
+        Box::new(move || {
+            let mut actions = Vec::new();
+            for part in &parts {
+                actions.extend(part()?);
+            }
+            Some(actions)
+        })
     }
 }

@@ -43,7 +43,7 @@ mod adjust;
 use std::sync::Arc;
 
 use treewarden_resilience::retry::Retry;
-use treewarden_resilience::status::{self, Status, Watch};
+use treewarden_resilience::status::{self, Status, Watch, Watched};
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 use treewarden_runtime::{Setup, System, keys};
 use treewarden_supervisor::Need;
@@ -55,9 +55,17 @@ pub use adjust::{Adjust, Offer, register_adjustable};
 /// Adds a policy to the snapshots and metrics of `system` until the policy is dropped.
 ///
 /// Give each policy a unique name. Wrap a breaker, rate limit, budget or throttle in an [`Arc`].
-/// The other policies are already shared handles.
+/// The other policies are already shared handles. A dependency is registered together with its
+/// breaker and its other parts.
 pub fn register(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
-    let watched = policy.watch(name);
+    let name = name.into();
+    add(system, policy.watch(name.clone()));
+    for part in policy.watch_parts(&name) {
+        add(system, part);
+    }
+}
+
+fn add(system: &System, watched: Watched) {
     let look = move || Some(snapshot(watched.name().clone(), watched.status_now()?));
     system.protections().add(look);
 }

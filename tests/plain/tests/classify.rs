@@ -1,0 +1,108 @@
+//! Tests the classifiers of asks, HTTP responses and gRPC statuses.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::{HeaderMap, StatusCode};
+use tonic::{Code, Status};
+use treewarden::classify;
+use treewarden::cluster::remote::RemoteAskError;
+use treewarden::prelude::*;
+use treewarden::resilience::retry::Class::{MaybeHandled, NotHandled, Permanent};
+use treewarden::runtime::RoutedAskError;
+
+const ZERO: Duration = Duration::ZERO;
+const SECOND: Duration = Duration::from_secs(1);
+
+#[test]
+fn ask_errors_have_one_class_on_every_path() {
+    for (error, expected) in [
+        (AskError::Refused, NotHandled.after(ZERO)),
+        (AskError::Shed, NotHandled.after(ZERO)),
+        (AskError::Dead, NotHandled.into()),
+        (AskError::Expired, NotHandled.into()),
+        (AskError::Timeout, MaybeHandled.into()),
+        (AskError::CrashedWhileHandling, MaybeHandled.into()),
+        (AskError::SelfAsk, Permanent.into()),
+        (AskError::TooLarge { bytes_max: 1 }, Permanent.into()),
+    ] {
+        assert_eq!(classify::ask(&error), expected, "{error}");
+        assert_eq!(classify::error(&error), expected, "{error}");
+        assert_eq!(classify::error(&RoutedAskError::Failed(error)), expected);
+        assert_eq!(classify::error(&RemoteAskError::Ask(error)), expected);
+    }
+    let no_worker = classify::routed_ask(&RoutedAskError::NotEligible);
+    assert_eq!(no_worker, NotHandled.into());
+    let too_large = classify::remote_ask(&RemoteAskError::TooLarge { bytes_max: 1 });
+    assert_eq!(too_large, Permanent.into());
+}
+
+#[test]
+fn http_status_and_retry_after_decide_the_class() {
+    let classify = |status, retry_after: Option<&str>| {
+        let mut headers = HeaderMap::new();
+        headers.insert("date", "Mon, 04 Jan 2027 10:00:00 GMT".parse().unwrap());
+        if let Some(retry_after) = retry_after {
+            headers.insert("retry-after", retry_after.parse().unwrap());
+        }
+        classify::http(StatusCode::from_u16(status).unwrap(), &headers)
+    };
+    assert_eq!(classify(200, None), None);
+    assert_eq!(classify(301, Some("1")), None);
+
+    let soon = "Mon, 04 Jan 2027 10:01:30 GMT";
+    let past = "Mon, 04 Jan 2027 09:00:00 GMT";
+    for (status, retry_after, expected) in [
+        (404, None, Permanent.into()),
+        (408, None, NotHandled.into()),
+        (429, None, NotHandled.after(ZERO)),
+        (429, Some("7"), NotHandled.after(7 * SECOND)),
+        (500, Some("7"), MaybeHandled.into()),
+        (501, None, Permanent.into()),
+        (503, None, MaybeHandled.after(ZERO)),
+        (503, Some("-1"), MaybeHandled.after(ZERO)),
+        (503, Some(soon), NotHandled.after(90 * SECOND)),
+        (503, Some(past), NotHandled.after(ZERO)),
+        (504, None, MaybeHandled.into()),
+    ] {
+        let classified = classify(status, retry_after);
+        assert_eq!(classified, Some(expected), "{status} {retry_after:?}");
+    }
+}
+
+#[test]
+fn grpc_code_and_pushback_decide_the_class() {
+    for (code, pushback, expected) in [
+        (
+            Code::Unavailable,
+            Some("2000"),
+            NotHandled.after(2 * SECOND),
+        ),
+        (Code::Unavailable, Some("-1"), Permanent.after(ZERO)),
+        (Code::Unavailable, None, MaybeHandled.into()),
+        (Code::ResourceExhausted, Some("0"), NotHandled.after(ZERO)),
+        (Code::ResourceExhausted, None, Permanent.after(ZERO)),
+        (Code::DeadlineExceeded, None, MaybeHandled.into()),
+        (Code::NotFound, None, Permanent.into()),
+    ] {
+        let mut status = Status::new(code, "");
+        if let Some(pushback) = pushback {
+            let metadata = status.metadata_mut();
+            metadata.insert("grpc-retry-pushback-ms", pushback.parse().unwrap());
+        }
+        assert_eq!(classify::grpc(&status), expected, "{status}");
+    }
+}
+
+#[test]
+fn only_a_refused_connection_is_certainly_not_handled() {
+    for (kind, expected) in [
+        (io::ErrorKind::ConnectionRefused, NotHandled),
+        (io::ErrorKind::ConnectionReset, MaybeHandled),
+    ] {
+        let mut status = Status::unavailable("");
+        status.set_source(Arc::new(io::Error::from(kind)));
+        assert_eq!(classify::error(&status), expected.into());
+    }
+}

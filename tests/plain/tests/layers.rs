@@ -1,0 +1,367 @@
+//! Tests the resilience policies behind requests: their deadlines, and the tower layers.
+
+use std::convert::Infallible;
+use std::future::{pending, poll_fn};
+use std::io;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::Poll;
+use std::time::Duration;
+
+use axum_core::response::IntoResponse;
+use http::{Method, Request, Response};
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
+use tower_layer::Layer;
+use tower_service::Service;
+use treewarden::http::RequestLayer;
+use treewarden::layers::{AdmissionLayer, DependencyLayer, Rejection};
+use treewarden::prelude::*;
+use treewarden::resilience::Dice;
+use treewarden::resilience::breaker::{BreakerConfig, State};
+use treewarden::resilience::bulkhead::BulkheadConfig;
+use treewarden::resilience::dependency::{Dependency, DependencyConfig, Reason};
+use treewarden::resilience::keyed::KeyedConfig;
+use treewarden::resilience::limiter::{Algorithm, LimiterConfig};
+use treewarden::resilience::rate::RateConfig;
+use treewarden::resilience::retry::{Class, Idempotency};
+use treewarden::runtime::{Criticality, MessageContext};
+
+const SECOND: Duration = Duration::from_secs(1);
+const MILLI: Duration = Duration::from_millis(1);
+
+/// A function as a tower service.
+#[derive(Clone)]
+struct Handler<F>(F);
+
+impl<F, Fut, T, E> Service<Request<()>> for Handler<F>
+where
+    F: FnMut(Request<()>) -> Fut,
+    Fut: Future<Output = Result<T, E>>,
+{
+    type Response = T;
+    type Error = E;
+    type Future = Fut;
+
+    fn poll_ready(&mut self, _: &mut std::task::Context<'_>) -> Poll<Result<(), E>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<()>) -> Fut {
+        self.0(request)
+    }
+}
+
+async fn send<S: Service<R>, R>(mut service: S, request: R) -> Result<S::Response, S::Error> {
+    poll_fn(|cx| service.poll_ready(cx)).await?;
+    service.call(request).await
+}
+
+fn request(headers: &[(&'static str, &str)]) -> Request<()> {
+    let mut request = Request::new(());
+    for (name, value) in headers {
+        request.headers_mut().insert(*name, value.parse().unwrap());
+    }
+    request
+}
+
+fn response(status: u16) -> Result<Response<()>, Infallible> {
+    Ok(Response::builder().status(status).body(()).unwrap())
+}
+
+/// Returns the status and the `Retry-After` of a response.
+fn summary<B>(response: &Response<B>) -> String {
+    let status = response.status().as_u16();
+    match response.headers().get("retry-after") {
+        Some(delay) => format!("{status} after {}", delay.to_str().unwrap()),
+        None => status.to_string(),
+    }
+}
+
+fn dependency() -> Dependency {
+    DependencyConfig::new(2 * SECOND).build().unwrap()
+}
+
+/// Calls a hung service, and returns why and when the call ended.
+async fn call_hung_service() -> (Reason, Duration) {
+    let began = Instant::now();
+    let hang = pending::<Result<(), ()>>;
+    let dependency = dependency();
+    let call = dependency.call(Idempotency::Natural, |()| Class::MaybeHandled, hang);
+    (call.await.unwrap_err().reason, began.elapsed())
+}
+
+struct Caller;
+
+impl Actor for Caller {
+    type Msg = Reply<(Reason, Duration)>;
+    type Error = Failure;
+
+    async fn handle(&mut self, reply: Self::Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        reply.send(call_hung_service().await);
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dependency_ends_at_the_deadline_of_a_request_and_of_no_other() {
+    let handler = Handler(|_| async {
+        assert_eq!(call_hung_service().await, (Reason::DeadlineOver, SECOND));
+        response(203)
+    });
+    let server = RequestLayer::new().timeout(SECOND).layer(handler);
+    assert_eq!(send(server, request(&[])).await.unwrap().status(), 203);
+    assert_eq!(call_hung_service().await.0, Reason::TimedOut);
+
+    // The handler of the first ask ends at its deadline. The second ask has none.
+    let caller = System::new("test").spawn(Caller);
+    let began = Instant::now();
+    let _ = caller.ask(|reply| reply).timeout(SECOND).await;
+    let (reason, took) = caller.ask(|reply| reply).await.unwrap();
+    assert_eq!((reason, began.elapsed() - took), (Reason::TimedOut, SECOND));
+}
+
+#[tokio::test]
+async fn priority_of_a_browser_does_not_make_a_request_sheddable() {
+    use Criticality::{Critical, Default, Sheddable};
+
+    let ordinary = RequestLayer::new();
+    let critical = ordinary.criticality(Critical);
+    for (layer, priority, expected) in [
+        (ordinary, "u=0", Default),
+        (ordinary, "u=4", Default),
+        (ordinary, "u=5", Sheddable),
+        (critical, "u=4", Critical),
+        (critical, "u=6, i", Critical),
+        (critical.trust_priority(), "u=4", Sheddable),
+    ] {
+        let server = layer.layer(Handler(|_| async {
+            let criticality = MessageContext::inherited().map(|context| context.criticality());
+            Ok::<_, Infallible>(Response::new(criticality))
+        }));
+        let seen = send(server, request(&[("priority", priority)])).await;
+        assert_eq!(
+            *seen.unwrap().body(),
+            Some(expected),
+            "{layer:?} {priority}"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn http_client_retries_only_what_is_safe() {
+    let key = &[("idempotency-key", "7")][..];
+    for (method, headers, status, expected_attempts) in [
+        (Method::GET, &[][..], 500, 3),
+        (Method::POST, &[], 500, 1),
+        (Method::POST, key, 500, 3),
+        (Method::POST, &[], 429, 3),
+        (Method::GET, &[], 404, 1),
+        (Method::GET, &[], 200, 1),
+    ] {
+        let timeouts = Arc::new(Mutex::new(Vec::new()));
+        let seen = timeouts.clone();
+        let upstream = Handler(move |request: Request<()>| {
+            let timeout = request.headers()["grpc-timeout"].clone();
+            seen.lock().unwrap().push(timeout);
+            async move { response(status) }
+        });
+        let mut request = request(headers);
+        *request.method_mut() = method.clone();
+
+        let client = DependencyLayer::http(dependency()).layer(upstream);
+        assert_eq!(send(client, request).await.unwrap().status(), status);
+        let expected = vec!["2000m"; expected_attempts];
+        assert_eq!(*timeouts.lock().unwrap(), expected, "{method} {status}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn failures_of_a_client_become_true_responses() {
+    let breaker = BreakerConfig::default().min_calls(2).open_for(30 * SECOND);
+    let dependency = DependencyConfig::new(SECOND).breaker(breaker);
+    let dependency = dependency.build().unwrap();
+    let upstream = Handler(|request: Request<()>| async move {
+        if request.headers().contains_key("hang") {
+            pending::<()>().await;
+        }
+        Err::<Response<()>, _>(io::Error::from(io::ErrorKind::ConnectionRefused))
+    });
+    let client = DependencyLayer::streaming_http(dependency.clone()).layer(upstream);
+    let outcome = async |headers| {
+        let failure = send(client.clone(), request(headers)).await.unwrap_err();
+        let maybe_handled = failure.maybe_handled;
+        let response = Rejection::from(failure).into_response();
+        (summary(&response), maybe_handled)
+    };
+
+    assert_eq!(outcome(&[]).await, ("502".into(), false));
+    assert_eq!(outcome(&[("hang", "")]).await, ("504".into(), true));
+    sleep(10_500 * MILLI).await;
+    assert_eq!(outcome(&[]).await, ("503 after 20".into(), false));
+    assert_eq!(dependency.counts().retries, 0);
+}
+
+struct Doubler;
+
+impl Actor for Doubler {
+    type Msg = (u32, Reply<u32>);
+    type Error = Failure;
+
+    async fn handle(
+        &mut self,
+        (n, reply): Self::Msg,
+        _: &mut Context<Self>,
+    ) -> Result<(), Failure> {
+        sleep(10 * MILLI).await;
+        reply.send(2 * n);
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn refused_ask_is_retried_although_it_is_not_idempotent() {
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1).overflow(Overflow::Refuse));
+    let doubler = System::new("test").spawn_with(options, Doubler).unwrap();
+    let dependency = dependency();
+    let layer = DependencyLayer::new(dependency.clone(), Idempotency::No);
+    let client = layer.layer(doubler.service(|n: u32, reply| (n, reply)));
+
+    let (first, second) = tokio::join!(send(client.clone(), 1), send(client, 2));
+    assert_eq!((first.unwrap(), second.unwrap()), (2, 4));
+    assert!(dependency.counts().retries > 0);
+}
+
+/// Offers `load` times its capacity of 100 requests a second to a server that sheds the excess with
+/// this response. Returns the number of requests that succeeded.
+async fn goodput(load: f64, shed: Response<()>, dependency: Option<Dependency>) -> u32 {
+    let threads = Arc::new(Semaphore::new(4));
+    let upstream = Handler(move |_| {
+        let thread = threads.clone().try_acquire_owned();
+        let shed = shed.clone();
+        async move {
+            let Ok(_thread) = thread else { return Ok(shed) };
+            sleep(40 * MILLI).await;
+            response(200)
+        }
+    });
+
+    let served = Arc::new(AtomicU32::new(0));
+    let dice = Dice::seeded(1);
+    let began = Instant::now();
+    let mut at = began;
+    let mut calls = JoinSet::new();
+    while at < began + 20 * SECOND {
+        let share = ((dice.roll() >> 11) + 1) as f64 / (1_u64 << 53) as f64;
+        at += Duration::from_secs_f64(-share.ln() / (100.0 * load));
+        tokio::time::sleep_until(at).await;
+
+        let upstream = upstream.clone();
+        let layer = dependency.clone().map(DependencyLayer::http);
+        let served = served.clone();
+        calls.spawn(async move {
+            let response = match layer {
+                Some(layer) => send(layer.layer(upstream), request(&[])).await.ok(),
+                None => send(upstream, request(&[])).await.ok(),
+            };
+            let is_served = response.is_some_and(|response| response.status() == 200);
+            served.fetch_add(is_served.into(), Ordering::Relaxed);
+        });
+    }
+    served.load(Ordering::Relaxed)
+}
+
+#[tokio::test(start_paused = true)]
+async fn shedding_http_upstream_keeps_nine_tenths_of_its_goodput() {
+    let mut later = response(503).unwrap();
+    later.headers_mut().insert("retry-after", 1.into());
+    for load in [2.0, 10.0] {
+        let direct = goodput(load, later.clone(), None).await;
+        for shed in [later.clone(), response(503).unwrap()] {
+            let name = summary(&shed);
+            let dependency = DependencyConfig::new(400 * MILLI).build().unwrap();
+            let guarded = goodput(load, shed, Some(dependency.clone())).await;
+            println!("{name} at {load}x: {guarded} of {direct}");
+            assert!(10 * guarded >= 9 * direct, "{name} at {load}x");
+            assert_eq!(dependency.breaker().state(), State::Closed);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn tenant_above_its_rate_gets_429_with_the_true_delay() {
+    let rates = KeyedConfig::default().build(RateConfig::new(1, 10 * SECOND));
+    let tenant = |request: &http::request::Parts| request.headers.get("tenant").cloned();
+    let admission = AdmissionLayer::new().per_key(rates.unwrap(), tenant);
+    let server = admission.layer(Handler(|_| async { response(200) }));
+    let get = async |headers| send(server.clone(), request(headers)).await.unwrap();
+
+    assert_eq!(summary(&get(&[("tenant", "ann")]).await), "200");
+    sleep(2500 * MILLI).await;
+    assert_eq!(summary(&get(&[("tenant", "ann")]).await), "429 after 8");
+    assert_eq!(summary(&get(&[("tenant", "bob")]).await), "200");
+
+    let grpc = get(&[("tenant", "ann"), ("content-type", "application/grpc")]).await;
+    let status = tonic::Status::from_header_map(grpc.headers()).unwrap();
+    assert_eq!(status.code(), tonic::Code::ResourceExhausted);
+    let failed = treewarden::classify::grpc(&status);
+    assert_eq!(failed, Class::NotHandled.after(7500 * MILLI));
+
+    sleep(7500 * MILLI).await;
+    assert_eq!(summary(&get(&[("tenant", "ann")]).await), "200");
+}
+
+#[tokio::test(start_paused = true)]
+async fn bulkheads_reject_their_excess_and_get_their_permits_back() {
+    let per_tenant = KeyedConfig::default().build(BulkheadConfig::new(1).waiting_max(0));
+    let tenant = |request: &http::request::Parts| request.headers.get("tenant").cloned();
+    let shared = BulkheadConfig::new(2).waiting_max(1).build().unwrap();
+    let admission = AdmissionLayer::new()
+        .per_key(per_tenant.unwrap(), tenant)
+        .shared(shared.clone());
+    let hang = admission.layer(Handler(|_| pending::<Result<Response<()>, Infallible>>()));
+    let server = RequestLayer::new().timeout(4 * SECOND).layer(hang);
+
+    let began = Instant::now();
+    let get = async |tenant| {
+        let response = send(server.clone(), request(&[("tenant", tenant)])).await;
+        let seconds = began.elapsed().as_secs();
+        format!("{} at {seconds} s", summary(&response.unwrap()))
+    };
+    let seen = tokio::join!(biased; get("a"), get("a"), get("b"), get("c"), get("d"));
+    let expected = [
+        "504 at 5 s",
+        "429 after 1 at 0 s",
+        "504 at 5 s",
+        "503 after 1 at 2 s",
+        "503 after 1 at 0 s",
+    ];
+    assert_eq!(<[String; 5]>::from(seen), expected);
+    assert_eq!((shared.permits_left(), shared.waiting()), (2, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn limiter_keeps_room_for_critical_requests_and_learns_of_overload() {
+    let limiter = LimiterConfig::default().algorithm(Algorithm::aimd());
+    let limiter = limiter.limits(1, 10).begin(10).build().unwrap();
+    let admission = AdmissionLayer::new().shared(limiter.clone());
+    let overloaded = admission.layer(Handler(|_| async {
+        sleep(SECOND).await;
+        response(504)
+    }));
+    let server = RequestLayer::new().trust_priority().layer(overloaded);
+
+    let mut requests = JoinSet::new();
+    for (priority, expected) in [("u=7", 6), ("u=3", 9), ("u=0", 10)] {
+        for _ in 0..10 {
+            requests.spawn(send(server.clone(), request(&[("priority", priority)])));
+        }
+        sleep(MILLI).await;
+        assert_eq!(limiter.in_flight(), expected, "{priority}");
+    }
+    let responses = requests.join_all().await.into_iter().flatten();
+    let rejected = responses.filter(|response| summary(response) == "503 after 1");
+    assert_eq!(rejected.count(), 20);
+    assert!(limiter.in_flight() == 0 && limiter.limit() < 10);
+}

@@ -1,0 +1,185 @@
+//! Ready classifiers for a [`Dependency`](crate::resilience::dependency::Dependency) or a
+//! [`Retry`](crate::resilience::retry::Retry). They read the errors of asks, HTTP responses and gRPC
+//! statuses.
+//!
+//! A classifier decides whether a request may have been handled, and whether the receiver is
+//! overloaded. A dependency throttles its calls in an overload, and opens its breaker for other
+//! failures.
+//!
+//! ```
+//! use treewarden::resilience::dependency::{Dependency, NoAnswer};
+//! use treewarden::resilience::retry::Idempotency;
+//! use treewarden::{classify, prelude::*};
+//!
+//! async fn total(policies: &Dependency, counter: &ActorRef<Reply<u64>>) -> Result<u64, NoAnswer<AskError>> {
+//!     policies.run(Idempotency::Natural, classify::ask, |_| counter.ask(|reply| reply)).await
+//! }
+//! ```
+
+use std::error::Error;
+use std::io;
+use std::time::Duration;
+
+#[cfg(feature = "cluster")]
+use treewarden_cluster::remote::RemoteAskError;
+use treewarden_resilience::retry::{Class, Failed};
+use treewarden_runtime::{AskError, RoutedAskError};
+
+/// The delay for an overloaded receiver that names none. The backoff still applies.
+const UNNAMED_DELAY: Duration = Duration::ZERO;
+
+/// The header with which a gRPC server asks for a later retry.
+#[cfg(feature = "http")]
+pub(crate) const GRPC_PUSHBACK: &str = "grpc-retry-pushback-ms";
+
+/// Classifies the error of an ask. A refused or shed request means overload.
+#[must_use]
+pub fn ask(error: &AskError) -> Failed {
+    match error {
+        AskError::Refused | AskError::Shed => Class::NotHandled.after(UNNAMED_DELAY),
+        AskError::SelfAsk
+        | AskError::TooLarge { .. }
+        | AskError::TooMany { .. }
+        | AskError::NotEncoded => Class::Permanent.into(),
+        error if error.is_safe_to_retry() => Class::NotHandled.into(),
+        _ => Class::MaybeHandled.into(),
+    }
+}
+
+/// Classifies the error of an ask through a router.
+#[must_use]
+pub fn routed_ask(error: &RoutedAskError) -> Failed {
+    match error {
+        RoutedAskError::Failed(error) => ask(error),
+        RoutedAskError::NotEligible => Class::NotHandled.into(),
+    }
+}
+
+/// Classifies the error of an ask to another node.
+#[cfg(feature = "cluster")]
+#[must_use]
+pub fn remote_ask(error: &RemoteAskError) -> Failed {
+    match error {
+        RemoteAskError::Ask(error) => ask(error),
+        RemoteAskError::TooManyAsks { .. } => Class::NotHandled.after(UNNAMED_DELAY),
+        RemoteAskError::TooLarge { .. } | RemoteAskError::Unencodable { .. } => {
+            Class::Permanent.into()
+        }
+        error if error.is_safe_to_retry() => Class::NotHandled.into(),
+        _ => Class::MaybeHandled.into(),
+    }
+}
+
+/// Classifies any error, such as that of an HTTP client, by the first known error in its chain.
+///
+/// It knows the errors of asks, gRPC statuses and a refused connection. After any other error, the
+/// request may have been handled.
+#[must_use]
+pub fn error(error: &(dyn Error + 'static)) -> Failed {
+    std::iter::successors(Some(error), |error| (*error).source())
+        .find_map(known_error)
+        .unwrap_or(Class::MaybeHandled.into())
+}
+
+fn known_error(error: &(dyn Error + 'static)) -> Option<Failed> {
+    #[cfg(feature = "tonic")]
+    if let Some(status) = error.downcast_ref() {
+        return Some(grpc(status));
+    }
+    #[cfg(feature = "cluster")]
+    if let Some(error) = error.downcast_ref() {
+        return Some(remote_ask(error));
+    }
+    if let Some(error) = error.downcast_ref() {
+        return Some(ask(error));
+    }
+    if let Some(error) = error.downcast_ref() {
+        return Some(routed_ask(error));
+    }
+    let kind = error.downcast_ref::<io::Error>()?.kind();
+    (kind == io::ErrorKind::ConnectionRefused).then_some(Class::NotHandled.into())
+}
+
+/// Classifies an HTTP response, or returns `None` if its status is not an error.
+///
+/// | Status | Class | Overload |
+/// |---|---|---|
+/// | 429, and 503 with `Retry-After` | not handled | yes |
+/// | 503 without `Retry-After`, which a proxy also sends after it has lost a connection | maybe handled | yes |
+/// | 408 | not handled | no |
+/// | 501, 505 and every other 4xx | permanent | no |
+/// | every other 5xx | maybe handled | no |
+///
+/// `Retry-After` can be a number of seconds or a date.
+#[cfg(feature = "http")]
+#[must_use]
+pub fn http(status: http::StatusCode, headers: &http::HeaderMap) -> Option<Failed> {
+    Some(match status.as_u16() {
+        ..400 => return None,
+        429 => Class::NotHandled.after(retry_after(headers).unwrap_or(UNNAMED_DELAY)),
+        503 => match retry_after(headers) {
+            Some(delay) => Class::NotHandled.after(delay),
+            None => Class::MaybeHandled.after(UNNAMED_DELAY),
+        },
+        408 => Class::NotHandled.into(),
+        400..=499 | 501 | 505 => Class::Permanent.into(),
+        _ => Class::MaybeHandled.into(),
+    })
+}
+
+#[cfg(feature = "http")]
+fn retry_after(headers: &http::HeaderMap) -> Option<Duration> {
+    use http::header::{DATE, RETRY_AFTER};
+
+    let text = |name| Some(headers.get(name)?.to_str().ok()?.trim());
+    let date = |name| httpdate::parse_http_date(text(name)?).ok();
+    if let Ok(seconds) = text(RETRY_AFTER)?.parse::<u32>() {
+        return Some(Duration::from_secs(seconds.into()));
+    }
+
+    // The server's own date is preferred, because its clock can differ from ours.
+    let now = date(DATE).unwrap_or_else(std::time::SystemTime::now);
+    Some(date(RETRY_AFTER)?.duration_since(now).unwrap_or_default())
+}
+
+/// Classifies a gRPC status.
+///
+/// | Code | Class | Overload |
+/// |---|---|---|
+/// | `UNAVAILABLE` and `RESOURCE_EXHAUSTED` with a delay in `grpc-retry-pushback-ms` | not handled | yes |
+/// | The same with a negative delay, which forbids a retry | permanent | yes |
+/// | `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | permanent | yes |
+/// | Any code after a refused connection | not handled | no |
+/// | `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `CANCELLED`, `INTERNAL`, `UNKNOWN`, `DATA_LOSS` | maybe handled | no |
+/// | Every other code | permanent | no |
+#[cfg(feature = "tonic")]
+#[must_use]
+pub fn grpc(status: &tonic::Status) -> Failed {
+    use tonic::Code;
+
+    // A status with a source was created in this process, from an error of the transport.
+    if let Some(source) = status.source() {
+        return error(source);
+    }
+
+    let pushback = status.metadata().get(GRPC_PUSHBACK);
+    let delay_ms = pushback.map(|value| value.to_str().ok()?.parse::<u32>().ok());
+    match (status.code(), delay_ms) {
+        (Code::Unavailable | Code::ResourceExhausted, Some(Some(ms))) => {
+            Class::NotHandled.after(Duration::from_millis(ms.into()))
+        }
+        (Code::Unavailable, Some(None)) | (Code::ResourceExhausted, _) => {
+            Class::Permanent.after(UNNAMED_DELAY)
+        }
+        (
+            Code::Unavailable
+            | Code::DeadlineExceeded
+            | Code::Cancelled
+            | Code::Internal
+            | Code::Unknown
+            | Code::DataLoss,
+            _,
+        ) => Class::MaybeHandled.into(),
+        _ => Class::Permanent.into(),
+    }
+}

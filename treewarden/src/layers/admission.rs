@@ -1,0 +1,278 @@
+//! The layer that admits the requests of a server.
+
+use std::fmt;
+use std::hash::Hash;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use http::header::CONTENT_TYPE;
+use http::request::Parts;
+use http::{HeaderMap, Request, Response, StatusCode};
+use tokio::time::Instant;
+use tower_layer::Layer;
+use tower_service::Service;
+use treewarden_resilience::bulkhead::{self, Bulkhead};
+use treewarden_resilience::keyed::{Keyed, Policy};
+use treewarden_resilience::limiter::{InFlight, Limiter};
+use treewarden_resilience::rate::Rate;
+use treewarden_runtime::http::Refusal;
+use treewarden_runtime::{Criticality, MessageContext};
+
+use super::{BoxFuture, Rejection};
+
+/// A tower layer that admits the requests of an HTTP or gRPC server through rate limits, bulkheads
+/// and limiters. A rejected request is not started, and gets the response of a [`Rejection`].
+///
+/// A request passes the policies in the order in which they were added. It keeps its permits until
+/// its response starts, or until it is cancelled.
+///
+/// Put this layer inside a [`RequestLayer`](crate::http::RequestLayer). A request then waits for a
+/// bulkhead for at most half of its remaining time. A limiter admits sheddable requests up to 60% of
+/// its limit, ordinary ones up to 90%, and critical ones up to all of it.
+///
+/// ```
+/// use std::time::Duration;
+/// use treewarden::layers::AdmissionLayer;
+/// use treewarden::resilience::{keyed::KeyedConfig, limiter::LimiterConfig, rate::RateConfig};
+///
+/// let rates = KeyedConfig::default().build(RateConfig::new(50, Duration::from_secs(1)))?;
+/// let admission = AdmissionLayer::new()
+///     .per_key(rates, |request| request.headers.get("tenant").cloned())
+///     .shared(LimiterConfig::default().build()?);
+/// # Ok::<(), treewarden::resilience::ConfigError>(())
+/// ```
+#[derive(Clone, Default)]
+pub struct AdmissionLayer {
+    steps: Arc<[Step]>,
+}
+
+/// A policy that admits requests: a [`Limiter`], a [`Bulkhead`], or a [`Rate`] in an `Arc`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Gate {
+    /// Rejects a request above the rate at once.
+    Rate(Arc<Rate>),
+    /// Queues a request above the limit, as far as its configuration allows.
+    Bulkhead(Bulkhead),
+    /// Rejects a request above the limit at once, and adapts the limit to the responses.
+    Limiter(Limiter),
+}
+
+type GateOf = dyn Fn(&Parts) -> Gate + Send + Sync;
+
+#[derive(Clone)]
+enum Step {
+    Shared(Gate),
+    PerKey(Arc<GateOf>),
+}
+
+/// The permits of an admitted request.
+#[derive(Default)]
+struct Permits {
+    bulkheads: Vec<bulkhead::Permit>,
+    limiters: Vec<InFlight>,
+}
+
+fn now() -> std::time::Instant {
+    Instant::now().into_std()
+}
+
+impl AdmissionLayer {
+    /// Creates a layer that admits every request.
+    #[must_use]
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Adds a policy that all requests share.
+    #[must_use]
+    pub fn shared(self, policy: impl Into<Gate>) -> Self {
+        self.with(Step::Shared(policy.into()))
+    }
+
+    /// Adds a policy for each key, such as a tenant. Its rejections have the status 429.
+    ///
+    /// Take the key from what an outer layer has authenticated. A client that can choose its key
+    /// can also evade its limit.
+    #[must_use]
+    pub fn per_key<K, P>(
+        self,
+        policies: Keyed<K, P>,
+        key_of: impl Fn(&Parts) -> K + Send + Sync + 'static,
+    ) -> Self
+    where
+        K: Clone + Eq + Hash + Send + 'static,
+        P: Policy,
+        Arc<P>: Into<Gate>,
+    {
+        let gate_of = move |request: &Parts| policies.get(&key_of(request), now()).into();
+        self.with(Step::PerKey(Arc::new(gate_of)))
+    }
+
+    fn with(self, step: Step) -> Self {
+        let steps = self.steps.iter().cloned().chain([step]).collect();
+        Self { steps }
+    }
+
+    async fn admit(&self, request: &Parts) -> Result<Permits, Rejection> {
+        let mut permits = Permits::default();
+        for step in self.steps.iter() {
+            match step {
+                Step::Shared(gate) => permits.acquire(gate).await?,
+                Step::PerKey(gate_of) => {
+                    let acquired = permits.acquire(&gate_of(request)).await;
+                    // The client has used up its own share, and the server may well be idle.
+                    acquired.map_err(|rejection| Rejection {
+                        refusal: Refusal::OverLimit,
+                        ..rejection
+                    })?;
+                }
+            }
+        }
+        Ok(permits)
+    }
+}
+
+impl Permits {
+    async fn acquire(&mut self, gate: &Gate) -> Result<(), Rejection> {
+        let context = MessageContext::inherited().unwrap_or_default();
+        match gate {
+            Gate::Rate(rate) => rate.try_acquire(1, now())?,
+            Gate::Bulkhead(bulkhead) => {
+                // In an overload the queue is always full. If requests could wait until their
+                // deadline, every one of them would start too late.
+                let wait_max = match context.deadline() {
+                    Some(deadline) => deadline.saturating_duration_since(Instant::now()) / 2,
+                    None => Duration::MAX,
+                };
+                let permit = bulkhead.acquire_within(0, wait_max).await?;
+                self.bulkheads.push(permit);
+            }
+            Gate::Limiter(limiter) => {
+                let share = match context.criticality() {
+                    Criticality::Sheddable => 0.6,
+                    Criticality::Default => 0.9,
+                    Criticality::Critical => 1.0,
+                };
+                let permit = limiter.try_acquire_within(share, now())?;
+                self.limiters.push(permit);
+            }
+        }
+        Ok(())
+    }
+
+    /// Releases the permits, and shows the response to the limiters.
+    fn release(self, status: StatusCode, headers: &HeaderMap) {
+        let grpc_code = headers.get("grpc-status").map(|code| code.as_bytes());
+        for permit in self.limiters {
+            match (status.as_u16(), grpc_code) {
+                // The gRPC codes are `DEADLINE_EXCEEDED` and `UNAVAILABLE`.
+                (503 | 504, _) | (_, Some(b"4" | b"14")) => permit.overloaded(now()),
+                (..400, None | Some(b"0")) => permit.success(now()),
+                // A quick error says nothing about the latency.
+                _ => drop(permit),
+            }
+        }
+    }
+}
+
+impl From<Arc<Rate>> for Gate {
+    fn from(rate: Arc<Rate>) -> Self {
+        Self::Rate(rate)
+    }
+}
+
+impl From<Bulkhead> for Gate {
+    fn from(bulkhead: Bulkhead) -> Self {
+        Self::Bulkhead(bulkhead)
+    }
+}
+
+impl From<Arc<Bulkhead>> for Gate {
+    fn from(bulkhead: Arc<Bulkhead>) -> Self {
+        Self::Bulkhead(Arc::unwrap_or_clone(bulkhead))
+    }
+}
+
+impl From<Limiter> for Gate {
+    fn from(limiter: Limiter) -> Self {
+        Self::Limiter(limiter)
+    }
+}
+
+impl From<Arc<Limiter>> for Gate {
+    fn from(limiter: Arc<Limiter>) -> Self {
+        Self::Limiter(Arc::unwrap_or_clone(limiter))
+    }
+}
+
+impl<S> Layer<S> for AdmissionLayer {
+    type Service = AdmissionService<S>;
+
+    fn layer(&self, inner: S) -> AdmissionService<S> {
+        AdmissionService {
+            inner,
+            layer: self.clone(),
+        }
+    }
+}
+
+/// A service in an [`AdmissionLayer`]. Clones share the policies.
+#[derive(Clone, Debug)]
+pub struct AdmissionService<S> {
+    inner: S,
+    layer: AdmissionLayer,
+}
+
+impl<S, B, R> Service<Request<B>> for AdmissionService<S>
+where
+    S: Service<Request<B>, Response = Response<R>> + Clone + Send + 'static,
+    S::Future: Send,
+    B: Send + 'static,
+    R: Default,
+{
+    type Response = Response<R>;
+    type Error = S::Error;
+    type Future = BoxFuture<Result<Response<R>, S::Error>>;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.inner.poll_ready(cx)
+    }
+
+    fn call(&mut self, request: Request<B>) -> Self::Future {
+        // The request takes the instance that is ready, because a clone need not be.
+        let clone = self.inner.clone();
+        let mut inner = std::mem::replace(&mut self.inner, clone);
+        let layer = self.layer.clone();
+
+        Box::pin(async move {
+            let (head, body) = request.into_parts();
+            let permits = match layer.admit(&head).await {
+                Ok(permits) => permits,
+                Err(rejection) => return Ok(rejection.respond(is_grpc(&head.headers))),
+            };
+            let response = inner.call(Request::from_parts(head, body)).await?;
+            permits.release(response.status(), response.headers());
+            Ok(response)
+        })
+    }
+}
+
+fn is_grpc(headers: &HeaderMap) -> bool {
+    let kind = headers.get(CONTENT_TYPE);
+    kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"))
+}
+
+#[cfg(feature = "tonic")]
+impl<S: tonic::server::NamedService> tonic::server::NamedService for AdmissionService<S> {
+    const NAME: &'static str = S::NAME;
+}
+
+impl fmt::Debug for AdmissionLayer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AdmissionLayer")
+            .field("policies", &self.steps.len())
+            .finish()
+    }
+}
