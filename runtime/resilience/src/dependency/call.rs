@@ -202,6 +202,11 @@ impl<'a> Call<'a> {
 
     /// Returns when to make the next attempt, or `None` if the retry policy gives up.
     pub(super) fn retry_at(&mut self, failed: Failed, now: Instant) -> Option<Instant> {
+        // In a lasting overload, a retry could only displace a new request, whose caller has not
+        // yet waited and is less likely to leave before the response.
+        if failed.retry_after.is_some() && self.policies.throttle.sees_overload(now) {
+            return None;
+        }
         match self.operation.fail(failed, now, self.policies.retry.roll()) {
             Decision::Retry { at } => Some(at),
             Decision::GiveUp(_) => None,

@@ -22,6 +22,8 @@
 //!   caller's fault ([`Class::Permanent`](crate::retry::Class)) shows that the dependency works. An
 //!   error with a [delay](crate::retry::Class::after) means "retry later", and only feeds the
 //!   throttle, because an open breaker would waste the capacity that the dependency still has.
+//! - "Retry later" is not retried while the throttle's window has at least 100 attempts, of which a
+//!   third were shed or held back. The caller gets the delay instead.
 //! - An opening of the breaker is logged as a warning, and its closing as information.
 //!
 //! **The request's deadline.** In an actor's handler, behind a `RequestLayer` or in a

@@ -77,6 +77,16 @@ impl Throttle {
         window.add(ACCEPTED, u64::from(!is_overload), now);
     }
 
+    /// Returns whether a third of the recent requests were rejected, here or by the destination. A
+    /// few requests prove no lasting overload, and a throttle that is turned off reports none.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn sees_overload(&self, now: Instant) -> bool {
+        const REQUESTS_MIN: u64 = 100;
+        let [requests, accepted] = self.window.locked().sums(now);
+        let is_on = self.config.probability_max > 0.0;
+        is_on && requests >= REQUESTS_MIN && 3 * accepted <= 2 * requests
+    }
+
     /// Records that a request that was admitted at `admitted` was cancelled before its response, so
     /// that it is not counted. Call this at most once for each request.
     pub fn cancelled(&self, admitted: Instant) {

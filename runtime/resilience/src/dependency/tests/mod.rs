@@ -319,6 +319,25 @@ async fn quiet_client_is_not_throttled_and_waits_as_it_was_asked() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn shed_calls_are_not_retried_until_the_overload_has_ended() {
+    let bank = bank();
+    let shed_first = |attempt: crate::retry::Attempt| match attempt.number {
+        1 => ready(Err(Error::RetryLater(secs(1)))),
+        _ => ready(Ok(())),
+    };
+    for _ in 0..50 {
+        for outcome in [Ok(()), Err(Error::RetryLater(secs(1)))] {
+            let _ = bank.run_once(Error::classify, |_| ready(outcome)).await;
+        }
+    }
+    let call = || bank.run(Idempotency::No, Error::classify, shed_first);
+    assert_eq!(call().await.unwrap_err().retry_after, Some(secs(1)));
+
+    tokio::time::sleep(secs(11)).await;
+    assert_eq!(call().await, Ok(()));
+}
+
 /// What a load of 30 seconds has achieved.
 #[derive(Default)]
 struct Totals {
