@@ -47,6 +47,17 @@ async fn both_nodes_can_call_each_other_at_once() {
 }
 
 #[tokio::test]
+async fn ask_above_the_weight_limit_of_the_mailbox_is_too_large() {
+    let (a, b, _) = pair().await;
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(8).weigh(100, |_: &Msg| 101));
+    let actor = b.system.spawn_with(options, Recorder::default()).unwrap();
+    b.links.expose("small", &actor).unwrap();
+    let small = a.remote(&b, "small");
+    let too_large = AskError::TooLarge { bytes_max: 100 };
+    assert_eq!(soon(small.ask(Msg::Noted)).await, Err(too_large.into()));
+}
+
+#[tokio::test]
 async fn a_node_can_call_itself() {
     let (_, b, _) = pair().await;
     let r = b.remote(&b, "r");

@@ -260,10 +260,7 @@ fn wait_for_room<M: Send + 'static>(
 fn refused<M>(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> AskError {
     match Stop::split(rejected) {
         (Stop::Closed, envelope) => unsent(envelope, AskError::Dead),
-        (Stop::TooHeavy, envelope) => {
-            let bytes_max = u32::try_from(cell.queue.weight_bytes_max()).unwrap_or(u32::MAX);
-            unsent(envelope, AskError::TooLarge { bytes_max })
-        }
+        (Stop::TooHeavy, envelope) => unsent(envelope, cell.too_heavy()),
         (Stop::Full | Stop::Refused | Stop::Dropped, envelope) => {
             unsent(envelope, AskError::Refused)
         }

@@ -329,6 +329,13 @@ impl<M> ActorRef<M> {
         self.cell.queue.len()
     }
 
+    /// Returns the error of an ask above the mailbox's weight limit, for asks from other nodes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn too_heavy(&self) -> crate::AskError {
+        self.cell.too_heavy()
+    }
+
     /// Returns whether the actor is handling a message. The routers of other crates need it.
     #[doc(hidden)]
     #[must_use]

@@ -21,6 +21,8 @@ type Told<M> = Result<(), TellError<M>>;
 pub(crate) trait Inlet<M>: Send + Sync {
     fn path(&self) -> Arc<str>;
 
+    fn too_heavy(&self) -> AskError;
+
     fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M>;
 
     fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Told<M>;
@@ -37,6 +39,10 @@ pub(crate) trait Inlet<M>: Send + Sync {
 impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
     fn path(&self) -> Arc<str> {
         Self::path(self)
+    }
+
+    fn too_heavy(&self) -> AskError {
+        Self::too_heavy(self)
     }
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M> {

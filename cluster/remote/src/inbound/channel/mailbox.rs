@@ -68,7 +68,10 @@ impl<M: Send + 'static> Mailbox<M> {
     pub(super) fn not_told(&self, error: TellError<M>, sequence: u64) {
         let (nack, verdict) = match &error {
             TellError::Full(_) => (Nack::Full, AskError::Refused),
-            TellError::TooHeavy(_) => (Nack::TooHeavy, AskError::Refused),
+            TellError::TooHeavy(_) => match &self.target {
+                Receiver::Actor(actor) => (Nack::TooHeavy, actor.too_heavy()),
+                Receiver::Endpoint(_) => (Nack::TooHeavy, AskError::Refused),
+            },
             TellError::Stopped(_) => (Nack::Stopped, AskError::Dead),
             TellError::Gone(_) => (Nack::Gone, AskError::Dead),
         };

@@ -97,7 +97,7 @@ use crate::{
     message::{
         dead_letter::DeadLetter,
         envelope::{Envelope, MessageContext},
-        error::TellError,
+        error::{AskError, TellError},
         reply::Answer,
         scope,
     },
@@ -296,6 +296,12 @@ impl<M> Cell<M> {
     #[inline]
     pub(crate) fn address(&self) -> usize {
         std::ptr::from_ref(self).addr()
+    }
+
+    /// Returns the error of an ask that weighs more than the mailbox may hold.
+    pub(crate) fn too_heavy(&self) -> AskError {
+        let bytes_max = u32::try_from(self.queue.weight_bytes_max()).unwrap_or(u32::MAX);
+        AskError::TooLarge { bytes_max }
     }
 
     pub(crate) fn record_dead(&self, reason: DeadLetterReason, context: Option<&MessageContext>) {
