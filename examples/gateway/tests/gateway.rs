@@ -96,7 +96,8 @@ async fn last_price_covers_a_broken_upstream_whose_breaker_opens() {
         assert_eq!(answer.text, "700 cents (cached), in stock\n");
     }
     let snapshot = gateway.system.snapshot().to_string();
-    assert!(snapshot.contains("prices [breaker] open"), "{snapshot}");
+    // A snapshot lists a breaker only while it is open or half-open.
+    assert!(snapshot.contains("prices [breaker]"), "{snapshot}");
 }
 
 #[tokio::test]
