@@ -20,6 +20,7 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Repl
 use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, TaskContext, Tree};
 
 use super::{
+    arguments::Arguments,
     kinds::Kinds,
     singleton::{LastTree, TreeGuard},
     terms::Terms,
@@ -35,8 +36,9 @@ pub(super) const PLACED: &str = "~placed";
 /// A request to a host.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Order {
+    /// Starts a child with arguments in postcard.
     Start {
-        start: Start,
+        start: Start<Vec<u8>>,
         reply: Reply<Result<Address, Refusal>>,
     },
     /// Stops a child manually. The reply is whether the child was running.
@@ -48,6 +50,12 @@ pub(super) enum Order {
         term: (String, u64),
         reply: Reply<Result<bool, Refusal>>,
     },
+    /// Starts a child. Hosts of earlier versions cannot decode this, and are sent
+    /// [`Start`](Self::Start) instead.
+    StartWith {
+        start: Start,
+        reply: Reply<Result<Address, Refusal>>,
+    },
 }
 
 impl RemoteMessage for Order {
@@ -56,13 +64,25 @@ impl RemoteMessage for Order {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Start {
+pub(super) struct Start<A = Arguments> {
     pub(super) kind: String,
     pub(super) id: String,
     pub(super) group: String,
-    pub(super) arguments: Vec<u8>,
+    pub(super) arguments: A,
     /// The name and epoch of the requesting controller, or `None` for a manual request.
     pub(super) term: Option<(String, u64)>,
+}
+
+impl<A> Start<A> {
+    pub(super) fn with_arguments<B>(&self, arguments: B) -> Start<B> {
+        Start {
+            kind: self.kind.clone(),
+            id: self.id.clone(),
+            group: self.group.clone(),
+            arguments,
+            term: self.term.clone(),
+        }
+    }
 }
 
 /// The reason why a host did not start a child. Nothing is left running.
@@ -230,18 +250,12 @@ impl Actor for HostActor {
             let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
             match order {
                 Order::Start { start, reply } => {
-                    let turn = turn(books, &starting, &start.id, deadline).await;
-                    reply.send(match turn {
-                        Ok(mut books) => {
-                            // While this start runs, `turn` lets a repeated request for the same
-                            // child wait, and rejects other requests after half of their timeout.
-                            starting.send_replace(Some(start.id.clone()));
-                            let started = books.start(start, has_expired).await;
-                            starting.send_replace(None);
-                            started
-                        }
-                        Err(busy) => Err(busy),
-                    });
+                    let start =
+                        start.with_arguments(Arguments::from_postcard(start.arguments.clone()));
+                    reply.send(start_in_turn(books, &starting, start, deadline).await);
+                }
+                Order::StartWith { start, reply } => {
+                    reply.send(start_in_turn(books, &starting, start, deadline).await);
                 }
                 Order::Stop { id, reply } => {
                     let turn = turn(books, &starting, &id, deadline).await;
@@ -272,6 +286,24 @@ impl Actor for HostActor {
         });
         Ok(())
     }
+}
+
+/// Starts a child once the earlier requests are done.
+async fn start_in_turn(
+    books: Arc<Mutex<Books>>,
+    starting: &watch::Sender<Option<String>>,
+    start: Start,
+    deadline: Option<Instant>,
+) -> Result<Address, Refusal> {
+    let mut books = turn(books, starting, &start.id, deadline).await?;
+
+    // While this start runs, `turn` lets a repeated request for the same child wait, and rejects
+    // other requests after half of their timeout.
+    starting.send_replace(Some(start.id.clone()));
+    let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
+    let started = books.start(start, has_expired).await;
+    starting.send_replace(None);
+    started
 }
 
 /// Waits until a request for `id` can be executed.
@@ -357,7 +389,10 @@ impl Books {
         }
 
         let kind = self.kinds.get(&start.kind).ok_or(Refusal::UnknownKind)?;
-        let child = (kind.make)(&start.id, &start.arguments).ok_or(Refusal::BadArguments)?;
+        let child = (kind.make)(&start.id, &start.arguments).map_err(|error| {
+            tracing::warn!(kind = start.kind, id = start.id, %error, "failed to decode the arguments of a placed child");
+            Refusal::BadArguments
+        })?;
 
         // The tree has no restart limit, so only the backoff slows down a child that keeps
         // crashing.

@@ -21,8 +21,9 @@ use treewarden_test_node as test_node;
 use treewarden_test_support::{until, until_async};
 
 use super::{
+    arguments::Arguments,
     host::{Order, Refusal, Start, TARGET, host},
-    kinds::{Kinds, encode},
+    kinds::Kinds,
     order::{StartError, order, order_until_known, stop, stop_in_term},
 };
 
@@ -78,7 +79,7 @@ fn start(id: &str, epoch: u64) -> Start {
         kind: "idle".into(),
         id: id.into(),
         group: id.into(),
-        arguments: encode(&()).unwrap(),
+        arguments: Arguments::encode(&()).unwrap(),
         term: Some(("keeper".into(), epoch)),
     }
 }
@@ -134,7 +135,7 @@ async fn outdated_controller_cannot_stop_its_successors_children() {
 #[derive(Serialize, Deserialize)]
 enum EarlierOrder {
     Start {
-        start: Start,
+        start: Start<Vec<u8>>,
         reply: Reply<Result<(), Refusal>>,
     },
     Stop {

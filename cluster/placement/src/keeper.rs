@@ -15,8 +15,8 @@ use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, TaskContext};
 
 use super::{
+    arguments::Arguments,
     host::{HOSTS, Start},
-    kinds::encode,
     order::{order_until_known, stop_in_term},
     plan::{Assignment, Command, Pace, Planner, Site, Standing, Wanted},
     terms::{ORDER_TIME_MAX, coordinator_term},
@@ -31,7 +31,7 @@ pub struct Item {
     name: String,
     kind: String,
     replicas: usize,
-    arguments: Vec<u8>,
+    arguments: Arguments,
 }
 
 impl Item {
@@ -58,7 +58,7 @@ impl Item {
             name,
             kind: kind.into(),
             replicas: 1,
-            arguments: encode(arguments)?,
+            arguments: Arguments::encode(arguments)?,
         })
     }
 

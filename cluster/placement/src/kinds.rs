@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
-use serde::{Serialize, de::DeserializeOwned};
+use serde::de::DeserializeOwned;
 use treewarden_cluster::{
     groups::{Address, ClusterGroups},
     remote::RemoteMessage,
@@ -10,9 +10,10 @@ use treewarden_cluster::{
 use treewarden_runtime::wire::codec;
 use treewarden_supervisor::{Child, ChildHandle};
 
-/// Creates a child from its ID and encoded arguments. Returns `None` if the arguments cannot be
-/// decoded for this kind.
-type Make = dyn Fn(&str, &[u8]) -> Option<Child> + Send + Sync;
+use super::arguments::Arguments;
+
+/// Creates a child from its ID and arguments, if they can be decoded for this kind.
+type Make = dyn Fn(&str, &Arguments) -> Result<Child, codec::Error> + Send + Sync;
 /// Adds the actor of a started child to groups.
 type Enter = fn(&ClusterGroups, &ChildHandle, &[&str]) -> Result<Address, String>;
 
@@ -63,7 +64,8 @@ impl Kinds {
     /// Registers a kind of actor with messages of type `M`, replacing any kind of the same name.
     ///
     /// `make` receives the ID and the arguments of the request, and must return a child with that
-    /// ID. `A` is encoded with postcard.
+    /// ID. The arguments are encoded like derived messages. If they do not fit `A`, the start is
+    /// refused with [`BadArguments`](crate::Refusal::BadArguments), and the host logs the cause.
     ///
     /// The child is restarted on its node according to its [restart
     /// type](treewarden_supervisor::Restart), without an intensity limit. The backoff grows from
@@ -73,10 +75,7 @@ impl Kinds {
         kind: impl Into<Arc<str>>,
         make: impl Fn(&str, A) -> Child + Send + Sync + 'static,
     ) -> Self {
-        let make = move |id: &str, arguments: &[u8]| {
-            let arguments = codec::from_bytes(arguments).ok()?;
-            Some(make(id, arguments))
-        };
+        let make = move |id: &str, arguments: &Arguments| Ok(make(id, arguments.decode()?));
         let kind_of_actor = Kind {
             make: Arc::new(make),
             enter: enter::<M>,
@@ -122,9 +121,4 @@ fn enter<M: RemoteMessage>(
             .map_err(|error| error.to_string())?;
     }
     Ok(groups.address(&actor))
-}
-
-/// Encodes arguments for the wire.
-pub(super) fn encode(arguments: &impl Serialize) -> Result<Vec<u8>, String> {
-    codec::to_vec(arguments).map_err(|error| error.to_string())
 }

@@ -48,6 +48,7 @@
 )]
 #![forbid(unsafe_code)]
 
+mod arguments;
 mod host;
 #[cfg(test)]
 mod host_tests;

@@ -12,8 +12,8 @@ use treewarden_cluster::{
 };
 
 use super::{
+    arguments::Arguments,
     host::{Order, Refusal, Start, TARGET},
-    kinds::encode,
 };
 
 /// The delay before a request is repeated to a host that did not reply.
@@ -74,7 +74,8 @@ pub async fn start<M: RemoteMessage>(
     arguments: &impl Serialize,
     limit: Duration,
 ) -> Result<RemoteRef<M>, StartError> {
-    let arguments = encode(arguments).map_err(|error| StartError::Arguments { error })?;
+    let arguments =
+        Arguments::encode(arguments).map_err(|error| StartError::Arguments { error })?;
     let start = Start {
         kind: kind.to_owned(),
         id: id.to_owned(),
@@ -112,8 +113,22 @@ pub(super) async fn order(
     limit: Duration,
 ) -> Result<Address, StartError> {
     let host = host_of(node, there);
-    let ask = host.ask(|reply| Order::Start { start, reply });
-    match ask.timeout(limit).await {
+    let earlier = start
+        .arguments
+        .postcard
+        .clone()
+        .map(|bytes| start.with_arguments(bytes));
+    let ask = host.ask(|reply| Order::StartWith { start, reply });
+    let mut answer = ask.timeout(limit).await;
+
+    // A host of an earlier version does not know `StartWith`.
+    if answer == Err(RemoteAskError::Undecodable) {
+        let start = earlier.ok_or(StartError::Refused(Refusal::BadArguments))?;
+        let ask = host.ask(|reply| Order::Start { start, reply });
+        answer = ask.timeout(limit).await;
+    }
+
+    match answer {
         Ok(started) => started.map_err(StartError::Refused),
         Err(error) => Err(StartError::NoAnswer(error)),
     }

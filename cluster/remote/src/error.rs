@@ -12,6 +12,9 @@ use treewarden_membership::swim::NodeId;
 
 use crate::transport::{self, Blame};
 
+/// MessagePack writes a `Vec<u8>` as a sequence of numbers, so the limit can surprise its sender.
+const USE_BYTES: &str = " (a `Vec<u8>` can take twice its length, and `Bytes` does not)";
+
 /// The error of a remote tell. It contains the message, which was not sent.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -22,7 +25,9 @@ pub enum RemoteTellError<M> {
     #[error("the remote mailbox or the link is full; the message was not sent")]
     Full(M),
     /// The encoded message exceeds the size limit of the link.
-    #[error("the message exceeds the link's limit of {bytes_max} bytes; it was not sent")]
+    #[error(
+        "the message exceeds the link's limit of {bytes_max} bytes; it was not sent{USE_BYTES}"
+    )]
     TooLarge {
         /// The message.
         message: M,
@@ -113,7 +118,9 @@ pub enum RemoteAskError {
     #[error("the other node could not decode the request; it was not handled")]
     Undecodable,
     /// The encoded request exceeds the size limit of the link. It was not sent.
-    #[error("the request exceeds the link's limit of {bytes_max} bytes; it was not sent")]
+    #[error(
+        "the request exceeds the link's limit of {bytes_max} bytes; it was not sent{USE_BYTES}"
+    )]
     TooLarge {
         /// The limit in bytes.
         bytes_max: usize,

@@ -69,7 +69,7 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// An exposed actor accepts only its own version, and those added with
     /// [`expose_also`](crate::Links::expose_also).
     const COMPATIBLE_SINCE: u32 = 0;
-    /// Whether the encoding is self-describing, so that the sender need not try to decode it.
+    /// Whether the encoding is the derived one, whose sender refuses what it cannot decode itself.
     #[doc(hidden)]
     const IS_SELF_DESCRIBING: bool = false;
 

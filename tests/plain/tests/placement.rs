@@ -306,3 +306,35 @@ async fn two_items_of_one_name_are_refused_at_the_start() {
     let refused = refused.unwrap_err().to_string();
     assert!(refused.contains("users"), "{refused}");
 }
+
+#[tokio::test]
+async fn child_gets_the_value_of_its_arguments_or_is_refused() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Job {
+        From { first: u64 },
+    }
+
+    let node = Arc::new(test_node::start("a", &[]).await);
+    let kinds = kinds().actor::<CounterMsg, Job>("job", |id, Job::From { first }| {
+        Child::actor(id, move |_| async move { Ok(Counter(first)) })
+    });
+    let host = Supervisor::one_for_one("app").child(placement::host("host", node.clone(), kinds));
+    let _tree = host.start(node.system()).await.unwrap();
+    let here = node.id();
+
+    let job = Job::From { first: 100 };
+    for started in [
+        placement::start(&node, &here, "counter", "signed", &100_i32, LIMIT).await,
+        placement::start(&node, &here, "job", "tagged", &job, LIMIT).await,
+    ] {
+        let answer = started.unwrap().ask(CounterMsg::Add).timeout(LIMIT).await;
+        assert_eq!(answer, Ok(101));
+    }
+
+    let negative = placement::start::<CounterMsg>(&node, &here, "counter", "x", &-1, LIMIT).await;
+    assert_eq!(
+        negative.unwrap_err(),
+        StartError::Refused(Refusal::BadArguments)
+    );
+}

@@ -1,12 +1,14 @@
 //! Ordinary serde types in messages, and messages between two versions of a program.
 
-use std::{collections::BTreeMap, net::IpAddr};
+use std::{
+    collections::BTreeMap,
+    net::IpAddr,
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use treewarden_cluster::remote::{
-    DEPTH_MAX, LinkCount, RemoteMessage, RemoteRef, from_message_pack,
-};
+use treewarden_cluster::remote::{DEPTH_MAX, RemoteMessage, RemoteRef, from_message_pack};
 use treewarden_runtime::{Actor, Failure};
 use treewarden_testkit::LogCapture;
 
@@ -167,23 +169,88 @@ async fn postcard_returns_what_it_cannot_decode_with_the_remedy() {
 }
 
 #[tokio::test]
-async fn json_that_was_hidden_in_an_option_is_returned_after_one_loss() {
-    let log = LogCapture::start(tracing::Level::WARN);
+async fn postcard_returns_json_that_earlier_messages_did_not_contain() {
     let node = start("a", &[]).await;
     let mirror = mirror::<Sample>(&node);
-    let hidden = || Sample::Optional(Some(json!(1)));
 
-    mirror.tell(Sample::Optional(None)).await.unwrap();
-    mirror.tell(hidden()).await.unwrap();
-    until("the rejection", || {
-        node.counters().count(LinkCount::MessagesNacked) == 1
-    })
-    .await;
-    assert!(format!("{:?}", log.lines()).contains("self-describing"));
+    for _ in 0..2 {
+        mirror.tell(Sample::Optional(None)).await.unwrap();
+        let error = mirror
+            .tell(Sample::Optional(Some(json!(1))))
+            .await
+            .unwrap_err();
+        assert!(error.to_string().contains("self-describing"), "{error}");
+    }
+}
 
-    mirror.tell(Sample::Optional(None)).await.unwrap();
-    let error = mirror.tell(hidden()).await.unwrap_err();
-    assert!(error.to_string().contains("self-describing"), "{error}");
+/// Counts how often it is decoded.
+#[derive(Serialize)]
+struct Counted;
+
+static DECODED: AtomicUsize = AtomicUsize::new(0);
+
+impl<'de> Deserialize<'de> for Counted {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        DECODED.fetch_add(1, Ordering::Relaxed);
+        <()>::deserialize(deserializer).map(|()| Self)
+    }
+}
+
+struct Store;
+
+#[treewarden_macros::actor(remote = "test/store", crate = facade)]
+impl Store {
+    #[ask]
+    fn put(&self, _counted: Counted, _items: Vec<Option<(String, IpAddr)>>) {}
+
+    #[ask]
+    fn subtract(&self, _id: u64, id: u64) -> u64 {
+        _id - id
+    }
+}
+
+fn store(node: &Node) -> StoreClient {
+    node.expose("store", &node.system().spawn(Store)).unwrap();
+    node.remote(&node.id(), "store").into()
+}
+
+#[tokio::test]
+async fn sender_decodes_only_the_first_message_of_ordinary_types() {
+    let node = start("a", &[]).await;
+    let store = store(&node);
+    let item = Some(("home".to_owned(), IpAddr::from([127, 0, 0, 1])));
+
+    for length in 1..=20 {
+        let items = [item.clone(), None].into_iter().cycle().take(length);
+        soon(store.put(Counted, items.collect())).await.unwrap();
+    }
+    assert_eq!(DECODED.load(Ordering::Relaxed), 1 + 20);
+}
+
+#[tokio::test]
+async fn arguments_that_differ_by_an_underscore_both_arrive() {
+    let node = start("a", &[]).await;
+    assert_eq!(soon(store(&node).subtract(5, 2)).await, Ok(3));
+}
+
+#[derive(Serialize, Deserialize, treewarden_macros::RemoteMessage)]
+#[remote(name = "test/withdrawal", crate = facade)]
+#[serde(untagged)]
+enum Withdrawal {
+    ById { id: u64, reply: Reply<()> },
+    ByName { name: String, reply: Reply<()> },
+}
+
+#[tokio::test]
+async fn ask_whose_reply_an_earlier_variant_would_take_is_not_sent() {
+    let node = start("a", &[]).await;
+    let bank = node.remote::<Withdrawal>(&node.id(), "bank");
+
+    let name = "a".to_owned();
+    let error = soon(bank.ask(|reply| Withdrawal::ByName { name, reply }))
+        .await
+        .unwrap_err();
+    assert!(error.to_string().contains("give the enum a tag"), "{error}");
 }
 
 /// A later version of [`Desk`].

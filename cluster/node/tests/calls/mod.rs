@@ -3,6 +3,7 @@
 mod encoding;
 mod names;
 mod references;
+mod shapes;
 
 use treewarden_cluster::Node;
 use treewarden_cluster::groups::{BlockingCallError, ClusterTellError};

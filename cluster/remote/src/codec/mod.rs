@@ -1,7 +1,6 @@
 //! Message encoding and decoding. The default format is postcard.
 
 pub(crate) mod shared_bytes;
-pub(crate) mod trial;
 
 use std::{cell::Cell, io};
 
@@ -34,11 +33,6 @@ impl Encoded {
     pub(crate) fn len(&self) -> usize {
         let pieces = self.pieces.iter().map(|(_, piece)| piece.len());
         self.bytes.len() + pieces.sum::<usize>()
-    }
-
-    /// Returns the bytes without the shared buffers.
-    pub(crate) fn inline(&self) -> &[u8] {
-        &self.bytes
     }
 
     /// Returns the inline bytes and the shared buffers with their offsets.
@@ -95,12 +89,13 @@ impl Payload {
         payload
     }
 
+    /// Returns an empty buffer that accepts a message of any size.
     #[cold]
-    fn fresh() -> Box<Self> {
+    pub(crate) fn fresh() -> Box<Self> {
         Box::new(Self {
             encoded: Encoded::default(),
-            left: 0,
-            bytes_max: 0,
+            left: usize::MAX,
+            bytes_max: usize::MAX,
             is_full: false,
         })
     }
@@ -276,9 +271,6 @@ pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError>
 
 #[cold]
 fn undecodable(error: &codec::Error) -> CodecError {
-    if *error == codec::Error::Postcard(postcard::Error::WontImplement) {
-        trial::note_unsupported();
-    }
     CodecError::Failed(error.to_string())
 }
 

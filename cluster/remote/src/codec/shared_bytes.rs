@@ -54,11 +54,13 @@ fn owner_of(slice: &[u8], place: &'static Owner, share_min: usize) -> Option<Byt
         let within = slice.as_ptr_range();
         let all = owner.as_ptr_range();
         let is_within = all.start <= within.start && within.end <= all.end;
-        (is_within && slice.len() >= owner.len() / share_min).then(|| owner.slice_ref(slice))
+        (is_within && slice.len() >= owner.len().div_ceil(share_min))
+            .then(|| owner.slice_ref(slice))
     })
 }
 
 /// Runs `decode`, during which a `SharedBytes` can share `payload` instead of copying from it.
+/// The allocation of `payload` must have no spare capacity, which the value would keep too.
 pub(crate) fn decoding<R>(payload: Bytes, decode: impl FnOnce() -> R) -> R {
     with(&ARRIVED, payload, decode)
 }

@@ -105,7 +105,10 @@ impl Decoder {
         }
         let mut bytes = std::mem::take(&mut self.spare);
         bytes.clear();
-        bytes.reserve(length);
+        // A receiver that keeps part of the frame keeps the whole allocation, so it must fit exactly.
+        if bytes.capacity() != length {
+            bytes = BytesMut::with_capacity(length);
+        }
         bytes.extend_from_slice(begun);
         let left = length - begun.len();
         self.arriving = Some(Big {

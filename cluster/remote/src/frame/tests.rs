@@ -479,3 +479,21 @@ fn handwritten_headers_match_the_encoder() {
         }
     }
 }
+
+#[test]
+fn dedicated_buffer_is_no_larger_than_its_frame() {
+    let mut decoder = Decoder::new();
+    for length in [127 << 10, 33 << 10] {
+        let stream = stream_of(&[vec![7; length]]);
+        for chunk in stream.chunks(4096) {
+            decoder.feed(chunk);
+        }
+        let (_, memory) = decoder.next_with_memory(FRAME_BYTES_MAX).unwrap().unwrap();
+        let kept = (length == 33 << 10).then(|| memory.unwrap().clone());
+        assert!(decoder.next(FRAME_BYTES_MAX).unwrap().is_none());
+
+        if let Some(kept) = kept {
+            assert_eq!(kept.len(), kept.try_into_mut().unwrap().capacity());
+        }
+    }
+}

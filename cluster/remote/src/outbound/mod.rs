@@ -4,3 +4,4 @@
 pub(crate) mod monitor;
 pub(crate) mod peer;
 pub(crate) mod ticket;
+pub(crate) mod trial;

@@ -20,6 +20,7 @@ use crate::{
     error::RemoteAskError,
     links::Shared,
     message::{Exported, RemoteMessage, encode},
+    outbound::trial::tried,
 };
 
 /// An encoded request of type `M`, whose answer is a `T`.
@@ -73,6 +74,7 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
         // Encoding takes the replies out of the message. No context or note is needed, because each
         // attempt is a separate ask.
         let outgoing = encode(&original, None, None, links.config.message_bytes_max, site)
+            .and_then(|outgoing| tried::<M>(outgoing, site))
             .map_err(RemoteAskError::from_encode)?;
         let Some(originals) = outgoing.cold.map(|cold| cold.replies) else {
             let error = "the message does not contain its reply".into();

@@ -169,46 +169,73 @@ impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
 
 impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let number = u64::deserialize(deserializer)?;
-        let Some(port) = IMPORT.with_borrow(Option::clone) else {
-            return Err(D::Error::custom(
-                "a reply can only be deserialized on its way from a remote actor",
-            ));
-        };
-        // `source` sends the encoded reply back to the asker. Sharding intercepts it, to check the
-        // node's session before the reply leaves.
-        let mut source = port.import(number);
-        if let Some(interceptor) = INTERCEPTOR.load() {
-            source = interceptor(source);
+        // The constant check keeps the compiler from generating MessagePack code for the replies
+        // of a postcard message.
+        if const { named::is_possible::<D::Error>() } {
+            import_reply(deserializer, named::to_vec)
+        } else {
+            import_reply(deserializer, codec::to_vec)
         }
-        // The receiver reads this through `has_reply`, to distinguish an ask from a tell.
-        HAS_IMPORTED.set(true);
-
-        // The reply uses the encoding of its message. The constant check keeps the compiler from
-        // generating MessagePack code for the replies of a postcard message.
-        let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_vec;
-        if const { named::is_possible::<D::Error>() } && named::is_in_use() {
-            encode = named::to_vec;
-        }
-
-        // The closure runs when the actor replies, possibly on another thread. References in the
-        // reply must then be encoded for the node that received the request.
-        let site = Site::current();
-        Ok(Reply::from_fn(move |answer: Result<T, AskError>| {
-            let _site = site.enter();
-            match answer.map(|answer| encode(&answer)) {
-                Ok(Ok(bytes)) => source(Ok(bytes)),
-                Err(error) => source(Err(error)),
-                Ok(Err(error)) => {
-                    log_lost_answer("encode", type_name::<T>(), &error);
-                    // `source` can read this flag to distinguish the error from a dropped reply.
-                    IS_UNENCODABLE.set(true);
-                    source(Err(AskError::NoReply));
-                    IS_UNENCODABLE.set(false);
-                }
-            }
-        }))
     }
+}
+
+/// Deserializes a reply whose answer gets a [trial](codec::trial). `Deserialize` cannot do that,
+/// because it does not require that the answer can be decoded.
+///
+/// # Errors
+///
+/// Fails outside [`receive`].
+pub fn deserialize_tried_reply<'de, T, D>(deserializer: D) -> Result<Reply<T>, D::Error>
+where
+    T: Serialize + DeserializeOwned + Send + 'static,
+    D: Deserializer<'de>,
+{
+    import_reply(deserializer, named::to_tried_vec)
+}
+
+/// `encode_named` encodes the answer if the message is in MessagePack.
+fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
+    deserializer: D,
+    encode_named: fn(&T) -> Result<Vec<u8>, codec::Error>,
+) -> Result<Reply<T>, D::Error> {
+    let number = u64::deserialize(deserializer)?;
+    let Some(port) = IMPORT.with_borrow(Option::clone) else {
+        return Err(D::Error::custom(
+            "a reply can only be deserialized on its way from a remote actor",
+        ));
+    };
+    // `source` sends the encoded reply back to the asker. Sharding intercepts it, to check the
+    // node's session before the reply leaves.
+    let mut source = port.import(number);
+    if let Some(interceptor) = INTERCEPTOR.load() {
+        source = interceptor(source);
+    }
+    // The receiver reads this through `has_reply`, to distinguish an ask from a tell.
+    HAS_IMPORTED.set(true);
+
+    // The reply uses the encoding of its message.
+    let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_vec;
+    if named::is_in_use() {
+        encode = encode_named;
+    }
+
+    // The closure runs when the actor replies, possibly on another thread. References in the
+    // reply must then be encoded for the node that received the request.
+    let site = Site::current();
+    Ok(Reply::from_fn(move |answer: Result<T, AskError>| {
+        let _site = site.enter();
+        match answer.map(|answer| encode(&answer)) {
+            Ok(Ok(bytes)) => source(Ok(bytes)),
+            Err(error) => source(Err(error)),
+            Ok(Err(error)) => {
+                log_lost_answer("encode", type_name::<T>(), &error);
+                // `source` can read this flag to distinguish the error from a dropped reply.
+                IS_UNENCODABLE.set(true);
+                source(Err(AskError::NoReply));
+                IS_UNENCODABLE.set(false);
+            }
+        }
+    }))
 }
 
 #[cfg(test)]

@@ -19,7 +19,12 @@ const REPLY: &str = "@";
 
 /// Generates `Serialize`, `Deserialize` and `RemoteMessage` for the message enum.
 pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
-    let Names { message, cfgs, .. } = &input.names;
+    let Names {
+        message,
+        cfgs,
+        runtime,
+        ..
+    } = &input.names;
     let cluster = &wire_type.cluster;
     let remote_message = wire_type.implement(message);
 
@@ -38,9 +43,10 @@ pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
     // import is needed because the user's crate may not depend on serde.
     quote! {
         #(#cfgs)*
-        #[allow(clippy::all, dead_code, unreachable_code, unused_variables)]
+        #[allow(clippy::all, dead_code, unreachable_code, unused_imports, unused_variables)]
         const _: () = {
             use #cluster::__private::serde as __serde;
+            use #runtime::wire::deserialize_tried_reply as __deserialize_reply;
 
             #[derive(__serde::Serialize)]
             #[serde(crate = "__serde")]
@@ -111,9 +117,11 @@ impl Parts {
             return;
         }
 
-        let mut keys: Vec<String> = method.fields().map(|(name, _)| wire_name(name)).collect();
+        let mut keys = wire_names(&method.fields().map(|(name, _)| name).collect::<Vec<_>>());
         let mut types: Vec<TokenStream> = method.fields().map(|(_, ty)| quote!(#ty)).collect();
+        let mut decoders = vec![TokenStream::new(); keys.len()];
         if let Some(answer) = method.answer() {
+            decoders.push(quote!(deserialize_with = "__deserialize_reply"));
             keys.push(REPLY.to_owned());
             types.push(quote!(#runtime::Reply<#answer>));
         }
@@ -128,7 +136,7 @@ impl Parts {
             #cfgs #variant { #(#[serde(rename = #keys)] #fields: &'message #types,)* },
         });
         self.owned.extend(quote! {
-            #cfgs #variant { #(#[serde(rename = #keys)] #fields: #types,)* },
+            #cfgs #variant { #(#[serde(rename = #keys, #decoders)] #fields: #types,)* },
         });
         self.to_wire.extend(quote! {
             #cfgs Self::#variant { #(#positions: ref #fields,)* } => __Borrowed::#variant { #(#fields,)* },
@@ -139,11 +147,23 @@ impl Parts {
     }
 }
 
-/// Returns the name of an argument on the wire. Marking an argument as unused does not change it.
-fn wire_name(argument: &Ident) -> String {
-    argument
-        .unraw()
-        .to_string()
-        .trim_start_matches('_')
-        .to_owned()
+/// Returns the names of a method's arguments on the wire. Marking an argument as unused does not
+/// change its name, unless another argument would then have the same one.
+fn wire_names(arguments: &[&Ident]) -> Vec<String> {
+    let names: Vec<String> = arguments
+        .iter()
+        .map(|name| name.unraw().to_string())
+        .collect();
+    let wire_name = |name: &String| {
+        let trimmed = name.trim_start_matches('_');
+        let equal = names
+            .iter()
+            .filter(|other| other.trim_start_matches('_') == trimmed);
+        if equal.count() > 1 {
+            name.clone()
+        } else {
+            trimmed.to_owned()
+        }
+    };
+    names.iter().map(wire_name).collect()
 }

@@ -328,15 +328,16 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         payload: Vec<u8>,
         context: Option<&WireContext<'_>>,
     ) -> Result<Option<Forwarding>, Overrun> {
+        // A `SharedBytes` can keep this allocation, so it must have no spare capacity.
+        let payload = Bytes::from(payload.into_boxed_slice());
         let bytes = payload.len();
         if bytes < LONG_BYTES {
-            let payload = Bytes::from(payload);
             return decoding(payload.clone(), || self.deliver(&payload, context));
         }
         let arrived = self.arrive(bytes, context)?;
         Ok(arrived.and_then(|arrived| {
             self.forwarder.line_up([Waiting {
-                message: Message::Encoded(payload.into(), decode::<W, M>),
+                message: Message::Encoded(payload, decode::<W, M>),
                 context: arrived.context,
                 sequence: arrived.sequence,
                 bytes,

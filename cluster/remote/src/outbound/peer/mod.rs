@@ -135,10 +135,8 @@ impl Peer {
             return target;
         }
 
-        let trials = state.trials.entry(key.message).or_default();
         let target = Arc::new(Target {
             peer: self.clone(),
-            trials: (!key.is_endpoint).then(|| trials.clone()),
             key,
             slot,
         });
@@ -593,7 +591,6 @@ impl Peer {
             return false;
         };
         let key = state.channel(slot).key.clone();
-        state.trials.entry(key.message).or_default().note_rejected();
 
         if state
             .warned_at

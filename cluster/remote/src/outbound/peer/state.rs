@@ -16,7 +16,7 @@ use super::{
     target::{Target, TargetKey},
 };
 use crate::{
-    codec::{self, shared_bytes::UNCOPIED_BYTES, trial::Trials},
+    codec::{self, shared_bytes::UNCOPIED_BYTES},
     config::LinkConfig,
     connection::{
         large::{LargeIn, LargeKey},
@@ -61,8 +61,6 @@ pub(super) struct State {
     pub(super) silence: Option<u8>,
     /// When an undecodable message was last logged.
     pub(super) warned_at: Option<Instant>,
-    /// The trials by message type.
-    pub(super) trials: HashMap<&'static str, Arc<Trials>>,
     /// Set during a flush. It collects the tells of links that are lost in the meantime.
     pub(super) flush: Option<Unconfirmed>,
     /// Set once the other node has shut down: how many `TellWith` frames of the last link it read.
@@ -141,7 +139,6 @@ impl State {
             monitors: HashMap::default(),
             silence: None,
             warned_at: None,
-            trials: HashMap::default(),
             flush: None,
             read_at_shutdown: None,
         }

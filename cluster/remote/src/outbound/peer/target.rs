@@ -3,14 +3,15 @@
 use std::{fmt, sync::Arc};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::MessageContext;
+use treewarden_runtime::{MessageContext, wire::codec::trial};
 
 use super::{Peer, state::ChannelId};
 use crate::{
-    codec::{CodecError, trial::Trials},
+    codec::CodecError,
     lane::Lane,
     message::{self, Note, Outgoing, RemoteMessage},
     outbound::ticket::{Ticket, Unsent, Waiting},
+    outbound::trial::tried,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -35,8 +36,6 @@ pub(crate) struct Target {
     pub(crate) peer: Arc<Peer>,
     pub(crate) key: TargetKey,
     pub(super) slot: ChannelId,
-    /// `None` for an endpoint, which reports undecodable messages itself.
-    pub(super) trials: Option<Arc<Trials>>,
 }
 
 impl Target {
@@ -67,7 +66,7 @@ impl Target {
         otherwise: impl FnOnce(M, Result<Outgoing, CodecError>) -> R,
     ) -> R {
         let send = |short: &[u8]| {
-            let is_trusted = M::IS_SELF_DESCRIBING || self.pending_trial(short).is_none();
+            let is_trusted = !trial::is_needed() || self.skips_trial();
             if is_trusted && self.send_short(short) {
                 Some(sent(short.len()))
             } else {
@@ -82,24 +81,23 @@ impl Target {
         message::encode_plain(message, bytes_max, self.peer.site, send, otherwise)
     }
 
+    /// Returns whether the target is an endpoint, which reports undecodable messages itself. If so,
+    /// the current message no longer needs a trial.
     #[inline]
-    fn pending_trial(&self, message: &[u8]) -> Option<&Trials> {
-        self.trials
-            .as_deref()
-            .filter(|trials| !trials.has_passed(message))
+    fn skips_trial(&self) -> bool {
+        if self.key.is_endpoint {
+            trial::skip();
+        }
+        self.key.is_endpoint
     }
 
-    /// Returns the message unless it fails its [trial](crate::codec::trial).
+    /// Returns the message unless it fails its [trial](crate::outbound::trial).
+    #[inline]
     fn tried<M: RemoteMessage>(&self, outgoing: Outgoing) -> Result<Outgoing, CodecError> {
-        let decode = |bytes: &[u8]| M::decode(bytes).err();
-        if !M::IS_SELF_DESCRIBING
-            && let Some(trials) = self.pending_trial(outgoing.payload.inline())
-            && let Err(error) = trials.run(&outgoing.payload, self.peer.site, decode)
-        {
-            outgoing.disarm();
-            return Err(error);
+        if self.skips_trial() {
+            return Ok(outgoing);
         }
-        Ok(outgoing)
+        tried::<M>(outgoing, self.peer.site)
     }
 
     /// The same actor on another lane.

@@ -6,7 +6,13 @@ use serde::de::{
     DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, SeqAccess, VariantAccess, Visitor,
 };
 
-use super::Limited;
+use super::{
+    Limited,
+    first_field::{EitherForm, IgnoredFields, StructOrUnit},
+    named, trial,
+};
+
+type Name = &'static str;
 
 /// Forwards methods whose visitor gets no nested value.
 macro_rules! forward_leaves {
@@ -47,11 +53,9 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_f32() deserialize_f64() deserialize_char() deserialize_str()
         deserialize_string() deserialize_bytes() deserialize_byte_buf() deserialize_unit()
-        deserialize_unit_struct(name: &'static str)
     }
 
     forward_containers! {
-        deserialize_any()
         deserialize_ignored_any()
         deserialize_option()
         deserialize_seq()
@@ -59,8 +63,59 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         deserialize_tuple(len: usize)
         deserialize_newtype_struct(name: &'static str)
         deserialize_tuple_struct(name: &'static str, len: usize)
-        deserialize_struct(name: &'static str, fields: &'static [&'static str])
-        deserialize_enum(name: &'static str, variants: &'static [&'static str])
+    }
+
+    #[inline]
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        trial::note_any();
+        self.inner.deserialize_any(self.depth.limit(visitor))
+    }
+
+    #[inline]
+    fn deserialize_unit_struct<V: Visitor<'de>>(
+        self,
+        name: Name,
+        visitor: V,
+    ) -> Result<V::Value, D::Error> {
+        if const { named::is_possible::<D::Error>() } {
+            self.inner
+                .deserialize_struct(name, &[], self.depth.limit(IgnoredFields))?;
+            visitor.visit_unit()
+        } else {
+            self.inner.deserialize_unit_struct(name, visitor)
+        }
+    }
+
+    #[inline]
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: Name,
+        fields: &'static [Name],
+        visitor: V,
+    ) -> Result<V::Value, D::Error> {
+        let visitor = self.depth.limit(visitor);
+        if const { named::is_possible::<D::Error>() } {
+            // Only an option can test for nil without consuming another value.
+            self.inner.deserialize_option(StructOrUnit(visitor))
+        } else {
+            self.inner.deserialize_struct(name, fields, visitor)
+        }
+    }
+
+    #[inline]
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        name: Name,
+        variants: &'static [Name],
+        visitor: V,
+    ) -> Result<V::Value, D::Error> {
+        let depth = self.depth;
+        if const { named::is_possible::<D::Error>() } {
+            self.inner.deserialize_map(EitherForm { visitor, depth })
+        } else {
+            self.inner
+                .deserialize_enum(name, variants, depth.limit(visitor))
+        }
     }
 
     #[inline]

@@ -9,15 +9,21 @@
 //! decoding count alike, so a value is refused where it is written, before it is sent or stored.
 
 mod de;
+mod first_field;
 pub mod named;
+mod proven;
 mod ser;
 #[cfg(test)]
 mod tests;
+pub mod trial;
 
 use std::{cell::Cell, fmt};
 
 use postcard::ser_flavors::{AllocVec, Flavor};
 use serde::{Deserialize, Serialize};
+
+use self::proven::{Key, PROVEN, Proven};
+use crate::base::hash::mix;
 
 /// The deepest nesting that is encoded or decoded.
 pub const DEPTH_MAX: usize = 512;
@@ -80,16 +86,28 @@ impl std::error::Error for Error {}
 
 /// Encodes `value` into a new buffer.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
-    to_flavor(value, AllocVec::new())
+    encode(value, AllocVec::new(), None)
 }
 
-/// Encodes `value` into `output`.
+/// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
 #[inline]
 pub fn to_flavor<T: Serialize + ?Sized, F: Flavor>(
     value: &T,
     output: F,
 ) -> Result<F::Output, Error> {
-    let guard = Guard::default();
+    encode(value, output, Some(&PROVEN.get())).inspect_err(|_| trial::skip())
+}
+
+#[inline]
+fn encode<T: Serialize + ?Sized, F: Flavor>(
+    value: &T,
+    output: F,
+    proven: Option<&Proven>,
+) -> Result<F::Output, Error> {
+    let guard = Guard {
+        proven,
+        ..Guard::default()
+    };
     postcard::serialize_with_flavor(&guard.root().limit(value), output)
         .map_err(|error| guard.explain(error))
 }
@@ -115,7 +133,7 @@ pub fn take_from_bytes<'de, T: Deserialize<'de>>(
 
 /// The state that all levels of one value share.
 #[derive(Default)]
-struct Guard {
+struct Guard<'p> {
     /// The stack address at the first checked level.
     stack_start: Cell<usize>,
     /// Postcard's errors carry no message, so the cause is recorded here.
@@ -127,14 +145,58 @@ struct Guard {
     /// The level of the content of the `Some` that is being encoded. A flag in [`Depth`] would enlarge
     /// each stack frame, and so lower the nesting that an unoptimized build accepts.
     some_level: Cell<Option<usize>>,
+    /// The types that need no [`trial`], or `None` if the caller runs none.
+    proven: Option<&'p Proven>,
+    /// The type that is being encoded, until it has written its first part.
+    current_type: Cell<Key>,
+    /// A hash of the types of the value's parts, and of the names of its structs and fields. It is a
+    /// sum, because a hash map has no fixed order.
+    shape: Cell<u64>,
 }
 
-impl Guard {
+impl Guard<'_> {
     #[inline]
     fn root(&self) -> Depth<'_> {
         Depth {
             guard: self,
             level: 0,
+        }
+    }
+
+    /// Looks up a type that is about to be encoded.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_type<T: ?Sized>(&self) {
+        if let Some(key) = Key::of::<T>(self.is_named) {
+            self.current_type.set(key);
+            self.look_up(key);
+        }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_variant(&self, index: u32) {
+        self.look_up(self.current_type.get().variant(index));
+    }
+
+    /// Adds a part to the shape. Only MessagePack can decode a part as another type.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_part<E>(&self, name: &'static str) {
+        // The hash reads only a few bytes, so that it is cheap where the name is not a constant.
+        if const { named::is_possible::<E>() }
+            && let bytes @ [first, .., last] | bytes @ [first @ last] = name.as_bytes()
+        {
+            let hash =
+                u32::from_le_bytes([*first, bytes[bytes.len() / 2], *last, bytes.len() as u8]);
+            self.shape
+                .set(self.shape.get().wrapping_add(mix(hash.into())));
+        }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn look_up(&self, key: Key) {
+        if let Some(proven) = self.proven
+            && !proven.has_first(key)
+        {
+            trial::note_unproven(proven, key);
         }
     }
 
@@ -166,7 +228,7 @@ impl Guard {
 /// The position of a value inside the outermost value.
 #[derive(Clone, Copy)]
 struct Depth<'g> {
-    guard: &'g Guard,
+    guard: &'g Guard<'g>,
     level: usize,
 }
 

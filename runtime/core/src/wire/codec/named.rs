@@ -6,35 +6,69 @@
 
 use std::{cell::Cell, fmt::Display, io::Write};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use treewarden_base::local::LocalExt;
 
-use super::{Error, Guard};
-use crate::message::{error::AskError, scope};
+use super::{
+    Error, Guard,
+    proven::{PROVEN, Proven},
+    trial,
+};
+use crate::{
+    message::{error::AskError, scope},
+    wire::Site,
+};
 
 thread_local! {
     /// Whether this thread is inside [`to_writer`] or [`from_bytes`].
     static IS_IN_USE: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Encodes `value` into `output`.
+/// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
 #[inline]
 pub fn to_writer<T: Serialize + ?Sized>(value: &T, output: impl Write) -> Result<(), Error> {
-    let _in_use = InUse::begin();
-    let guard = guard();
-    let mut serializer = rmp_serde::Serializer::new(output)
-        .with_struct_map()
-        .with_human_readable();
-    value
-        .serialize(guard.root().limit(&mut serializer))
-        .map_err(failed)
+    encode(value, output, Some(&PROVEN.get())).inspect_err(|_| trial::skip())
 }
 
 /// Encodes `value` into a new buffer.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
-    to_writer(value, &mut bytes)?;
+    encode(value, &mut bytes, None)?;
     Ok(bytes)
+}
+
+/// Encodes `value` into a new buffer, unless it fails its [`trial`].
+pub fn to_tried_vec<T: Serialize + DeserializeOwned + 'static>(
+    value: &T,
+) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::new();
+    to_writer(value, &mut bytes)?;
+
+    if trial::is_needed() {
+        let decode = |bytes: &[u8]| -> Result<trial::Reencode, String> {
+            let value: T = from_bytes(bytes).map_err(|error| error.to_string())?;
+            Ok(Box::new(move || to_vec(&value).is_ok()))
+        };
+        trial::run(&bytes, Site::current(), decode).map_err(failed)?;
+    }
+    Ok(bytes)
+}
+
+#[inline]
+fn encode<T: Serialize + ?Sized>(
+    value: &T,
+    output: impl Write,
+    proven: Option<&Proven>,
+) -> Result<(), Error> {
+    let _in_use = InUse::begin();
+    let guard = Guard { proven, ..guard() };
+    let mut serializer = rmp_serde::Serializer::new(output)
+        .with_struct_map()
+        .with_human_readable();
+    let value = guard.root().limit(value);
+    value.serialize(&mut serializer).map_err(failed)?;
+    trial::note_shape(guard.shape.get());
+    Ok(())
 }
 
 /// Decodes a value from the start of `bytes`.
@@ -55,6 +89,8 @@ pub(in crate::wire) fn is_in_use() -> bool {
     IS_IN_USE.load()
 }
 
+const _: () = assert!(!is_possible::<postcard::Error>());
+
 /// Returns `false` if a format with the error type `E` cannot be MessagePack. Checking this constant
 /// first keeps the compiler from generating MessagePack code for each reply of a postcard message.
 pub(in crate::wire) const fn is_possible<E>() -> bool {
@@ -63,7 +99,7 @@ pub(in crate::wire) const fn is_possible<E>() -> bool {
 }
 
 #[inline]
-fn guard() -> Guard {
+fn guard<'p>() -> Guard<'p> {
     Guard {
         is_named: true,
         ..Guard::default()

@@ -7,11 +7,12 @@ use serde::ser::{
     SerializeTuple, SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
-use super::Limited;
+use super::{Limited, proven::Key};
 
 impl<T: Serialize + ?Sized> Serialize for Limited<'_, &T> {
     #[inline]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.depth.guard.note_type::<T>();
         self.inner.serialize(self.depth.limit(serializer))
     }
 }
@@ -21,6 +22,7 @@ macro_rules! forward_leaves {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
         #[inline]
         fn $method(self, $($argument: $type),*) -> Result<S::Ok, S::Error> {
+            self.note_part(stringify!($($type)*));
             self.inner.$method($($argument),*)
         }
     )*};
@@ -28,11 +30,14 @@ macro_rules! forward_leaves {
 
 /// Forwards methods that start a container of nested values.
 macro_rules! forward_containers {
-    ($($method:ident($($argument:ident: $type:ty),*) -> $container:ident)*) => {$(
+    ($($method:ident($($argument:ident: $type:ty),*) -> $container:ident $(named $name:ident)? $(for $index:ident)?;)*) => {$(
         type $container = Limited<'g, S::$container>;
 
         #[inline]
         fn $method(self, $($argument: $type),*) -> Result<Self::$container, S::Error> {
+            self.note_part(stringify!($container));
+            $(self.note_part($name);)?
+            $(self.depth.guard.note_variant($index);)?
             let depth = self.depth.enter(S::Error::custom)?;
             Ok(depth.limit(self.inner.$method($($argument),*)?))
         }
@@ -42,6 +47,11 @@ macro_rules! forward_containers {
 type Name = &'static str;
 
 impl<S: Serializer> Limited<'_, S> {
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_part(&self, name: Name) {
+        self.depth.guard.note_part::<S::Error>(name);
+    }
+
     /// Refuses an empty value inside a `Some`. MessagePack writes it like `None`, so the receiver
     /// would silently get another value.
     #[inline]
@@ -67,11 +77,23 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         serialize_u64(value: u64) serialize_u128(value: u128)
         serialize_f32(value: f32) serialize_f64(value: f64) serialize_bool(value: bool)
         serialize_char(value: char) serialize_str(value: &str) serialize_bytes(value: &[u8])
-        serialize_unit_variant(name: Name, index: u32, variant: Name)
+    }
+
+    #[inline]
+    fn serialize_unit_variant(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+    ) -> Result<S::Ok, S::Error> {
+        self.note_part(variant);
+        self.depth.guard.note_variant(index);
+        self.inner.serialize_unit_variant(name, index, variant)
     }
 
     #[inline]
     fn serialize_none(self) -> Result<S::Ok, S::Error> {
+        self.note_part("None");
         self.check_nil()?;
         self.inner.serialize_none()
     }
@@ -85,6 +107,7 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
     /// MessagePack would write an empty array, which an untagged enum takes for a sequence.
     #[inline]
     fn serialize_unit_struct(self, name: Name) -> Result<S::Ok, S::Error> {
+        self.note_part(name);
         if self.depth.guard.is_named && !self.depth.is_in_some() {
             return self.inner.serialize_unit();
         }
@@ -106,6 +129,7 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         name: Name,
         value: &T,
     ) -> Result<S::Ok, S::Error> {
+        self.note_part(name);
         let depth = self.depth.enter(S::Error::custom)?;
         if self.depth.is_in_some() {
             depth.guard.some_level.set(Some(depth.level));
@@ -122,23 +146,26 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         variant: Name,
         value: &T,
     ) -> Result<S::Ok, S::Error> {
+        self.note_part(variant);
+        self.depth.guard.note_variant(index);
         let depth = self.depth.enter(S::Error::custom)?;
         self.inner
             .serialize_newtype_variant(name, index, variant, &depth.limit(value))
     }
 
     forward_containers! {
-        serialize_seq(len: Option<usize>) -> SerializeSeq
-        serialize_map(len: Option<usize>) -> SerializeMap
-        serialize_tuple(len: usize) -> SerializeTuple
-        serialize_tuple_struct(name: Name, len: usize) -> SerializeTupleStruct
-        serialize_struct(name: Name, len: usize) -> SerializeStruct
-        serialize_tuple_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeTupleVariant
-        serialize_struct_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeStructVariant
+        serialize_seq(len: Option<usize>) -> SerializeSeq;
+        serialize_map(len: Option<usize>) -> SerializeMap;
+        serialize_tuple(len: usize) -> SerializeTuple;
+        serialize_tuple_struct(name: Name, len: usize) -> SerializeTupleStruct named name;
+        serialize_struct(name: Name, len: usize) -> SerializeStruct named name;
+        serialize_tuple_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeTupleVariant named variant for index;
+        serialize_struct_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeStructVariant named variant for index;
     }
 
     #[inline]
     fn collect_str<T: Display + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
+        self.note_part("&str");
         self.inner.collect_str(value)
     }
 
@@ -158,6 +185,7 @@ macro_rules! containers {
             $(
                 #[inline]
                 fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), C::Error> {
+                    $(self.depth.guard.note_part::<C::Error>($key);)?
                     self.inner.$method($($key,)? &self.depth.limit(value))
                 }
 
@@ -165,6 +193,7 @@ macro_rules! containers {
                     /// Postcard identifies fields by their position, so it cannot omit one.
                     fn skip_field(&mut self, $key: Name) -> Result<(), C::Error> {
                         if self.depth.guard.is_named {
+                            self.depth.guard.look_up(Key::of_omitted($key));
                             return self.inner.skip_field($key);
                         }
                         self.depth.guard.skipped_field.set(Some($key));

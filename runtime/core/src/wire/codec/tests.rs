@@ -109,3 +109,35 @@ fn named_encoding_refuses_only_an_empty_value_directly_in_a_some() {
     assert!(super::named::to_vec(&Some([None::<u8>])).is_ok());
     assert!(super::named::to_vec(&(Some(1), [None::<u8>])).is_ok());
 }
+
+#[test]
+fn unit_variant_and_unit_struct_can_gain_their_first_field() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum Old {
+        Flush,
+    }
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct OldPing;
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum New {
+        Flush { prefix: Option<u8> },
+    }
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct NewPing {
+        prefix: Option<u8>,
+    }
+    #[derive(Debug, Serialize, Deserialize)]
+    enum Retyped {
+        Flush(u8),
+    }
+
+    let old = named::to_vec(&(Old::Flush, OldPing)).unwrap();
+    let new = |prefix| (New::Flush { prefix }, NewPing { prefix });
+    assert_eq!(named::from_bytes(&old), Ok(new(None)));
+    let new = named::to_vec(&new(Some(1))).unwrap();
+    assert_eq!(named::from_bytes(&new), Ok((Old::Flush, OldPing)));
+
+    let retyped = named::to_vec(&Retyped::Flush(1)).unwrap();
+    assert!(named::from_bytes::<Old>(&retyped).is_err());
+    assert!(named::from_bytes::<Retyped>(&named::to_vec(&Old::Flush).unwrap()).is_err());
+}

@@ -1,0 +1,42 @@
+//! The arguments of a placed child on the wire.
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use treewarden_runtime::wire::codec::{self, named};
+
+/// Arguments in each encoding that supports them. At least one does.
+///
+/// Nothing ties the caller's type to that of the kind, so the host prefers MessagePack, which
+/// describes its values. Postcard would read an `i32` of 100 as a `u64` of 200.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Arguments {
+    message_pack: Option<Vec<u8>>,
+    /// The only encoding that the hosts and the callers of earlier versions know.
+    pub(super) postcard: Option<Vec<u8>>,
+}
+
+impl Arguments {
+    pub(super) fn encode(arguments: &impl Serialize) -> Result<Self, String> {
+        match (named::to_vec(arguments), codec::to_vec(arguments)) {
+            (Err(error), Err(_)) => Err(error.to_string()),
+            (message_pack, postcard) => Ok(Self {
+                message_pack: message_pack.ok(),
+                postcard: postcard.ok(),
+            }),
+        }
+    }
+
+    pub(super) fn from_postcard(bytes: Vec<u8>) -> Self {
+        Self {
+            message_pack: None,
+            postcard: Some(bytes),
+        }
+    }
+
+    pub(super) fn decode<A: DeserializeOwned>(&self) -> Result<A, codec::Error> {
+        match (&self.message_pack, &self.postcard) {
+            (Some(bytes), _) => named::from_bytes(bytes),
+            (None, Some(bytes)) => codec::from_bytes(bytes),
+            (None, None) => Err(codec::Error::Named("the request has no arguments".into())),
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Trials, by which a sender learns that a value would not arrive as it was sent.
+//!
+//! Serde can encode values that it cannot decode, such as a JSON value in postcard or a `u128` in a
+//! tagged enum. An untagged enum can also decode as another variant. In a trial, the sender decodes
+//! its own bytes.
+//!
+//! Most types state what they expect to decode, so one trial [proves](super::proven) them for all
+//! their values. The others accept whatever they find (`deserialize_any`), so the result depends on
+//! the value. Each message with such a type gets a trial, which also encodes the decoded value, and
+//! compares its shape with that of the original.
+
+use std::{
+    cell::{Cell, RefCell},
+    collections::BTreeSet,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{Arc, Mutex},
+};
+
+use treewarden_base::{local::LocalExt, sync::MutexExt};
+
+use super::proven::{Key, PROVEN, Proven};
+use crate::wire::{self, Import, ReplySource, Site};
+
+thread_local! {
+    /// The unproven types and variants that this thread has encoded since its last trial.
+    static UNPROVEN: RefCell<Vec<Key>> = const { RefCell::new(Vec::new()) };
+    /// Whether `UNPROVEN` has a key. Most messages read only this.
+    static IS_NEEDED: Cell<bool> = const { Cell::new(false) };
+    /// The shape of the last value that this thread has encoded in MessagePack.
+    static SHAPE: Cell<u64> = const { Cell::new(0) };
+    /// Whether a type has called `deserialize_any` since the trial began.
+    static ACCEPTS_ANY: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Returns whether the value that this thread has just encoded needs a trial. The caller must then
+/// [`run`] or [`skip`] it.
+#[inline(always)]
+pub fn is_needed() -> bool {
+    IS_NEEDED.load()
+}
+
+/// Forgets the unproven types of the last value, which gets no trial.
+pub fn skip() {
+    IS_NEEDED.store(false);
+}
+
+#[inline]
+pub(super) fn note_any() {
+    ACCEPTS_ANY.store(true);
+}
+
+#[inline]
+pub(super) fn note_shape(shape: u64) {
+    SHAPE.store(shape);
+}
+
+/// Records that the encoder has met a type or a variant that is not in its first slot.
+#[inline(never)]
+pub(super) fn note_unproven(proven: &Proven, key: Key) {
+    if proven.contains(key) {
+        return;
+    }
+    // The list is gone while the thread exits, and the trial then proves nothing.
+    let is_first = !IS_NEEDED.swap(true);
+    let _ = UNPROVEN.try_with(|unproven| {
+        let mut unproven = unproven.borrow_mut();
+        if is_first {
+            unproven.clear();
+        }
+        if !unproven.contains(&key) {
+            unproven.push(key);
+        }
+    });
+}
+
+/// Encodes a value that a trial has decoded, and returns whether that has succeeded.
+pub type Reencode = Box<dyn FnOnce() -> bool>;
+
+/// Why a value has failed its trial.
+#[derive(Debug)]
+pub enum Failed {
+    /// The decoder failed with this message.
+    Undecodable {
+        /// The decoder's message.
+        cause: String,
+        /// Whether a type had asked for a self-describing format.
+        accepts_any: bool,
+    },
+    /// The bytes decode as another value.
+    Changed,
+    /// Several variants of an untagged enum decode the same reply, and all but one drop it.
+    RepeatedReply,
+}
+
+impl std::fmt::Display for Failed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Undecodable { cause, .. } => write!(
+                f,
+                "its type cannot decode it: {cause}. Inside `tag`, `untagged` or `flatten`, use a \
+                 string for a 128-bit integer, and an enum for an optional unit struct. Use a \
+                 string or a `Value` for a `RawValue`"
+            ),
+            Self::Changed => f.write_str(
+                "it would arrive as another value, as if an earlier variant of an untagged enum \
+                 fits too; give the enum a tag",
+            ),
+            Self::RepeatedReply => f.write_str(
+                "an earlier variant of its untagged enum would take its reply; give the enum a tag",
+            ),
+        }
+    }
+}
+
+/// Decodes `bytes`, which the node `site` is about to send, and proves their types if it can.
+///
+/// # Errors
+///
+/// Fails if the receiver would not get the value that was encoded.
+#[cold]
+pub fn run(
+    bytes: &[u8],
+    site: Site,
+    decode: fn(&[u8]) -> Result<Reencode, String>,
+) -> Result<(), Failed> {
+    let unproven = UNPROVEN.try_with(RefCell::take).unwrap_or_default();
+    let shape = SHAPE.load();
+    let replies = Arc::new(Replies {
+        site,
+        imported: Mutex::default(),
+    });
+
+    let trial = || {
+        ACCEPTS_ANY.store(false);
+        let decoded = decode(bytes);
+        let accepts_any = ACCEPTS_ANY.load();
+        let reencode = decoded.map_err(|cause| Failed::Undecodable { cause, accepts_any })?;
+
+        if !accepts_any {
+            let proven = PROVEN.get();
+            unproven.into_iter().for_each(|key| proven.insert(key));
+        } else if replies.has_repeats() {
+            return Err(Failed::RepeatedReply);
+        } else if wire::ship(|_| 0, reencode) && SHAPE.load() != shape {
+            return Err(Failed::Changed);
+        }
+        Ok(())
+    };
+
+    // A panic of the user's decoder is left to the receiver, which counts and logs it.
+    let tried = catch_unwind(AssertUnwindSafe(|| wire::receive(replies.clone(), trial)));
+    skip();
+    tried.unwrap_or(Ok(()))
+}
+
+/// Imports the replies of a trial, which lead nowhere.
+struct Replies {
+    site: Site,
+    imported: Mutex<Vec<u64>>,
+}
+
+impl Replies {
+    fn has_repeats(&self) -> bool {
+        let imported = self.imported.locked();
+        imported.len() > imported.iter().collect::<BTreeSet<_>>().len()
+    }
+}
+
+impl Import for Replies {
+    fn import(&self, number: u64) -> ReplySource {
+        self.imported.locked().push(number);
+        Box::new(drop)
+    }
+
+    fn site(&self) -> Site {
+        self.site
+    }
+}
