@@ -5,14 +5,17 @@
 
 mod blocking;
 mod change;
+mod combined;
 mod common;
 mod contained;
+mod dispatchers;
 mod draining;
 mod embedding;
 mod events;
 mod in_place;
 mod kept;
 mod last_words;
+mod life;
 mod limits;
 mod log;
 mod matrix;

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
+use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorRuntime, SpawnErr};
 use tokio::sync::mpsc;
 use treewarden_runtime::{ExitReason, System};
 use treewarden_supervisor::{Child, Restart, Shutdown, Supervisor, Tree};
@@ -17,11 +17,9 @@ type Lines = mpsc::UnboundedSender<String>;
 /// An actor that executes text commands and reports its lifecycle.
 struct Puppet;
 
-impl Actor for Puppet {
-    type Msg = Msg;
-    type State = Lines;
-    type Arguments = (Lines, bool);
-
+// The macro lets these tests run with and without ractor's feature `async-trait`.
+#[ractor::actor(message = Msg, state = Lines, arguments = (Lines, bool))]
+impl Puppet {
     async fn pre_start(
         &self,
         _: ActorRef<Msg>,
@@ -44,6 +42,10 @@ impl Actor for Puppet {
             "panic" => panic!("ouch"),
             "fail" => return Err("no luck".into()),
             "stop" => myself.stop(None),
+            "block" => {
+                lines.send("blocking".to_owned())?;
+                std::thread::sleep(Duration::from_millis(300));
+            }
             "hang" => {
                 lines.send("hanging".to_owned())?;
                 std::future::pending::<()>().await;
@@ -63,6 +65,12 @@ impl Actor for Puppet {
     }
 }
 
+async fn linked(lines: Lines, parent: ActorCell) -> Result<ActorRef<Msg>, SpawnErr> {
+    Ok(Puppet::spawn_linked(None, Puppet, (lines, false), parent)
+        .await?
+        .0)
+}
+
 struct World {
     tree: Tree,
     lines: mpsc::UnboundedReceiver<String>,
@@ -71,15 +79,24 @@ struct World {
 
 impl World {
     async fn with(shape: impl FnOnce(Child) -> Child) -> Self {
+        Self::spawning(shape, linked).await
+    }
+
+    async fn spawning<F>(
+        shape: impl FnOnce(Child) -> Child,
+        spawn: fn(Lines, ActorCell) -> F,
+    ) -> Self
+    where
+        F: Future<Output = Result<ActorRef<Msg>, SpawnErr>> + Send + 'static,
+    {
         let (sender, lines) = mpsc::unbounded_channel();
         let newest = Arc::new(Mutex::new(None));
         let place = newest.clone();
         let child = Child::ractor("puppet", move |parent: ActorCell| {
-            let sender = sender.clone();
+            let spawning = spawn(sender.clone(), parent);
             let place = place.clone();
             async move {
-                let (actor, _) =
-                    Puppet::spawn_linked(None, Puppet, (sender, false), parent).await?;
+                let actor = spawning.await?;
                 *place.lock().unwrap() = Some(actor.clone());
                 Ok::<_, SpawnErr>(actor.get_cell())
             }
@@ -186,4 +203,67 @@ async fn a_start_that_fails_fails_the_tree() {
     let tree = Supervisor::one_for_one("app").child(child);
     let error = tree.start(&System::new("test")).await.unwrap_err();
     assert!(format!("{error:#}").contains("puppet"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_that_the_factory_does_not_link_is_supervised() {
+    let unlinked = |lines, _| async { Ok(Puppet::spawn(None, Puppet, (lines, false)).await?.0) };
+    let mut world = World::spawning(|child| child, unlinked).await;
+    world.tell("fail");
+    assert_eq!(world.next().await, "started");
+    assert!(world.last_exit().unwrap().to_string().contains("no luck"));
+    assert!(world.tree.shutdown().await.is_clean());
+}
+
+#[tokio::test(start_paused = true)]
+async fn instant_spawn_that_fails_in_pre_start_is_a_failure() {
+    let (lines, _received) = mpsc::unbounded_channel();
+    let child = Child::ractor("puppet", move |parent| {
+        let spawned =
+            ActorRuntime::spawn_linked_instant(None, Puppet, (lines.clone(), true), parent);
+        std::future::ready(spawned.map(|(actor, _)| actor.get_cell()))
+    });
+    let tree = Supervisor::one_for_one("app").child(child);
+    let tree = tree.launch(&System::new("test")).unwrap();
+    let end = tokio::time::timeout(Duration::from_secs(60), tree.wait()).await;
+    assert!(end.unwrap().to_string().contains("pre_start"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restart_waits_until_a_busy_descendant_has_released_its_name() {
+    let with_leaf = |lines: Lines, parent| async move {
+        let top = linked(lines.clone(), parent).await?;
+        Puppet::spawn_linked(Some("leaf".into()), Puppet, (lines, false), top.get_cell()).await?;
+        Ok(top)
+    };
+    let mut world = World::spawning(|child| child, with_leaf).await;
+    assert_eq!(world.next().await, "started");
+    let leaf = ractor::registry::where_is("leaf").unwrap();
+    leaf.send_message("block".to_owned()).unwrap();
+    assert_eq!(world.next().await, "blocking");
+
+    world.tell("fail");
+    assert_eq!([world.next().await, world.next().await], ["started"; 2]);
+    assert_eq!(world.tree.inspect().children[0].last_exits.len(), 1);
+    assert!(world.tree.shutdown().await.is_clean());
+}
+
+#[tokio::test(start_paused = true)]
+async fn failure_of_a_second_linked_actor_restarts_the_child() {
+    let with_helper = |lines: Lines, parent: ActorCell| async move {
+        let helper = Some("helper".into());
+        Puppet::spawn_linked(helper, Puppet, (lines.clone(), false), parent.clone()).await?;
+        linked(lines, parent).await
+    };
+    let mut world = World::spawning(|child| child, with_helper).await;
+    assert_eq!(world.next().await, "started");
+    let helper = ractor::registry::where_is("helper").unwrap();
+    helper.send_message("fail".to_owned()).unwrap();
+
+    assert_eq!(
+        [world.next().await, world.next().await],
+        ["stopped", "started"]
+    );
+    assert!(world.last_exit().unwrap().to_string().contains("no luck"));
+    assert!(world.tree.shutdown().await.is_clean());
 }

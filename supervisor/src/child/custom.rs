@@ -3,12 +3,15 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use tokio::runtime::Handle;
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::contain;
-use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, TreeSnapshot};
+use treewarden_runtime::{
+    AddressState, Dispatcher, ExitReason, Failure, NodeReading, TreeSnapshot,
+};
 
 use crate::machine::{Restart, Shutdown};
-use crate::spec::{ChildContext, ChildKind, Found};
+use crate::spec::{ChildContext, ChildKind, Found, warn_of_ignored};
 
 /// Forwards every call, and reports a panic against the child.
 pub(super) struct CustomKind {
@@ -16,6 +19,8 @@ pub(super) struct CustomKind {
     path: Arc<str>,
     observer: Arc<dyn Observer>,
     incarnation: u64,
+    /// The runtime of a named dispatcher. The kind is built and started in its context.
+    runtime: Option<Handle>,
 }
 
 impl CustomKind {
@@ -25,8 +30,22 @@ impl CustomKind {
     ) -> Result<Box<dyn ChildKind>, Failure> {
         let path = context.path.clone();
         let observer = context.observer.clone();
+        let runtime = match &context.options.dispatcher {
+            named @ Dispatcher::Dispatcher(_) => {
+                let runtime = context.system.runtime(named);
+                runtime
+                    .inspect_err(|error| warn_of_ignored(&path, "dispatcher", &error.to_string()))
+                    .ok()
+            }
+            _ => None,
+        };
+        let inner = {
+            let _entered = runtime.as_ref().map(Handle::enter);
+            blueprint(context)?
+        };
         Ok(Box::new(CustomKind {
-            inner: blueprint(context)?,
+            inner,
+            runtime,
             path,
             observer,
             incarnation: 0,
@@ -66,6 +85,7 @@ impl ChildKind for CustomKind {
 
     fn start(&mut self, incarnation: u64) {
         self.incarnation = incarnation;
+        let _entered = self.runtime.as_ref().map(Handle::enter);
         self.inner.start(incarnation);
     }
 

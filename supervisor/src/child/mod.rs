@@ -312,6 +312,16 @@ impl Child {
     /// unbounded and a restart invalidates the actor's reference, so the factory must distribute
     /// each new reference.
     ///
+    /// If the factory does not link its actor, the supervisor does. The actors that the child has
+    /// linked below itself during its start get the child's [`shutdown`](Self::shutdown) time to
+    /// end after it, so that their names are free for the next incarnation.
+    ///
+    /// **A drain does not empty the queue of a ractor `Factory`.** It moves the jobs from the
+    /// mailbox into that queue. The factory's workers then finish their current jobs, and the
+    /// queued ones go to its discard handler. To finish them all, make the child transient, send
+    /// `DrainRequests` before the shutdown, and wait until the factory has stopped. The example
+    /// `ractor` does that.
+    ///
     /// ```
     /// # use treewarden_supervisor::Child;
     /// use ractor::{Actor, ActorProcessingErr, ActorRef, SpawnErr};
@@ -343,9 +353,12 @@ impl Child {
             let future = factory(parent);
             Box::pin(async move { future.await.map_err(Failure::passed_on) })
         }));
-        Self::placed(id, move |context, _| {
+        let mut child = Self::placed(id, move |context, _| {
             Ok(Box::new(ractor::RactorKind::new(context, factory.clone())))
-        })
+        });
+        child.options.has_foreign_mailbox = true;
+        child.options.has_foreign_tasks = true;
+        child
     }
 
     /// Creates a child from code that spawns a task and returns its `JoinHandle`. `spawn` is called
@@ -369,9 +382,11 @@ impl Child {
         E: Into<Failure> + Send + 'static,
     {
         let spawner = Arc::new(Mutex::new(spawn));
-        Self::placed(id, move |context, _| {
+        let mut child = Self::placed(id, move |context, _| {
             Ok(Box::new(join::JoinKind::new(context, spawner.clone())))
-        })
+        });
+        child.options.has_foreign_tasks = true;
+        child
     }
 
     /// Creates a child that runs an OS process (feature `process`, Unix only).
@@ -401,9 +416,12 @@ impl Child {
     where
         F: Fn(ChildContext) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync + 'static,
     {
-        Self::placed(id, move |context, _| {
+        let mut child = Self::placed(id, move |context, _| {
             custom::CustomKind::build(context, &blueprint)
-        })
+        });
+        child.options.has_foreign_tasks = true;
+        child.options.is_custom = true;
+        child
     }
 
     pub(crate) fn supervisor(supervisor: Supervisor) -> Self {

@@ -2,27 +2,35 @@
 //!
 //! Each incarnation has a sentinel, which is a ractor actor that receives only supervision events.
 //! The factory spawns its actor linked to the sentinel, so ractor reports the actor's exit to the
-//! sentinel. Ractor itself manages and stops any actors that are linked below that actor.
+//! sentinel. Ractor itself manages and stops any actors that are linked below that actor, and the
+//! incarnation ends when they have.
 //!
 //! Ractor's limitations apply: the mailbox is unbounded, a reference is valid for one incarnation
 //! only, and a panic is reported as an error with the panic's message.
 
 use std::borrow::Cow;
+use std::collections::HashMap;
 use std::future::Future;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-use ::ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
+use ::ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::{mpsc, watch};
+use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{ExitReason, Failure, Panic};
+use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::{ExitReason, Failure};
 
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::{IncarnationReporter, next_command};
 use super::task::poll_caught;
+use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
+
+/// The time that the actors below a child get if that child has no shutdown timeout.
+const DESCENDANTS_MAX: Duration = Duration::from_secs(5);
 
 pub(super) type RactorFuture = Pin<Box<dyn Future<Output = Result<ActorCell, Failure>> + Send>>;
 type RactorFactory = dyn FnMut(ActorCell) -> RactorFuture + Send;
@@ -31,11 +39,16 @@ pub(super) struct RactorKind {
     child: ChildContext,
     factory: Arc<Mutex<RactorFactory>>,
     commands: CommandSender,
+    terms: Terms,
 }
 
 impl RactorKind {
     pub(super) fn new(child: ChildContext, factory: Arc<Mutex<RactorFactory>>) -> Self {
         RactorKind {
+            terms: Terms {
+                drain: child.options.drain,
+                descendants_max: DESCENDANTS_MAX,
+            },
             child,
             factory,
             commands: CommandSender::default(),
@@ -48,6 +61,13 @@ impl ChildKind for RactorKind {
         "ractor".into()
     }
 
+    fn configure(&mut self, _: Restart, shutdown: Shutdown) {
+        self.terms.descendants_max = match shutdown {
+            Shutdown::Timeout(timeout) => timeout,
+            Shutdown::BrutalKill | Shutdown::Infinity => DESCENDANTS_MAX,
+        };
+    }
+
     fn start(&mut self, incarnation: u64) {
         let mut reporter = IncarnationReporter::new(self.child.observer.clone(), incarnation);
         let runtime = match self.child.system.runtime(&self.child.options.dispatcher) {
@@ -56,12 +76,12 @@ impl ChildKind for RactorKind {
         };
         let commands = self.commands.renew();
         let factory = self.factory.clone();
-        let drain = self.child.options.drain;
+        let terms = self.terms;
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
-            let reason = run(&factory, commands, drain, &mut reporter).await;
+            let reason = run(&factory, commands, terms, &mut reporter).await;
             reporter.report(reason);
         });
     }
@@ -80,103 +100,205 @@ impl ChildKind for RactorKind {
     }
 }
 
+/// What an incarnation takes from the child's specification.
+#[derive(Clone, Copy)]
+struct Terms {
+    /// Whether a stop lets the actor handle its queued messages first.
+    drain: bool,
+    /// How long the actors below it may take to end after it.
+    descendants_max: Duration,
+}
+
 /// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<RactorFactory>,
-    commands: watch::Receiver<ChildCommand>,
-    drain: bool,
+    mut commands: watch::Receiver<ChildCommand>,
+    terms: Terms,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
-    // An actor exits only once, so a capacity of 1 is enough.
-    let (told, ends) = mpsc::channel(1);
+    let (told, news) = mpsc::unbounded_channel();
     let sentinel = match Actor::spawn(None, Sentinel, told).await {
-        Ok((sentinel, _)) => sentinel,
+        Ok((sentinel, _)) => sentinel.get_cell(),
         Err(error) => return ExitReason::Failed(error.into()),
     };
-    let reason = supervise(factory, &sentinel, commands, ends, drain, reporter).await;
-    // Ractor also kills any actor still linked to the sentinel, such as one whose start was
-    // interrupted.
-    if let Err(error) = sentinel.kill_and_wait(None).await {
-        tracing::debug!(%error, "a sentinel had ended before it was asked to");
+
+    let mut descendants = Descendants::default();
+    let reason = match start(factory, &sentinel, &mut commands).await {
+        Ok(actor) => {
+            // A factory that has used `spawn` instead of `spawn_linked` is supervised all the same.
+            if actor.try_get_supervisor().is_none() {
+                actor.link(sentinel.clone());
+            }
+            reporter.started();
+            let running = Running {
+                actor,
+                sentinel: &sentinel,
+                news,
+                descendants: &mut descendants,
+            };
+            running.supervise(commands, terms.drain).await
+        }
+        Err(reason) => reason,
+    };
+
+    // Ractor kills the actors that are still linked to the sentinel, but does not wait for them.
+    descendants.add_below(&sentinel);
+    sentinel.kill();
+    ended(&sentinel).await;
+    if timeout(terms.descendants_max, descendants.ended())
+        .await
+        .is_err()
+    {
+        tracing::warn!("an actor below a ractor child has outlasted that child's shutdown time");
     }
     reason
 }
 
-/// Starts the actor, forwards the supervisor's commands to it, and returns its exit reason. `ends`
-/// receives that reason from the sentinel. With `drain`, a stop lets the actor handle its queued
-/// messages first.
-async fn supervise(
+/// Calls the factory. There is no actor to stop yet, so a command drops the start.
+async fn start(
     factory: &Mutex<RactorFactory>,
-    sentinel: &ActorRef<u8>,
-    mut commands: watch::Receiver<ChildCommand>,
-    mut ends: mpsc::Receiver<ExitReason>,
-    drain: bool,
-    reporter: &mut IncarnationReporter,
-) -> ExitReason {
-    let made = catch_unwind(AssertUnwindSafe(|| (factory.locked())(sentinel.get_cell())));
-    let mut starting = match made {
-        Ok(future) => Some(future),
-        Err(payload) => return ExitReason::Panicked(Panic::from_payload(payload)),
-    };
-
-    // There is no actor to stop yet, so a command drops the start.
-    let actor = tokio::select! {
+    sentinel: &ActorCell,
+    commands: &mut watch::Receiver<ChildCommand>,
+) -> Result<ActorCell, ExitReason> {
+    let made = contain(|| (factory.locked())(sentinel.clone()));
+    let mut starting = Some(made.map_err(ExitReason::Panicked)?);
+    tokio::select! {
         biased;
-        command = next_command(&mut commands, ChildCommand::Run) => return match command {
+        command = next_command(commands, ChildCommand::Run) => Err(match command {
             ChildCommand::Kill => ExitReason::Killed,
             ChildCommand::Run | ChildCommand::Stop => ExitReason::Shutdown,
-        },
-        started = poll_caught(&mut starting) => match started {
-            Ok(actor) => actor,
-            Err(reason) => return reason,
-        },
-    };
-    reporter.started();
-
-    let mut last_command = ChildCommand::Run;
-    let reason = loop {
-        tokio::select! {
-            biased;
-            // The channel closes without a reason only if the sentinel itself is gone.
-            end = ends.recv() => break end.unwrap_or(ExitReason::Killed),
-            command = next_command(&mut commands, last_command) => {
-                last_command = command;
-                match command {
-                    ChildCommand::Kill => actor.kill(),
-                    ChildCommand::Stop if drain && actor.drain().is_ok() => {}
-                    // `next_command` returns only stronger commands, so `Run` cannot occur. `None`
-                    // is ractor's optional reason for the stop.
-                    ChildCommand::Stop | ChildCommand::Run => actor.stop(None),
-                }
-            }
-        }
-    };
-
-    // Ractor reports the exit shortly before the actor has been cleaned up.
-    if actor.wait(None).await.is_err() {
-        tracing::debug!("waiting for an end without a limit cannot time out");
-    }
-    match reason {
-        // The sentinel reports every orderly exit as `Normal`, even one that was commanded.
-        ExitReason::Normal if last_command != ChildCommand::Run => ExitReason::Shutdown,
-        reason => reason,
+        }),
+        started = poll_caught(&mut starting) => started,
     }
 }
 
-/// Receives ractor's supervision event for the exit of one actor.
+/// Resolves when an actor has been cleaned up.
+async fn ended(actor: &ActorCell) {
+    // Without a limit, the wait cannot time out.
+    let _ = actor.wait(None).await;
+}
+
+struct Running<'r> {
+    actor: ActorCell,
+    sentinel: &'r ActorCell,
+    news: mpsc::UnboundedReceiver<News>,
+    descendants: &'r mut Descendants,
+}
+
+impl Running<'_> {
+    /// Forwards the supervisor's commands to the actor, and returns its exit reason.
+    async fn supervise(
+        mut self,
+        mut commands: watch::Receiver<ChildCommand>,
+        drain: bool,
+    ) -> ExitReason {
+        let mut last_command = ChildCommand::Run;
+        let mut reason = None;
+        self.descendants.add_below(&self.actor);
+
+        // The actor's own status decides, because ractor sends no event after a failed `pre_start`.
+        loop {
+            tokio::select! {
+                biased;
+                () = ended(&self.actor) => break,
+                command = next_command(&mut commands, last_command) => {
+                    last_command = command;
+                    self.descendants.add_below(&self.actor);
+                    match command {
+                        ChildCommand::Kill => self.actor.kill(),
+                        ChildCommand::Stop if drain && self.actor.drain().is_ok() => {}
+                        ChildCommand::Stop | ChildCommand::Run => self.actor.stop(None),
+                    }
+                }
+                Some(news) = self.news.recv() => self.note(news, &mut reason),
+            }
+        }
+
+        // The event precedes that status. A sentinel that drains forwards it, and closes the channel.
+        self.descendants.add_below(self.sentinel);
+        let _ = self.sentinel.drain();
+        while let Some(news) = self.news.recv().await {
+            self.note(news, &mut reason);
+        }
+
+        match (reason, last_command) {
+            // Ractor reports every orderly exit alike, even one that was commanded.
+            (Some(ExitReason::Normal) | None, ChildCommand::Stop) => ExitReason::Shutdown,
+            (Some(ExitReason::Normal), ChildCommand::Kill) => ExitReason::Shutdown,
+            (Some(reason), _) => reason,
+            (None, ChildCommand::Kill) => ExitReason::Killed,
+            (None, ChildCommand::Run) => ExitReason::Failed(Failure::msg(
+                "the ractor actor has ended without an event: its `pre_start` has failed, or it is \
+                 linked to another supervisor; await `spawn_linked` with the given cell to see the cause",
+            )),
+        }
+    }
+
+    /// Handles an event of a linked actor. The first exit that counts becomes the `reason`.
+    fn note(&mut self, news: News, reason: &mut Option<ExitReason>) {
+        match news {
+            // Its `post_start` may have spawned more actors.
+            News::Started => self.descendants.add_below(&self.actor),
+            News::Exited(id, exit) if id == self.actor.get_id() => {
+                reason.get_or_insert(exit);
+            }
+            // The factory may link further actors. They fail together with the child's own.
+            News::Exited(_, exit @ ExitReason::Failed(_)) => {
+                reason.get_or_insert(exit);
+                self.descendants.add_below(&self.actor);
+                self.actor.stop(None);
+            }
+            News::Exited(..) => {}
+        }
+    }
+}
+
+/// The actors that were seen below a child. Ractor kills and unlinks them before it reports the
+/// child's exit, but a busy one keeps its name until its next await. The next incarnation would
+/// then fail to register that name.
+#[derive(Default)]
+struct Descendants(HashMap<ActorId, ActorCell>);
+
+impl Descendants {
+    fn add_below(&mut self, top: &ActorCell) {
+        let mut pending = top.get_children();
+        while let Some(actor) = pending.pop() {
+            pending.extend(actor.get_children());
+            self.0.insert(actor.get_id(), actor);
+        }
+    }
+
+    async fn ended(&self) {
+        for actor in self.0.values() {
+            // A ractor supervisor may have replaced it with another actor of the same name.
+            let successor = actor.get_name().and_then(::ractor::registry::where_is);
+            for actor in successor.iter().chain([actor]) {
+                // An actor that has a supervisor again lives on elsewhere.
+                if actor.try_get_supervisor().is_none() {
+                    ended(actor).await;
+                }
+            }
+        }
+    }
+}
+
+/// A supervision event of an actor that is linked to the sentinel.
+enum News {
+    Started,
+    Exited(ActorId, ExitReason),
+}
+
 struct Sentinel;
 
-impl Actor for Sentinel {
-    /// Unused. A plain number is a valid message type with and without ractor's `cluster` feature.
-    type Msg = u8;
-    type State = mpsc::Sender<ExitReason>;
-    type Arguments = mpsc::Sender<ExitReason>;
-
+// The macro implements the trait in the form that ractor's feature `async-trait` demands, which any
+// crate of the program may enable. A plain number is a message with and without `cluster`.
+#[::ractor::actor(message = u8, state = mpsc::UnboundedSender<News>, arguments = mpsc::UnboundedSender<News>)]
+impl Sentinel {
     async fn pre_start(
         &self,
         _myself: ActorRef<u8>,
-        told: mpsc::Sender<ExitReason>,
-    ) -> Result<Self::State, ActorProcessingErr> {
+        told: mpsc::UnboundedSender<News>,
+    ) -> Result<mpsc::UnboundedSender<News>, ActorProcessingErr> {
         Ok(told)
     }
 
@@ -184,21 +306,25 @@ impl Actor for Sentinel {
         &self,
         _myself: ActorRef<u8>,
         event: SupervisionEvent,
-        told: &mut Self::State,
+        told: &mut mpsc::UnboundedSender<News>,
     ) -> Result<(), ActorProcessingErr> {
-        let reason = match event {
-            SupervisionEvent::ActorTerminated(_, _, why) => match why.as_deref() {
-                Some("killed" | "actor_task_cancelled") => ExitReason::Killed,
-                _ => ExitReason::Normal,
+        let news = match event {
+            SupervisionEvent::ActorStarted(_) => News::Started,
+            SupervisionEvent::ActorTerminated(actor, _, why) => match why.as_deref() {
+                Some("killed" | "actor_task_cancelled") => {
+                    News::Exited(actor.get_id(), ExitReason::Killed)
+                }
+                _ => News::Exited(actor.get_id(), ExitReason::Normal),
             },
-            SupervisionEvent::ActorFailed(_, error) => {
-                ExitReason::Failed(Failure::msg(error.to_string()))
+            SupervisionEvent::ActorFailed(actor, error) => {
+                let failure = Failure::msg(error.to_string());
+                News::Exited(actor.get_id(), ExitReason::Failed(failure))
             }
-            // Ignore start and group events, and those that ractor's `cluster` feature adds.
+            // Ignore group events, and those that ractor's `cluster` feature adds.
             _ => return Ok(()),
         };
-        // Only the first exit matters, because the factory links one actor.
-        let _ = told.try_send(reason);
+        // The receiver is gone only if the start was interrupted.
+        let _ = told.send(news);
         Ok(())
     }
 }

@@ -25,9 +25,11 @@ impl SupervisorKind {
             path,
             observer,
             log,
-            ..
+            options,
         } = child;
-        let cell = SupervisorCell::build(supervisor, path, system, log, Some((observer, place)))?;
+        let parent = Some((observer, place));
+        let cell =
+            SupervisorCell::build(supervisor, path, system, log, options.dispatcher, parent)?;
         Ok(Box::new(SupervisorKind { cell }))
     }
 }

@@ -13,11 +13,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::Poll;
 
+use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::host::{Life, Observer, thread_of};
 use treewarden_runtime::plumbing::log_drop_panic;
-use treewarden_runtime::{ExitReason, Failure, Panic, System};
+use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
 use crate::spec::kind::never_started;
@@ -246,7 +248,7 @@ impl ChildKind for TaskKind {
             system, path: name, ..
         } = &self.child;
 
-        system.spawn_named_task(&runtime, name, async move {
+        let task = async move {
             let path = context.path().clone();
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.
@@ -259,7 +261,12 @@ impl ChildKind for TaskKind {
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(factory);
             reporter.report(reason);
-        });
+        };
+        if self.child.options.dispatcher == Dispatcher::OwnThread && !env::is_simulated() {
+            run_on_thread(runtime, name, Box::pin(task));
+        } else {
+            system.spawn_named_task(&runtime, name, task);
+        }
     }
 
     fn stop(&mut self) {
@@ -277,6 +284,14 @@ impl ChildKind for TaskKind {
 
     fn kill(&mut self) {
         self.commands.send(ChildCommand::Kill);
+    }
+}
+
+/// Polls an incarnation on a new thread. If the runtime ends, the supervisor kills the incarnation.
+fn run_on_thread(runtime: Handle, path: &str, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
+    // Without a thread the task is dropped, which reports its exit.
+    if let Err(error) = thread_of(path).spawn(move || runtime.block_on(task)) {
+        tracing::error!(path, %error, "failed to start a thread for {path}");
     }
 }
 

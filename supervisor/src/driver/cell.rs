@@ -13,7 +13,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{
-    Action, ExitReason, HealthProblem, Root, RootAttachment, Setup, System, TotalsByGroup,
+    Action, Dispatcher, ExitReason, Failure, HealthProblem, Root, RootAttachment, Setup, System,
+    TotalsByGroup,
 };
 
 use super::ChildSite;
@@ -49,14 +50,23 @@ pub(crate) struct SupervisorCell {
     pub(crate) path: Arc<str>,
     pub(crate) system: System,
     pub(crate) log: TreeLog,
-    /// The runtime of the supervisor's tasks, and the default runtime of its children.
+    /// The runtime of the supervisor's own tasks. It ignores `dispatcher`, so that children which
+    /// block their runtime cannot delay their deadlines.
     pub(crate) runtime: Handle,
+    /// The dispatcher of the children that have none of their own.
+    pub(crate) dispatcher: Dispatcher,
+    /// The runtime of `dispatcher`, on which the one-shot futures run.
+    pub(crate) work_runtime: Handle,
     pub(crate) core: FairMutex<Core>,
     pub(crate) inbox: Inbox,
     /// The reference through which children report to this supervisor.
     pub(crate) myself: Weak<SupervisorCell>,
-    strategy: Strategy,
+    is_dynamic: bool,
+    /// A copy of the setting, which snapshots read without locking the core.
+    pub(crate) strategy: Mutex<Strategy>,
     state: watch::Sender<State>,
+    /// The reason of the latest exit. A quick restart replaces `state` before a waiter has seen it.
+    exits: watch::Sender<ExitReason>,
     /// The parent's observer, or `None` for a root.
     parent: Option<Arc<dyn Observer>>,
     /// The parent's cell, through which children resolve the actors that they use.
@@ -90,6 +100,7 @@ impl SupervisorCell {
         path: Arc<str>,
         system: System,
         log: TreeLog,
+        dispatcher: Dispatcher,
         parent: Option<(Arc<dyn Observer>, &ChildSite<'_>)>,
     ) -> Result<Arc<SupervisorCell>, StartError> {
         let supervisor = tuned(log.tune(), &path, supervisor);
@@ -100,6 +111,12 @@ impl SupervisorCell {
         });
         let seed = seed ^ system.seed();
 
+        let work_runtime = system
+            .runtime(&dispatcher)
+            .map_err(|error| StartError::Impossible {
+                path: path.clone(),
+                failure: Failure::passed_on(error),
+            })?;
         let (parent, place) = parent.unzip();
         let above = place.map(ChildSite::supervisor).unwrap_or_default();
         let cell = Arc::new_cyclic(|myself| SupervisorCell {
@@ -107,11 +124,15 @@ impl SupervisorCell {
             system,
             log,
             runtime: Handle::current(),
+            dispatcher,
+            work_runtime,
             core: FairMutex::new(Core::new(Machine::new(supervisor.flags.clone(), seed))),
             inbox: Inbox::default(),
             myself: myself.clone(),
-            strategy: supervisor.flags.strategy,
+            is_dynamic: supervisor.flags.strategy == Strategy::Dynamic,
+            strategy: Mutex::new(supervisor.flags.strategy),
             state: watch::Sender::new(State::Starting),
+            exits: watch::Sender::new(ExitReason::Shutdown),
             is_last: AtomicBool::new(parent.is_none()),
             token_guards: Mutex::default(),
             parent,
@@ -154,7 +175,7 @@ impl SupervisorCell {
     }
 
     pub(crate) fn is_dynamic(&self) -> bool {
-        self.strategy == Strategy::Dynamic
+        self.is_dynamic
     }
 
     pub(crate) fn is_root(&self) -> bool {
@@ -209,6 +230,7 @@ impl SupervisorCell {
         }
         self.log.end_shutdown(&self.path);
         self.set_state(State::Ended(end));
+        let _ = contain(|| self.exits.send_replace(reason.clone()));
         if self.is_root() {
             self.system
                 .emit_event(|| occurrence::tree_ended(&self.path, &reason));
@@ -373,24 +395,37 @@ impl SupervisorCell {
         }
     }
 
-    fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         matches!(&*self.state.borrow(), State::Ended(_))
     }
 
     /// Waits for the supervisor to exit, and returns the reason. For a supervisor that is not a
     /// root, this is the exit of one incarnation.
-    pub(crate) async fn ended(&self) -> ExitReason {
-        let mut states = self.state.subscribe();
-        loop {
-            if let State::Ended(end) = &*states.borrow_and_update() {
-                return end.reason.clone();
+    ///
+    /// The wait begins with the call, not with the first poll.
+    pub(crate) fn ended(&self) -> impl Future<Output = ExitReason> {
+        let mut exits = self.exits.subscribe();
+        let past_exit = match &*self.state.borrow() {
+            State::Ended(end) => Some(end.reason.clone()),
+            State::Starting | State::Running => None,
+        };
+        async move {
+            if let Some(reason) = past_exit {
+                return reason;
             }
             // The cell holds the sender, so there is no error.
-            let _ = states.changed().await;
+            let _ = exits.changed().await;
+            exits.borrow().clone()
         }
     }
 
     pub(crate) async fn shut_down(&self) -> ShutdownReport {
+        // A subtree that has never started has nothing to stop, and may never report an exit.
+        if self.incarnation.load(Ordering::Relaxed) == 0 && !self.is_root() {
+            return self.log.shutdown_report(&self.path, ExitReason::Shutdown);
+        }
+
+        let ended = self.ended();
         if !self.has_ended() {
             self.log.begin_shutdown(&self.path);
             self.begin_grace_period();
@@ -401,7 +436,7 @@ impl SupervisorCell {
         }
         let _reader = self.log.await_report(&self.path, self.is_root());
         self.order_shutdown();
-        let reason = self.ended().await;
+        let reason = ended.await;
         self.log.shutdown_report(&self.path, reason)
     }
 
@@ -466,7 +501,7 @@ impl SupervisorCell {
     }
 
     pub(crate) fn kind(&self) -> Cow<'static, str> {
-        match self.strategy {
+        match *self.strategy.locked() {
             Strategy::OneForOne => "supervisor (one_for_one)".into(),
             Strategy::OneForAll => "supervisor (one_for_all)".into(),
             Strategy::RestForOne => "supervisor (rest_for_one)".into(),

@@ -29,6 +29,7 @@ pub(crate) struct Building<'a> {
     pub(crate) rest: &'a [Child],
     /// The supervisor's own view, or `None` for a root.
     pub(crate) above: Option<&'a View<'a>>,
+    pub(crate) is_root: bool,
 }
 
 /// The position of a new child in the tree.
@@ -56,6 +57,15 @@ impl<'a> ChildSite<'a> {
 }
 
 impl View<'_> {
+    /// Returns whether the view reaches the root. That of a subtree which is added to a running
+    /// tree ends at that subtree, because its ancestors cannot be locked from there.
+    pub(crate) fn is_complete(&self) -> bool {
+        match &self.0 {
+            Seen::Built(building, _) => building.above.map_or(building.is_root, View::is_complete),
+            Seen::Running(_) => true,
+        }
+    }
+
     /// Returns the view from a child of a supervisor that is already built.
     pub(crate) fn of_running(supervisor: Arc<SupervisorCell>) -> Self {
         View(Seen::Running(supervisor))

@@ -2,7 +2,7 @@
 //! reports. All supervisors of a tree share this state, so it also holds their configuration
 //! overrides.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
@@ -47,6 +47,8 @@ struct ShutdownRecord {
     /// The duration, once the shutdown is complete.
     took: Option<Duration>,
     stalled: Vec<Stall>,
+    /// The children in `stalled` that have not exited yet.
+    overdue: HashSet<Arc<str>>,
     ended_badly: Vec<(Arc<str>, ExitReason)>,
     gave_up: Vec<(Arc<str>, Exceeded)>,
     dropped: Vec<Arc<str>>,
@@ -56,6 +58,8 @@ struct ShutdownRecord {
 impl ShutdownRecord {
     fn note(&mut self, event: &TreeEvent) {
         match &event.report {
+            // Intake that was killed at its deadline can miss a second one before it has exited.
+            Report::Stalled { .. } if !self.overdue.insert(event.path.clone()) => {}
             Report::Stalled { waited, .. } => self.stalled.push(Stall {
                 path: event.path.clone(),
                 waited: *waited,
@@ -82,6 +86,7 @@ impl ShutdownRecord {
         reason: &ExitReason,
         suspect: Option<&Suspect>,
     ) -> bool {
+        self.overdue.remove(path);
         let is_it = |stall: &&mut Stall| stall.path == *path && stall.reason.is_none();
         let Some(stall) = self.stalled.iter_mut().rev().find(is_it) else {
             return false;
@@ -174,6 +179,7 @@ impl TreeLog {
                 since: Instant::now(),
                 took: None,
                 stalled: Vec::new(),
+                overdue: HashSet::new(),
                 ended_badly: Vec::new(),
                 gave_up: Vec::new(),
                 dropped: Vec::new(),

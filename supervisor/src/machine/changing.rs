@@ -47,7 +47,7 @@ impl<H, R: Reason> Machine<H, R> {
         for (index, spec) in specs.iter().enumerate() {
             spec.check(flags.auto_shutdown)?;
             spec.check_needs(|id| specs[..index].iter().any(|before| *before.id == *id))?;
-            if !listed.insert(&spec.id) {
+            if !listed.insert(&spec.id) && !is_dynamic(&flags) {
                 return Err(SpecError::DuplicateId {
                     id: spec.id.clone(),
                 });
@@ -90,8 +90,8 @@ impl<H, R: Reason> Machine<H, R> {
         for spec in specs {
             match self.children.by_id(&spec.id) {
                 Some(key) => {
-                    self.children.set_spec(key, spec.clone());
-                    self.children.set_specified(key, true);
+                    self.respecify(key, spec);
+                    self.children.set_specified(key, !spec.leaves());
                     // A child supervisor must know the restart type for its next exit. If it is
                     // stopping, it has already received the type that applies to this stop.
                     if self
@@ -107,6 +107,24 @@ impl<H, R: Reason> Machine<H, R> {
             }
         }
         Ok(outcome)
+    }
+
+    /// Replaces a child's specification, and keeps what the supervisor has learned about the child.
+    pub(crate) fn respecify(&mut self, key: ChildKey, spec: &ChildSpec) {
+        let mut spec = spec.clone();
+        let learned = self
+            .children
+            .get(key)
+            .and_then(|child| child.spec.extras.as_ref());
+        if learned.is_some_and(|extras| extras.has_spawned_work) {
+            spec.extras_mut().has_spawned_work = true;
+        }
+        self.children.set_spec(key, spec);
+    }
+
+    /// Sets whether the supervisor's next incarnation starts this child.
+    pub(crate) fn set_specified(&mut self, key: ChildKey, is_specified: bool) {
+        self.children.set_specified(key, is_specified);
     }
 
     /// Puts the children in this start order. Unlisted children follow in their previous order.

@@ -33,6 +33,8 @@ pub(crate) enum DrainCommand {
     DropWork,
     /// Record that the supervisor stops while this child is waiting for its restart.
     CancelRestart { child: ChildKey },
+    /// Record that this child has left its queue to a next incarnation that will not start.
+    CancelRenewal { child: ChildKey },
 }
 
 /// The state of the steps, for one incarnation of a supervisor.

@@ -70,8 +70,12 @@ impl<H, R: Reason> Machine<H, R> {
         while let Some(child) = next {
             next = self.children.later(child);
             let status = self.children.get(child).map(|child| child.status());
-            if matches!(status, Some(Status::Restarting | Status::AwaitingGroup)) {
-                self.command_drain(DrainCommand::CancelRestart { child });
+            match status {
+                Some(Status::Restarting | Status::AwaitingGroup) => {
+                    self.command_drain(DrainCommand::CancelRestart { child })
+                }
+                Some(Status::Ended) => self.cancel_renewal(child),
+                _ => {}
             }
         }
     }

@@ -16,7 +16,8 @@ use crate::policy::Recycle;
 )]
 pub struct Extras {
     /// Whether the specification is removed when the child exits permanently, which frees its ID.
-    /// Under [`Strategy::Dynamic`] this applies to all children.
+    /// Under [`Strategy::Dynamic`] this applies to all children. Even if a change lists such a
+    /// child, the supervisor's next incarnation does not have it.
     pub leaves: bool,
     /// Whether the child's failures are isolated: they restart no sibling, and do not count toward
     /// the supervisor's intensity. Only the child's backoff limits them.
@@ -85,7 +86,7 @@ impl ChildSpec {
         }
     }
 
-    pub(super) fn leaves(&self) -> bool {
+    pub(crate) fn leaves(&self) -> bool {
         self.extras.as_ref().is_some_and(|extras| extras.leaves)
     }
 

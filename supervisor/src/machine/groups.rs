@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::draining::DrainCommand;
+use super::settling::Settles;
 use super::stopping::Stopping;
 use super::supervisor::{Activity, AfterGroupStop};
 use super::{ChildKey, Command, ExitCause, Machine, Mark, Reason, Restart, Status, Strategy};
@@ -75,9 +76,9 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 // The child's unhandled exit counts as this stop. Its address and its queue are
                 // therefore treated like those of a sibling that was stopped.
-                Stopping::Done if had_just_ended => self.leave_in_group(key),
+                Stopping::Done if had_just_ended => self.leave_in_group(key, now),
                 // The child was not running, but the group restart starts it anyway, as in OTP.
-                Stopping::Done => self.await_group(key),
+                Stopping::Done => self.await_group(key, now),
             }
         }
 
@@ -100,14 +101,14 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Handles the exit of a sibling that a group restart stopped.
-    pub(super) fn leave_in_group(&mut self, key: ChildKey) {
+    pub(super) fn leave_in_group(&mut self, key: ChildKey, now: Duration) {
         // The child may have spawned more work while it was stopping.
         let child = self.children.get(key);
         if child.is_some_and(|child| child.spec.brings_work()) {
             self.command_drain(DrainCommand::DropWork);
         }
 
-        self.await_group(key);
+        self.await_group(key, now);
         if self.visit(key).is_some() {
             self.command(Command::Mark {
                 child: key,
@@ -118,19 +119,35 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Marks a child as waiting for the group restart, or removes it if it is temporary.
-    fn await_group(&mut self, key: ChildKey) {
+    fn await_group(&mut self, key: ChildKey, now: Duration) {
         let leaves = self
             .visit(key)
             .is_some_and(|child| child.spec.restart == Restart::Temporary);
         if leaves {
-            self.remove_child(key);
+            self.settle(key, Settles::Otherwise, now);
         } else {
             self.children.set_status(key, Status::AwaitingGroup);
         }
     }
 
+    /// Returns the first child that awaits a group restart which will not reach it, because the
+    /// strategy or the start order has changed during a backoff.
+    pub(super) fn first_without_group(&self) -> Option<ChildKey> {
+        let mut first_awaiting = None;
+        for (key, child) in self.children.iter_in_start_order() {
+            match child.status() {
+                Status::AwaitingGroup => first_awaiting = first_awaiting.or(Some(key)),
+                Status::Restarting if self.takes_siblings(key) => {
+                    return first_awaiting.filter(|_| self.flags.strategy == Strategy::RestForOne);
+                }
+                _ => {}
+            }
+        }
+        first_awaiting
+    }
+
     /// Cancels a group restart. Siblings that were not yet restarted remain stopped, as in OTP.
-    pub(super) fn leave_group_stopped(&mut self, origin: ChildKey) {
+    pub(super) fn leave_group_stopped(&mut self, origin: ChildKey, now: Duration) {
         let mut next = match self.flags.strategy {
             Strategy::RestForOne => Some(origin),
             _ => self.children.first(),
@@ -141,11 +158,7 @@ impl<H, R: Reason> Machine<H, R> {
                 .visit(key)
                 .is_some_and(|child| child.status() == Status::AwaitingGroup)
             {
-                self.children.set_status(key, Status::Stopped);
-                self.command(Command::Mark {
-                    child: key,
-                    mark: Mark::Stopped,
-                });
+                self.settle(key, Settles::Otherwise, now);
             }
         }
     }

@@ -23,6 +23,7 @@
 // - `restart`, `restarting`, `groups`: the policy ([`Restart::decide`]), its execution, and its
 //   effect on siblings.
 // - `starting`, `stopping`, `ending`: starting children, stopping one, and stopping all.
+// - `settling`: leaving a child stopped, and the automatic shutdown that may follow.
 // - `draining`: the order of intake, work in flight and the other children in every stop.
 // - `needs`: restarts that wait for a child's dependencies.
 // - `renewal`: recycling of children that have not failed.
@@ -56,6 +57,7 @@ mod reason;
 mod renewal;
 mod restart;
 mod restarting;
+mod settling;
 mod shutdown;
 mod significant;
 mod spec;

@@ -16,6 +16,7 @@ use std::time::Duration;
 use treewarden_base::random::share;
 
 use super::command::TimerSubject;
+use super::draining::DrainCommand;
 use super::supervisor::Activity;
 use super::{
     ChildKey, ChildSpec, Command, ExitClass, Machine, Mark, Reason, Report, Restart, Status, Timer,
@@ -152,6 +153,12 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         }
 
+        // The child is about to stop anyway, and its queue would have no next incarnation.
+        if self.stop_cause().is_some() {
+            self.renewals.watched.remove(&key);
+            return;
+        }
+
         // Only one child is recycled at a time. The others are checked again later.
         if let Some(due) = is_due
             && self.is_turn_free()
@@ -251,6 +258,14 @@ impl<H, R: Reason> Machine<H, R> {
     pub(super) fn is_renewed(&self, key: ChildKey, generation: u64, class: ExitClass) -> bool {
         // Any other class means that the child failed, or happened to finish at the same time.
         class == ExitClass::Shutdown && self.renewals.latest == Some((key, generation))
+    }
+
+    /// Notes an exit that no restart follows, in case it was for a renewal.
+    pub(super) fn cancel_renewal(&mut self, key: ChildKey) {
+        let generation = self.children.get(key).map(|child| child.generation);
+        if generation.is_some_and(|generation| self.renewals.latest == Some((key, generation))) {
+            self.command_drain(DrainCommand::CancelRenewal { child: key });
+        }
     }
 
     /// Starts the next incarnation of a child that exited for renewal.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::needs::Until;
+use super::settling::Settles;
 use super::supervisor::{Activity, AfterGroupStop};
 use super::{
     ChildKey, Command, Exceeded, ExitCause, ExitClass, Intensity, Machine, Mark, QueueFate, Reason,
@@ -19,13 +20,13 @@ impl<H, R: Reason> Machine<H, R> {
         };
         let class = reason.class();
 
-        // While the whole program shuts down, a permanent child is treated as transient, and a
-        // recycled child is not started again.
+        // While the whole program shuts down, a permanent child is treated as transient.
         let decision = child.spec.restart.in_force(winds_down).decide(class);
         let generation = child.generation;
 
-        // An exit for recycling is no failure, and counts toward no limit.
-        if self.is_renewed(key, generation, class) && !winds_down {
+        // An exit for recycling is no failure, and counts toward no limit. The work in flight of a
+        // shutdown may still need the child.
+        if self.is_renewed(key, generation, class) {
             return self.start_renewed(key, now);
         }
 
@@ -42,11 +43,10 @@ impl<H, R: Reason> Machine<H, R> {
         }
         let id = child.spec.id.clone();
         let generation = child.generation;
-        let significant = child.spec.significant;
         self.report(
             key,
             Report::Exited {
-                id: id.clone(),
+                id,
                 generation,
                 reason,
             },
@@ -63,34 +63,7 @@ impl<H, R: Reason> Machine<H, R> {
             return self.restart_when_possible(key, now);
         }
 
-        // `forgets` is true for a dynamic child and for one that `Tree::spawn` has added. Those are
-        // removed, even if their restart type would keep them.
-        let is_kept = decision == RestartDecision::Keep && !self.forgets(key);
-        self.children.set_status(key, Status::Stopped);
-        if is_kept {
-            self.command(Command::Mark {
-                child: key,
-                mark: Mark::Stopped,
-            });
-        }
-
-        // The child is not restarted. If it was significant, the supervisor may end with it.
-        let significant_left = self.children.significant_present();
-        let shuts_down = self
-            .flags
-            .auto_shutdown
-            .ends_with(significant, significant_left);
-
-        // The report precedes the removal, which invalidates the child's key.
-        if shuts_down {
-            self.report(key, Report::AutoShutdown { id: id.clone() });
-        }
-        if !is_kept {
-            self.remove_child(key);
-        }
-        if shuts_down {
-            self.begin_shutdown(ExitCause::AutoShutdown { id }, now);
-        }
+        self.settle(key, Settles::ByOwnEnd, now);
     }
 
     /// Counts a restart, and then restarts the child immediately or after its backoff, or gives up.
@@ -150,6 +123,10 @@ impl<H, R: Reason> Machine<H, R> {
         if self.takes_siblings(key) {
             return self.stop_group(key, AfterGroupStop::Start, now);
         }
+        self.restart_alone(key, now);
+    }
+
+    pub(super) fn restart_alone(&mut self, key: ChildKey, now: Duration) {
         self.activity = Activity::RestartOne { child: key };
         if let Some(child) = self.visit(key) {
             child.restarts += 1;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use super::settling::Settles;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
-    AdminError, Answer, ChildKey, Command, ExitCause, Machine, Mark, Reason, Report, Restart,
-    Status,
+    AdminError, Answer, ChildKey, Command, ExitCause, Machine, Mark, Reason, Report, Status,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -120,22 +120,11 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         let id = child.spec.id.clone();
-        let restart = child.spec.restart;
         // The successor is read now, because the child may be removed below.
         let later = self.children.later(key);
-        self.children.set_status(key, Status::Stopped);
         self.clear_deadline();
         self.report(key, Report::Ignored { id, generation });
-
-        // A temporary or dynamic child could never be started again.
-        if restart == Restart::Temporary || self.forgets(key) {
-            self.remove_child(key);
-        } else {
-            self.command(Command::Mark {
-                child: key,
-                mark: Mark::Stopped,
-            });
-        }
+        self.settle(key, Settles::Otherwise, now);
 
         match self.activity {
             Activity::StartAll { .. } => self.start_all_from(later, now),
@@ -188,17 +177,16 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 self.reply(call, Err(AdminError::StartFailed(reason)));
             }
-            // No sibling restarts with it, and retrying a permanent failure would only use up the
-            // shared intensity.
-            Activity::RestartOne { .. } if reason.is_permanent() => {
-                self.activity = Activity::Idle;
-                if self.forgets(key) {
-                    self.remove_child(key);
-                } else {
-                    self.command(Command::Mark {
-                        child: key,
-                        mark: Mark::Stopped,
-                    });
+            // Retrying a permanent failure would only use up the shared intensity. The rest of a
+            // group starts without the child, as it would if the child had declined.
+            Activity::RestartOne { .. } | Activity::StartGroup { .. } if reason.is_permanent() => {
+                let later = self
+                    .children
+                    .later(key)
+                    .filter(|_| self.is_starting_group());
+                self.settle(key, Settles::ByOwnEnd, now);
+                if self.exit_cause().is_none() && !self.has_ended() {
+                    self.start_group_from(later, now);
                 }
             }
             // Siblings that were already restarted keep running until the next attempt.

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use super::settling::Settles;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
-    Answer, CallId, ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Report,
-    Restart, Shutdown, Status,
+    Answer, CallId, ChildKey, Command, ExitCause, ExitClass, Machine, Reason, Report, Restart,
+    Shutdown, Status,
 };
 
 /// Whether the supervisor must wait for a child that it stops.
@@ -196,13 +197,13 @@ impl<H, R: Reason> Machine<H, R> {
                 self.clear_deadline();
                 // This is read first, because `leave_in_group` removes a temporary child.
                 let next = self.children.earlier(key);
-                self.leave_in_group(key);
+                self.leave_in_group(key, now);
                 self.stop_group_from(next, origin, then, now);
             }
             Activity::TerminateForCall { call, child } if child == key => {
                 self.clear_deadline();
                 self.activity = Activity::Idle;
-                self.settle_terminated(key);
+                self.settle(key, Settles::Otherwise, now);
                 self.reply(call, Ok(Answer::Done));
             }
             Activity::StopAll {
@@ -227,25 +228,13 @@ impl<H, R: Reason> Machine<H, R> {
             Stopping::Waits => self.activity = Activity::TerminateForCall { call, child: key },
             Stopping::Done => {
                 if status == Status::Restarting && self.takes_siblings(key) {
-                    self.leave_group_stopped(key);
+                    self.leave_group_stopped(key, now);
                 }
                 if status != Status::Stopped {
-                    self.settle_terminated(key);
+                    self.settle(key, Settles::Otherwise, now);
                 }
                 self.reply(call, Ok(Answer::Done));
             }
         }
-    }
-
-    fn settle_terminated(&mut self, key: ChildKey) {
-        let Some(child) = self.visit(key) else { return };
-        if child.spec.restart == Restart::Temporary || self.forgets(key) {
-            return self.remove_child(key);
-        }
-        self.children.set_status(key, Status::Stopped);
-        self.command(Command::Mark {
-            child: key,
-            mark: Mark::Stopped,
-        });
     }
 }

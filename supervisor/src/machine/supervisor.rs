@@ -158,6 +158,8 @@ enum Message<H> {
         child: ChildKey,
         timer: Timer,
     },
+    /// Starts the next child that a change has left without its group restart.
+    Regroup,
     Looked {
         child: ChildKey,
         generation: u64,
@@ -322,6 +324,10 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns whether the siblings of a failed child are being stopped.
     pub(crate) fn is_stopping_group(&self) -> bool {
         matches!(self.activity, Activity::StopGroup { .. })
+    }
+
+    pub(super) fn is_starting_group(&self) -> bool {
+        matches!(self.activity, Activity::StartGroup { .. })
     }
 
     /// Whether `Exit` has been commanded.
@@ -512,6 +518,12 @@ impl<H, R: Reason> Machine<H, R> {
                     }
                 }
                 Message::LookAtAge { child, timer } => self.look_at_age(child, timer, now),
+                Message::Regroup => {
+                    if let Some(child) = self.first_without_group() {
+                        self.inbox.push_front(Message::Regroup);
+                        self.restart_alone(child, now);
+                    }
+                }
                 Message::Looked {
                     child,
                     generation,
@@ -532,6 +544,9 @@ impl<H, R: Reason> Machine<H, R> {
         };
         let status = child.status();
         let is_stopped_intake = self.note_exit_in_drain(key);
+        if self.stop_cause().is_some() && self.is_finished_with(key) {
+            self.cancel_renewal(key);
+        }
 
         match status {
             Status::Starting => self.handle_start_failed(key, reason, now),
@@ -551,6 +566,17 @@ impl<H, R: Reason> Machine<H, R> {
             // The exit of an incarnation is handled only once.
             Status::Stopped | Status::AwaitingGroup | Status::Ended | Status::Restarting => {}
         }
+    }
+
+    /// Acts on a [change](Self::change) and its new order. Poll the commands afterwards.
+    pub(crate) fn apply_change(&mut self, now: Duration) {
+        let mut next = self.children.first();
+        while let Some(key) = next {
+            next = self.children.later(key);
+            self.review_intake(key, now);
+        }
+        self.inbox.push_back(Message::Regroup);
+        self.handle_inbox(now);
     }
 
     pub(super) fn try_again_later(&mut self, child: ChildKey, generation: u64) {

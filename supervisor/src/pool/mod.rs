@@ -2,6 +2,8 @@
 //!
 //! - `mod`: [`Pool`], and the running [`Workers`], which grow, and drain before they shrink.
 //! - `autoscale`: [`Autoscale`], which computes the desired size without I/O.
+//! - `partition`: [`Partitions`](crate::Partitions), which divide keys among identical children.
+//! - `resize`: the steps of a resize, which both share.
 //! - `shown`: registers a pool's metrics and actions with its system.
 //!
 //! A worker is removed in four steps: it leaves the router, it answers its pending asks, it handles
@@ -12,6 +14,7 @@
 
 mod autoscale;
 pub(crate) mod partition;
+mod resize;
 mod shown;
 
 use std::fmt;
@@ -21,15 +24,15 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
-use treewarden_base::task;
 use treewarden_runtime::{
     ActorRef, AddressState, Leaving, LookupError, Router, RouterBuilder, Routing,
 };
 
 use self::autoscale::Scaler;
 use self::partition::{PartitionSupervisor, actors_by_number};
+use self::resize::{Members, Resizer};
 use crate::error::CallError;
-use crate::machine::{AdminError, Restart};
+use crate::machine::AdminError;
 use crate::spec::Child;
 use crate::spec::Supervisor;
 use crate::tree::Tree;
@@ -173,26 +176,12 @@ impl Pool {
         }
         Ok(Workers {
             inner: Arc::new(Inner {
-                tree,
-                pool: self.clone(),
+                resizer: Resizer::new(tree, self.plan.clone()),
+                drain_max: self.drain_max,
                 router,
                 workers: Mutex::new(workers),
-                resizing: tokio::sync::Mutex::new(()),
             }),
         })
-    }
-
-    /// Returns a specification with `after` regular workers, followed by the draining workers
-    /// `after..before`. Permanent ones among those become transient.
-    fn leaving(&self, after: usize, before: usize) -> Supervisor {
-        let leaving = (after..before).map(|number| {
-            let mut child = self.plan.partition(number);
-            if child.spec.restart == Restart::Permanent {
-                child.spec.restart = Restart::Transient;
-            }
-            child
-        });
-        self.plan.of_size(after).children(leaving)
     }
 }
 
@@ -202,13 +191,11 @@ pub struct Workers<M> {
 }
 
 struct Inner<M> {
-    tree: Tree,
-    pool: Pool,
+    resizer: Resizer,
+    drain_max: Duration,
     router: Router<M>,
     /// Indexed by worker number.
     workers: Mutex<Vec<ActorRef<M>>>,
-    /// Serializes resizes.
-    resizing: tokio::sync::Mutex<()>,
 }
 
 impl<M: Send + 'static> Workers<M> {
@@ -221,7 +208,7 @@ impl<M: Send + 'static> Workers<M> {
     /// Returns the number of workers, excluding those that are draining.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.inner.workers.locked().len()
+        self.inner.count()
     }
 
     /// All workers, by number.
@@ -241,22 +228,11 @@ impl<M: Send + 'static> Workers<M> {
     ///
     /// # Errors
     ///
-    /// Fails if a new worker cannot be started, or if the tree exits. [`count`](Self::count) then
-    /// returns the current number.
+    /// Fails if a new worker cannot be started, if the factory panics, or if the supervisor is
+    /// exiting or restarting. [`count`](Self::count) then returns the number of workers that the
+    /// router has and the supervisor runs.
     pub async fn resize(&self, workers: usize) -> Result<(), CallError> {
-        let inner = self.inner.clone();
-        let resizing = task::spawn(async move {
-            let _turn = inner.resizing.lock().await;
-            let before = inner.workers.locked().len();
-            let after = workers.max(1);
-            if after < before {
-                inner.shrink(before, after).await
-            } else {
-                inner.grow(before, after).await
-            }
-        });
-        // The task does not panic, and is aborted only when its runtime shuts down.
-        resizing.await.unwrap_or(Err(AdminError::ShuttingDown))
+        resize::resize(&self.inner, workers).await
     }
 
     /// Registers the pool for monitoring. It adds the number of workers to the system's
@@ -311,70 +287,57 @@ impl<M: Send + 'static> Workers<M> {
     /// Each decision of [`Autoscale`] is logged as a `tracing` event. No decision is made while
     /// workers drain.
     pub async fn scale_by_load(&self, autoscale: Autoscale) {
+        let tree = &self.inner.resizer.tree;
         let began = Instant::now();
         let mut scaler = Scaler::new(autoscale, Duration::ZERO);
         loop {
             sleep(autoscale.every).await;
+
+            // The addresses of the workers outlast a restart of their supervisor.
+            if tree.cell.has_ended() && self.all().iter().all(ActorRef::is_gone) {
+                return;
+            }
+
             let before = self.count();
             let loads = self.router().workers();
             let outstanding = loads.iter().map(|load| load.outstanding()).sum();
             let Some(after) = scaler.decide(began.elapsed(), before, outstanding) else {
                 continue;
             };
-            let path = self.inner.tree.path();
+            let path = tree.path();
             tracing::info!(%path, before, after, outstanding, "the pool is resized by its load");
             match self.resize(after).await {
-                Ok(()) => {}
-                Err(AdminError::ShuttingDown) => return,
+                // While the supervisor restarts, a later decision makes up for this one.
+                Ok(()) | Err(AdminError::ShuttingDown) => {}
                 Err(error) => tracing::warn!(%path, %error, "the pool could not be resized"),
             }
         }
     }
 }
 
-impl<M: Send + 'static> Inner<M> {
-    async fn shrink(&self, before: usize, after: usize) -> Result<(), CallError> {
-        let Inner { tree, pool, .. } = self;
-        let leaving = self.workers.locked().split_off(after);
-        let leaving: Vec<_> = leaving
-            .iter()
-            .filter_map(|worker| self.router.remove(worker))
-            .collect();
-        tree.change(pool.leaving(after, before)).await?;
-        join_all(leaving.iter().map(|worker| drain(worker, pool.drain_max))).await;
-        for number in (after..before).rev() {
-            self.tree.remove_child(&number.to_string()).await?;
-        }
-        // Update the specification that a restart of the supervisor uses.
-        tree.change(pool.plan.of_size(after)).await.map(drop)
+impl<M: Send + 'static> Members for Inner<M> {
+    type Msg = M;
+
+    fn resizer(&self) -> &Resizer {
+        &self.resizer
     }
 
-    async fn grow(&self, before: usize, after: usize) -> Result<(), CallError> {
-        let Inner { tree, pool, .. } = self;
-        // This adds the new workers without starting them.
-        tree.change(pool.plan.of_size(after)).await?;
-        for number in before..after {
-            let started = tree.restart_child(&*number.to_string()).await;
-            let worker = started.and_then(|child| {
-                // This should succeed: the child existed a moment ago, and its kind is fixed.
-                child.actor().map_err(|_| AdminError::NotFound)
-            });
-            match worker {
-                Ok(worker) => {
-                    self.workers.locked().push(worker.clone());
-                    self.router.add(worker);
-                }
-                Err(error) => {
-                    for left_over in (number..after).rev() {
-                        // Ignore cleanup errors, and return the original one.
-                        let _ = self.tree.remove_child(&left_over.to_string()).await;
-                    }
-                    let _ = tree.change(pool.plan.of_size(number)).await;
-                    return Err(error);
-                }
-            }
-        }
-        Ok(())
+    fn count(&self) -> usize {
+        self.workers.locked().len()
+    }
+
+    fn push(&self, worker: ActorRef<M>) {
+        self.workers.locked().push(worker.clone());
+        self.router.add(worker);
+    }
+
+    async fn truncate(&self, size: usize) {
+        let surplus = self.workers.locked().split_off(size);
+        let leaving = surplus
+            .iter()
+            .filter_map(|worker| self.router.remove(worker));
+        let leaving: Vec<_> = leaving.collect();
+        join_all(leaving.iter().map(|worker| drain(worker, self.drain_max))).await;
     }
 }
 
@@ -414,6 +377,11 @@ impl<M> Clone for Workers<M> {
 
 impl<M: Send + 'static> fmt::Debug for Workers<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Workers({}, {})", self.inner.tree.path(), self.count())
+        write!(
+            f,
+            "Workers({}, {})",
+            self.inner.resizer.tree.path(),
+            self.count()
+        )
     }
 }

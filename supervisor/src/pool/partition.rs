@@ -15,8 +15,8 @@ use std::sync::{Arc, RwLock};
 
 use treewarden_runtime::{ActorRef, LookupError};
 
+use super::resize::{self, Members, Resizer};
 use crate::error::CallError;
-use crate::machine::AdminError;
 use crate::spec::Child;
 use crate::spec::Supervisor;
 use crate::spec::tuning::Equal;
@@ -137,10 +137,8 @@ impl PartitionSupervisor {
         let partitions = actors_by_number(&tree)?;
         Ok(Partitions {
             inner: Arc::new(Inner {
-                tree,
-                plan: self.clone(),
+                resizer: Resizer::new(tree, self.clone()),
                 partitions: RwLock::new(partitions),
-                resizing: tokio::sync::Mutex::new(()),
             }),
         })
     }
@@ -160,8 +158,16 @@ impl fmt::Debug for PartitionSupervisor {
 pub(crate) fn actors_by_number<M: Send + 'static>(
     tree: &Tree,
 ) -> Result<Vec<ActorRef<M>>, LookupError> {
-    let counts = tree.cell.core.locked().machine.counts();
-    let count = (counts.workers + counts.supervisors).max(1);
+    // Surplus children that are still draining, and children that a call has added, do not count.
+    let core = tree.cell.core.locked();
+    let children = core.machine.children_in_start_order();
+    let specified = children.filter(|(_, child)| child.is_specified);
+    let count = specified
+        .filter(|(_, child)| child.spec().id.parse::<usize>().is_ok())
+        .count()
+        .max(1);
+    drop(core);
+
     (0..count)
         .map(|number| tree.actor(&number.to_string()))
         .collect()
@@ -173,11 +179,8 @@ pub struct Partitions<M> {
 }
 
 struct Inner<M> {
-    tree: Tree,
-    plan: PartitionSupervisor,
+    resizer: Resizer,
     partitions: RwLock<Vec<ActorRef<M>>>,
-    /// Serializes resizes.
-    resizing: tokio::sync::Mutex<()>,
 }
 
 impl<M: Send + 'static> Partitions<M> {
@@ -185,20 +188,20 @@ impl<M: Send + 'static> Partitions<M> {
     /// the key to another partition.
     #[must_use]
     pub fn of<K: Hash + ?Sized>(&self, key: &K) -> ActorRef<M> {
-        let partitions = self.read();
+        let partitions = self.inner.read();
         partitions[partition_of(key, partitions.len())].clone()
     }
 
     /// All partitions, by number.
     #[must_use]
     pub fn all(&self) -> Vec<ActorRef<M>> {
-        self.read().clone()
+        self.inner.read().clone()
     }
 
     /// Returns the number of partitions.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.read().len()
+        self.inner.count()
     }
 
     /// Changes the number of partitions, to at least one. The caller must migrate the state of keys
@@ -210,64 +213,47 @@ impl<M: Send + 'static> Partitions<M> {
     ///   first. Otherwise those become dead letters.
     ///
     /// A restart of the supervisor itself uses the new number. A resize waits for the previous one.
-    /// It is not cancel safe: if you drop the future, keys are still routed correctly, but unused
-    /// partitions may keep running until a later resize needs them.
+    /// Dropping the future does not cancel it.
     ///
     /// # Errors
     ///
-    /// Fails if a new partition cannot be started, or if the tree exits. [`count`](Self::count)
-    /// then returns the number of partitions to which keys are routed.
+    /// Fails if a new partition cannot be started, if the factory panics, or if the supervisor is
+    /// exiting or restarting. [`count`](Self::count) then returns the number of partitions to which
+    /// keys are routed.
     pub async fn resize(&self, partitions: usize) -> Result<(), CallError> {
-        let Inner { tree, plan, .. } = &*self.inner;
-        let _turn = self.inner.resizing.lock().await;
-        let before = self.count();
-        let after = partitions.max(1);
-
-        // Keys stop going to the surplus partitions before those are stopped.
-        if after < before {
-            self.write().truncate(after);
-            for number in (after..before).rev() {
-                tree.remove_child(&number.to_string()).await?;
-            }
-        }
-
-        // Update the specification that a restart of the supervisor uses. This adds the new
-        // partitions without starting them.
-        tree.change(plan.of_size(after)).await?;
-
-        // The range is empty when shrinking. Each partition receives keys only after its start.
-        for number in before..after {
-            let id = number.to_string();
-            let found = match tree.restart_child(&*id).await {
-                // A cancelled resize left this partition running.
-                Err(AdminError::Running | AdminError::Restarting) => Ok(tree.actor(&id)),
-                started => started.map(|child| child.actor()),
-            };
-            // The lookup should succeed: the child existed a moment ago, and its kind is fixed.
-            match found.and_then(|found| found.map_err(|_| AdminError::NotFound)) {
-                Ok(partition) => self.write().push(partition),
-                Err(error) => {
-                    // Roll back to the partitions that receive keys. The caller gets the original
-                    // error, so errors of the rollback are ignored.
-                    for number in (self.count()..after).rev() {
-                        let _ = tree.remove_child(&number.to_string()).await;
-                    }
-                    let _ = tree.change(plan.of_size(self.count())).await;
-                    return Err(error);
-                }
-            }
-        }
-        Ok(())
+        resize::resize(&self.inner, partitions).await
     }
+}
 
+impl<M> Inner<M> {
     fn read(&self) -> std::sync::RwLockReadGuard<'_, Vec<ActorRef<M>>> {
-        let partitions = self.inner.partitions.read();
+        let partitions = self.partitions.read();
         partitions.unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     fn write(&self) -> std::sync::RwLockWriteGuard<'_, Vec<ActorRef<M>>> {
-        let partitions = self.inner.partitions.write();
+        let partitions = self.partitions.write();
         partitions.unwrap_or_else(std::sync::PoisonError::into_inner)
+    }
+}
+
+impl<M: Send + 'static> Members for Inner<M> {
+    type Msg = M;
+
+    fn resizer(&self) -> &Resizer {
+        &self.resizer
+    }
+
+    fn count(&self) -> usize {
+        self.read().len()
+    }
+
+    fn push(&self, partition: ActorRef<M>) {
+        self.write().push(partition);
+    }
+
+    async fn truncate(&self, size: usize) {
+        self.write().truncate(size);
     }
 }
 
@@ -284,7 +270,7 @@ impl<M: Send + 'static> fmt::Debug for Partitions<M> {
         write!(
             f,
             "Partitions({}, {})",
-            self.inner.tree.path(),
+            self.inner.resizer.tree.path(),
             self.count()
         )
     }

@@ -12,8 +12,8 @@ use super::{Inner, Workers};
 const WORKERS_MAX: u64 = 10_000;
 
 pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
-    let system = pool.tree.system();
-    let path = pool.tree.path().clone();
+    let system = pool.resizer.tree.system();
+    let path = pool.resizer.tree.path().clone();
     pool.router.register_metrics(system, path.clone());
     let pool = Arc::downgrade(pool);
     system.actions().add(move || {

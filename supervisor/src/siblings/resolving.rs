@@ -6,6 +6,7 @@ use treewarden_runtime::Failure;
 
 use super::Siblings;
 use crate::driver::{ChildSite, SupervisorCell, View};
+use crate::error::SiblingError;
 use crate::spec::ChildContext;
 
 impl ChildSite<'_> {
@@ -21,6 +22,8 @@ impl ChildSite<'_> {
     {
         if let Some(view) = &self.view
             && let Err(error) = siblings.look_up(view)
+            // A name that an incomplete view lacks may be above it, and is checked at the start.
+            && (view.is_complete() || !matches!(error, SiblingError::Missing { .. }))
         {
             let text = match child.options.specified_at {
                 Some(line) => format!("{error} (the child is specified at {line})"),

@@ -246,7 +246,7 @@ pub(super) fn start(
         timer: None,
     };
     cell.system
-        .spawn_named_task(&cell.runtime, &shared.name, task);
+        .spawn_named_task(&cell.work_runtime, &shared.name, task);
     shared
 }
 

@@ -230,10 +230,16 @@ impl Child {
     /// Sets the mailbox of an actor. Other kinds have no mailbox. The default is bounded.
     pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
         self.options.mailbox = mailbox;
+        self.options.is_mailbox_set = true;
         self
     }
 
-    /// Sets where an actor or task runs. The default is the tokio runtime that started the tree.
+    /// Sets where the child runs. The default is the dispatcher of its supervisor, and for a root
+    /// the tokio runtime that started the tree. An unknown name fails the start.
+    ///
+    /// The dispatcher of a subtree or a pool applies to all descendants that have none of their
+    /// own. With [`Dispatcher::OwnThread`], each actor and task then has a thread, but the one-shot
+    /// futures stay on the runtime. The supervisor itself stays where its parent runs.
     pub fn dispatcher(mut self, dispatcher: Dispatcher) -> Self {
         self.options.dispatcher = dispatcher;
         self
@@ -288,6 +294,51 @@ impl Child {
     pub fn id(&self) -> &Arc<str> {
         &self.spec.id
     }
+}
+
+impl Child {
+    /// Logs each setting that this kind of child cannot honor.
+    pub(crate) fn warn_of_ignored_settings(&self, path: &str) {
+        let options = &self.options;
+        if options.has_mailbox {
+            return;
+        }
+
+        let recycle = self
+            .spec
+            .extras
+            .as_ref()
+            .and_then(|extras| extras.recycle.as_ref());
+        let counts_messages = recycle.is_some_and(|recycle| recycle.messages.is_some());
+        let wants_thread = options.dispatcher == Dispatcher::OwnThread;
+        if options.is_mailbox_set {
+            warn_of_ignored(path, "mailbox", FOR_ACTORS);
+        }
+        if options.budget.is_some() {
+            warn_of_ignored(path, "handler_budget", FOR_ACTORS);
+        }
+        if options.drain && !options.has_foreign_mailbox {
+            warn_of_ignored(path, "drain", FOR_ACTORS);
+        }
+        if counts_messages && !options.is_custom {
+            warn_of_ignored(path, "Recycle::messages", FOR_ACTORS);
+        }
+        if wants_thread && options.has_foreign_tasks {
+            warn_of_ignored(
+                path,
+                "Dispatcher::OwnThread",
+                "other code spawns its tasks; use a named dispatcher",
+            );
+        }
+    }
+}
+
+const FOR_ACTORS: &str =
+    "it applies only to an actor; in a subtree or a pool, set it on each actor";
+
+#[cold]
+pub(crate) fn warn_of_ignored(path: &str, setting: &str, reason: &str) {
+    tracing::warn!(path, "{path} ignores its setting `{setting}`: {reason}");
 }
 
 impl fmt::Debug for Child {

@@ -39,8 +39,14 @@ pub type ChildPlace = ChildContext;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChildOptions {
     /// Whether this kind of child has a mailbox.
-    #[cfg_attr(not(feature = "config"), allow(dead_code))]
     pub(crate) has_mailbox: bool,
+    /// Whether it can drain although it has no mailbox of ours.
+    pub(crate) has_foreign_mailbox: bool,
+    /// Whether other code spawns its tasks, which therefore cannot have a thread of their own.
+    pub(crate) has_foreign_tasks: bool,
+    /// Whether the program implements the kind, which may then count its messages.
+    pub(crate) is_custom: bool,
+    pub(crate) is_mailbox_set: bool,
     pub(crate) mailbox: Mailbox,
     pub(crate) dispatcher: Dispatcher,
     pub(crate) drain: bool,

@@ -7,7 +7,7 @@ mod supervisor;
 pub(crate) mod tuning;
 
 pub use self::child::Child;
-pub(crate) use self::child::contained;
+pub(crate) use self::child::{contained, warn_of_ignored};
 pub(crate) use self::kind::ChildOptions;
 #[allow(deprecated)]
 pub use self::kind::ChildPlace;

@@ -208,15 +208,18 @@ impl Tree {
     ///
     /// - **Changed**: how a child is supervised. This covers its restart type, shutdown, backoff,
     ///   significance, deadlines, queue policies, and position in the start order.
-    /// - **Not changed**: its factory and mailbox, because it keeps its address. (OTP also replaces
-    ///   the start function.) To change them, delete the child and add it again.
+    /// - **Not changed**: its factory, mailbox, dispatcher, `drain` and handler budget, because it
+    ///   keeps its address. (OTP also replaces the start function.) To change them, delete the
+    ///   child and add it again.
     /// - New children are added without being started. Start them with
     ///   [`restart_child`](Self::restart_child).
     /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
     ///   restart of the supervisor itself, only the children of `supervisor` exist.
     ///
-    /// The ID of `supervisor` is ignored. For a dynamic supervisor, only the settings apply. The
-    /// call waits while the supervisor starts or stops a child.
+    /// The ID of `supervisor` is ignored. For a dynamic supervisor, the list of children applies
+    /// from its own next restart. Siblings that wait for the backoff of a group start at once if the
+    /// new strategy or order no longer ties them to it. The call waits while the supervisor starts
+    /// or stops a child.
     ///
     /// # Errors
     ///

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::time::sleep;
 use treewarden_base::drivers::MissingDriver;
-use treewarden_runtime::{Failure, System};
+use treewarden_runtime::{Dispatcher, Failure, System};
 
 use super::Tree;
 use crate::driver::SupervisorCell;
@@ -94,7 +94,14 @@ pub(crate) fn build(
 ) -> Result<Arc<SupervisorCell>, StartError> {
     let tune = supervisor.tune.as_ref().map(|tune| tune.again());
     let log = TreeLog::new(system.clone(), tune.clone());
-    let cell = SupervisorCell::build(supervisor, path, system.clone(), log, None)?;
+    let cell = SupervisorCell::build(
+        supervisor,
+        path,
+        system.clone(),
+        log,
+        Dispatcher::Caller,
+        None,
+    )?;
     if let Some(Err(failure)) = tune.map(|tune| tune.finish()) {
         cell.core.locked().retire();
         let path = cell.path.clone();

@@ -1,14 +1,15 @@
 //! Applies new settings and child specifications to a running supervisor.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::Ordering;
 
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 
 use super::Core;
 use crate::driver::SupervisorCell;
 use crate::error::CallError;
-use crate::machine::{AdminError, Changed, Strategy};
+use crate::machine::{AdminError, Changed, ChildKey, Strategy};
 use crate::spec::Child;
 use crate::spec::Supervisor;
 
@@ -44,8 +45,7 @@ impl Core {
 
         // Build all new children before changing anything, because building can fail.
         let mut made = HashMap::new();
-        // Dynamic children cannot be matched by ID, so their new list applies only when the
-        // supervisor restarts.
+        // The new list of a dynamic supervisor applies only when that supervisor restarts.
         if self.machine.flags().strategy != Strategy::Dynamic {
             for child in &children {
                 if self.machine.child_by_id(&child.spec.id).is_none() {
@@ -62,27 +62,72 @@ impl Core {
         let changed = changed.map_err(AdminError::Invalid)?;
         let abandons_hung = self.machine.flags().abandon_hung;
         cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
+        *cell.strategy.locked() = self.machine.flags().strategy;
 
         // `Machine::change` has validated the list, and has updated the existing children.
         for child in &children {
             if let Some(entry) = made.remove(&child.spec.id)
                 && let Ok(key) = self.machine.add(child.spec.clone(), entry)
             {
+                self.machine.set_specified(key, !child.spec.leaves());
                 self.assign_key(key);
             }
         }
 
-        let keyed = |child: Child| {
-            let key = self.machine.child_by_id(&child.spec.id);
-            (child, key)
-        };
         // From now on, a restart of the supervisor itself uses these children.
-        self.initial = children.into_iter().map(keyed).collect();
-        let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
+        let keys = self.keys_of(&children);
+        let order: Vec<_> = keys.iter().flatten().copied().collect();
         self.machine.reorder(&order);
+        self.initial = children.into_iter().zip(keys).collect();
+        self.initial.retain(|(child, _)| !child.spec.leaves());
+        for key in self.initial.iter().filter_map(|(_, key)| *key) {
+            self.machine.set_specified(key, true);
+        }
+        self.machine.apply_change(self.now());
 
         // The new settings may have raised `children_max`, so servers check for a free slot again.
         self.announce_vacancy();
         Ok(changed)
+    }
+
+    /// Prepares a restart of the supervisor: added children are removed, and removed ones return.
+    pub(super) fn restore_specification(&mut self, cell: &SupervisorCell) {
+        // The removal comes first, because an added child may have the ID of one that returns.
+        let keep: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
+        self.machine.renew(&keep);
+        self.execute_removals();
+        self.listed.clear();
+
+        for index in 0..self.initial.len() {
+            let (child, key) = self.initial[index].clone();
+            self.initial[index].1 = match key.filter(|key| self.machine.child(*key).is_some()) {
+                Some(key) => {
+                    self.machine.respecify(key, &child.spec);
+                    self.list(&child.spec.id, key);
+                    Some(key)
+                }
+                None => self.add(cell, &child, None).inspect_err(|error| {
+                    tracing::error!(path = %cell.path, %error, "the supervisor restarts without one of its children");
+                }).ok(),
+            };
+        }
+        let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
+        self.machine.reorder(&order);
+    }
+
+    /// Returns the present child for each child of a new list.
+    fn keys_of(&self, children: &[Child]) -> Vec<Option<ChildKey>> {
+        if !self.is_dynamic() {
+            let key_of = |child: &Child| self.machine.child_by_id(&child.spec.id);
+            return children.iter().map(key_of).collect();
+        }
+
+        // Dynamic children may share an ID, so those of the previous list are matched in order.
+        let mut listed: HashMap<_, VecDeque<_>> = HashMap::new();
+        for (child, key) in &self.initial {
+            listed.entry(&child.spec.id).or_default().extend(*key);
+        }
+        let key_of = |child: &Child| listed.get_mut(&child.spec.id)?.pop_front();
+        children.iter().map(key_of).collect()
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 
 use treewarden_runtime::host::{Life, Observer};
 use treewarden_runtime::plumbing::Contained;
-use treewarden_runtime::{ExitReason, Failure, Panic, Suspect};
+use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, Suspect};
 
 use super::numbers::number_in;
 use super::{Core, Message};
@@ -274,11 +274,16 @@ impl Core {
             path: Arc::clone(&path),
             log: cell.log.clone(),
         });
+        child.warn_of_ignored_settings(&path);
+        let mut options = child.options.clone();
+        if options.dispatcher == Dispatcher::Caller {
+            options.dispatcher = cell.dispatcher.clone();
+        }
         let context = ChildContext {
             system: cell.system.clone(),
             path,
             observer: observer.clone(),
-            options: child.options.clone(),
+            options,
             log: cell.log.clone(),
         };
 

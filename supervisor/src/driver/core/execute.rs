@@ -100,6 +100,13 @@ impl Core {
             DrainCommand::AwaitWork => self.await_work(cell),
             DrainCommand::DropWork => self.drop_work(),
             DrainCommand::CancelRestart { child } => self.note_unfinished(cell, child),
+            DrainCommand::CancelRenewal { child } => {
+                // Only an actor hands work over. Any other child has finished as after a stop.
+                let entry = self.machine.child(child).map(|child| child.handle());
+                if entry.is_some_and(|entry| entry.kind.host().is_some()) {
+                    self.note_unfinished(cell, child);
+                }
+            }
         }
     }
 

@@ -233,8 +233,12 @@ impl Core {
         above: Option<&View<'_>>,
     ) -> Result<(), StartError> {
         for (index, child) in children.iter().enumerate() {
-            let rest = &children[index..];
-            let key = self.add(cell, child, Some(Building { rest, above }))?;
+            let building = Building {
+                rest: &children[index..],
+                above,
+                is_root: cell.is_root(),
+            };
+            let key = self.add(cell, child, Some(building))?;
             self.initial.push((child.clone(), Some(key)));
         }
         Ok(())
@@ -263,10 +267,15 @@ impl Core {
             .add(child.spec.clone(), entry)
             .map_err(refused)?;
         self.assign_key(key);
-        if self.is_dynamic() && self.key_of(&child.spec.id).is_none() {
-            self.listed.insert(child.spec.id.clone(), key);
-        }
+        self.list(&child.spec.id, key);
         Ok(key)
+    }
+
+    /// Makes the first listed child with this ID known by that ID, if the supervisor is dynamic.
+    fn list(&mut self, id: &Arc<str>, key: ChildKey) {
+        if self.is_dynamic() {
+            self.listed.entry(id.clone()).or_insert(key);
+        }
     }
 
     /// Prepares the next incarnation of the supervisor. Returns `false` if it is already running.
@@ -280,29 +289,8 @@ impl Core {
         // Messages that arrived after the previous incarnation exited are not meant for this one.
         cell.inbox.clear();
 
-        // A restart restores the specification: removed children return, and added ones are
-        // removed.
         if self.machine.has_ended() {
-            // A child is lost if it has no key, or if the machine has removed it. The flags are
-            // collected first, because adding a child borrows all of `self`.
-            let lost: Vec<_> = self
-                .initial
-                .iter()
-                .map(|(_, key)| key.and_then(|key| self.machine.child(key)))
-                .map(|child| child.is_none())
-                .collect();
-            for (index, lost) in lost.into_iter().enumerate() {
-                if lost {
-                    let child = self.initial[index].0.clone();
-                    // Adding this child succeeded before. If it fails now, treat the child as
-                    // deleted.
-                    self.initial[index].1 = self.add(cell, &child, None).ok();
-                }
-            }
-
-            let keep: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
-            self.machine.renew(&keep);
-            self.execute_removals();
+            self.restore_specification(cell);
         }
 
         self.timers.clear();
