@@ -14,13 +14,13 @@ use treewarden_tests::blackbox::Deployment;
 use treewarden_tests::samples::{app, cluster, dump, jobs, regions, sql, steps, store};
 
 /// The releases that have samples of the formats without `App`.
-const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
+const RELEASES: [&str; 2] = ["0.1.1", "0.1.2"];
 /// The releases that have the samples of [`jobs`].
-const JOBS_RELEASES: [&str; 4] = ["13857481", "8eaa4cfb", "f9acdcd9", "5c4217e0"];
+const JOBS_RELEASES: [&str; 4] = ["0.1.3", "0.1.4", "0.1.5", "0.1.6"];
 /// The releases that have the sample of [`sql`].
-const SQL_RELEASES: [&str; 2] = ["f9acdcd9", "5c4217e0"];
+const SQL_RELEASES: [&str; 2] = ["0.1.5", "0.1.6"];
 /// The releases that have the sample of [`steps`].
-const STEPS_RELEASES: [&str; 1] = ["5c4217e0"];
+const STEPS_RELEASES: [&str; 1] = ["0.1.6"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
@@ -31,7 +31,7 @@ fn unpack(samples: &[&str]) -> Vec<TempDir> {
 
 /// Unpacks a sample of [`app`], which only release 0.1.2 has.
 fn unpack_app(deployment: Deployment) -> Vec<TempDir> {
-    unpack_of(&["7e3d4b6"], &[&deployment.to_string()])
+    unpack_of(&["0.1.2"], &[&deployment.to_string()])
 }
 
 fn unpack_of(releases: &[&str], samples: &[&str]) -> Vec<TempDir> {

@@ -27,7 +27,7 @@ use treewarden_cluster::{
 const GOSSIP_KEY: &str = "52a4e721385fb7e3d76fc997852b2fce9081f3932d8371e4a6e23ee94628bfeb";
 
 fn released() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/780f076/files")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/0.1.0/files")
 }
 
 /// Builds the configuration that `node.toml` describes.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use crate::manual::root;
+use crate::manual::{read, root};
 
 /// Returns the name and version of each pre-release in the lock file.
 fn locked_prereleases() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -37,11 +37,12 @@ fn version_is_above_that_of_every_recorded_release() {
         if !entry.path().join("programs").is_dir() {
             continue;
         }
-        let commit = format!(" | `{}` | ", entry.file_name().display());
-        let row = page.lines().find_map(|row| row.split_once(&commit));
-        let released = row.expect(&commit).0.trim_start_matches("| ");
+        let released = entry.file_name().into_string().unwrap();
+        let commit = read(entry.path().join("commit"));
+        let row = format!("| {released} | `{}` | ", commit.trim());
+        assert!(page.contains(&row), "compatibility.md lacks {row}");
         assert!(
-            numbers(env!("CARGO_PKG_VERSION")) > numbers(released),
+            numbers(env!("CARGO_PKG_VERSION")) > numbers(&released),
             "{released}"
         );
         releases += 1;

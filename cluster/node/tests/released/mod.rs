@@ -1,6 +1,6 @@
 //! Wire compatibility with released versions, in both directions.
 //!
-//! Each release commit recorded its bytes in `tests/released/COMMIT/wire`, and these tests define
+//! Each release recorded its bytes in `tests/released/VERSION/wire`, and these tests define
 //! their meaning. If a test fails because the bytes differ, released nodes cannot read the change.
 //! It needs a new format version that is used only with peers that support it.
 

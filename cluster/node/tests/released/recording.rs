@@ -13,7 +13,7 @@ pub(crate) struct Recording {
 impl Recording {
     pub(crate) fn of(name: &str) -> Self {
         let folder =
-            PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/780f076/wire");
+            PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/0.1.0/wire");
         let path = folder.join(name);
         let writes = env::var_os("TREEWARDEN_RECORD").is_some();
         let text = if writes {
