@@ -124,5 +124,6 @@ async fn observed_actor_handles_a_message_from_the_span_of_another_subscriber() 
         let ask = async { witness.ask(Job::Spans).await };
         ask.instrument(info_span!("request")).await
     };
-    assert!(request.with_subscriber(Registry::default()).await.is_ok());
+    let spans = request.with_subscriber(Registry::default()).await;
+    assert_eq!(spans.unwrap(), "handle");
 }

@@ -9,7 +9,7 @@
 
 use std::{any::type_name, fmt, sync::Arc};
 
-use tracing::{Instrument, Span, dispatcher, field::Empty};
+use tracing::{Instrument, Span, field::Empty};
 
 use crate::{
     actor::{Actor, context::Context},
@@ -119,13 +119,18 @@ impl<A: Actor> Observed<A> {
                 Sender::AsksFromElsewhere => Some("server"),
             });
 
+        // The run loop has entered the sender's span. If it is not the current one, it belongs to
+        // another subscriber, and its ID would mean nothing, or an unrelated span, to this one.
+        let parent = context.and_then(MessageContext::span);
+        let parent = parent.filter(|parent| **parent == Span::current());
+
         // The context has a local span only if the system propagates spans. Otherwise `parent:` is
         // `None`, which keeps the current span from becoming the parent. The `Empty` fields are
         // declared here so that they can be recorded later.
         let make = || {
             tracing::info_span!(
                 target: "treewarden::handle",
-                parent: context.and_then(MessageContext::span).and_then(Span::id),
+                parent: parent.and_then(Span::id),
                 "handle",
                 actor = type_name::<A>(),
                 path,
@@ -142,18 +147,6 @@ impl<A: Actor> Observed<A> {
 
         let Some(context) = context else {
             return (make(), None);
-        };
-
-        // The ID of the sender's span means something only to that span's subscriber, which may be
-        // a scoped one. Any other subscriber would panic, or choose an unrelated parent.
-        let make = || {
-            let in_its_subscriber = |parent: &Span| {
-                parent.with_subscriber(|(_, subscriber)| dispatcher::with_default(subscriber, make))
-            };
-            context
-                .span()
-                .and_then(in_its_subscriber)
-                .unwrap_or_else(make)
         };
 
         // In a trace, this span becomes the parent of the handler's own asks. A subscriber layer
