@@ -244,14 +244,17 @@ impl From<AskError> for RemoteAskError {
 }
 
 impl From<RemoteAskError> for AskError {
-    /// Converts to a local error that agrees on whether the request may have been handled.
+    /// Converts to a local error. That error is safe to retry only if the request was not handled,
+    /// and a retry can succeed.
     fn from(error: RemoteAskError) -> Self {
         match error {
             RemoteAskError::Ask(error) => error,
             RemoteAskError::AnswerTooLarge { .. } => Self::NoReply,
-            RemoteAskError::TooLarge { .. }
-            | RemoteAskError::Unencodable { .. }
-            | RemoteAskError::TooManyAsks { .. } => Self::Refused,
+            RemoteAskError::TooLarge { bytes_max } => Self::TooLarge {
+                bytes_max: bytes_max.try_into().unwrap_or(u32::MAX),
+            },
+            RemoteAskError::Unencodable { .. } => Self::NotEncoded,
+            RemoteAskError::TooManyAsks { .. } => Self::Refused,
             RemoteAskError::NotOpened(_)
             | RemoteAskError::Undecodable
             | RemoteAskError::NotConnected

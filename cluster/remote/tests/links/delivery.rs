@@ -313,6 +313,9 @@ async fn oversized_message_is_returned_to_its_sender() {
         matches!(ask, Err(RemoteAskError::TooLarge { .. })),
         "{ask:?}"
     );
+    // A caller that retries refusals must not take this for one.
+    let local = AskError::from(ask.unwrap_err());
+    assert_eq!(local, AskError::TooLarge { bytes_max: 8192 });
     soon(r.tell(Msg::Blob(vec![0; 8000]))).await.unwrap();
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![8000]));
 }

@@ -125,8 +125,8 @@ pub enum AskError {
         /// The limit.
         count_max: u32,
     },
-    /// The actor rejected the request because a value that it would store failed to encode.
-    /// Nothing was stored. The actor's node logs the cause.
+    /// A remote request, or a value that the actor would store, failed to encode. Nothing was
+    /// stored. For a stored value, the actor's node logs the cause.
     NotEncoded,
     /// The entity's node runs another version of the program, which lacks the entity type or cannot
     /// decode the request. It was not handled, and can succeed when the rolling update is complete.
