@@ -19,7 +19,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use treewarden_base::env::net::{TcpListener, TcpStream};
-use treewarden_base::task::erased;
+use treewarden_base::task::reporting;
 
 use super::run::Command;
 use super::socket::Closable;
@@ -121,7 +121,7 @@ impl Streams {
             }
         };
         if let Some(source) = source {
-            tasks.spawn(erased(answer_all(source, terms.clone())));
+            tasks.spawn(reporting(answer_all(source, terms.clone())));
         }
 
         Self {
@@ -144,7 +144,7 @@ impl Streams {
             return;
         };
         let terms = self.terms.clone();
-        self.tasks.spawn(erased(async move {
+        self.tasks.spawn(reporting(async move {
             let _permit = permit;
             let within = call.within;
             if let Ok(Err(error)) = timeout(within, place(call, keyring, &terms)).await {
@@ -174,7 +174,7 @@ async fn answer_all(mut incoming: Source, terms: Terms) {
             continue; // Close it unread. The peer still has its datagram probes.
         };
         let terms = terms.clone();
-        tasks.spawn(erased(async move {
+        tasks.spawn(reporting(async move {
             let _permit = permit;
             if let Ok(Err(error)) = timeout(ANSWER_WITHIN, answer(stream, &terms)).await {
                 terms.refused.fetch_add(1, Ordering::Relaxed);
