@@ -9,6 +9,7 @@ mod common;
 mod cycle_model;
 mod deadlock;
 mod exits;
+mod forwarding;
 mod groups;
 mod hosting;
 #[cfg(feature = "metrics")]

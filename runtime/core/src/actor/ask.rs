@@ -25,7 +25,7 @@ use crate::{
         envelope::{Envelope, MessageContext},
         error::AskError,
         reply::{Answer, Reply},
-        scope,
+        scope::{self, Carrier},
     },
 };
 
@@ -217,7 +217,7 @@ where
         // the target can prefetch them.
         let header = match context {
             None => MessageHeader::hint([answer.at(), cx.waker().data()]),
-            context => MessageHeader::context(context),
+            context => MessageHeader::request(context),
         };
         let envelope = Envelope {
             message: question(reply),
@@ -295,7 +295,8 @@ fn answer_probe<M: Send + 'static>(
 
 /// Drops a request that was not queued.
 fn unsent<M>(envelope: Envelope<M>, error: AskError) -> AskError {
-    scope::discarding(error, || drop(envelope));
+    // The ask returns its error directly. Any other reply in its message is a forwarded one.
+    scope::discarding_message(error, Carrier::Other, || drop(envelope));
     error
 }
 
@@ -405,7 +406,7 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         if let Some(wait_key) = self.take_wait_key()
             && let Some(taken_back) = cell.queue.cancel_wait(&wait_key)
         {
-            scope::discarding(AskError::Expired, || drop(taken_back));
+            unsent(taken_back, AskError::Expired);
             return Some(());
         }
         cell.discard_reply(answer);

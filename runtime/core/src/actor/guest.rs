@@ -223,7 +223,10 @@ pub fn discard<M>(
         context: travelling.get().cloned(),
     };
     system.dead_letters().record(reason, criticality, describe);
-    let drop_message = || scope::discarding(reason.told_to_asker(), || drop(message));
+
+    // The ask of a guest has a callback as its reply, so any ask in here has been forwarded.
+    let error = reason.told_to_asker();
+    let drop_message = || scope::discarding_message(error, scope::Carrier::Other, || drop(message));
     if let Err(payload) = catch_unwind(AssertUnwindSafe(drop_message)) {
         let panic = panics::describe(payload);
         tracing::error!(%panic, "the drop of a discarded message panicked");
@@ -284,7 +287,8 @@ mod tests {
     #[tokio::test]
     async fn a_discarded_message_is_counted_and_its_asker_learns_why() {
         let system = System::new("test");
-        let fate = fate_of(|reply| {
+        let fate = fate_of(|asked| {
+            let reply = Reply::<()>::from_fn(|answer| asked.refuse(answer.unwrap_err()));
             let reason = DeadLetterReason::Expired;
             discard(
                 &system,

@@ -12,6 +12,7 @@
 //! | `host`, `guest` | addresses that a supervisor starts; lightweight actors inside an actor |
 //! | `watchdog/`, `deadlock/` | detection of slow handlers and of deadlocks |
 //! | `idle` | freeing the memory of idle actors |
+//! | `intake` | remote senders that a drain waits for |
 //! | `injection` | the hook for fault injection |
 
 pub(crate) mod ask;
@@ -26,6 +27,7 @@ pub mod host;
 pub(crate) mod idle;
 #[doc(hidden)]
 pub mod injection;
+pub(crate) mod intake;
 pub(crate) mod monitor;
 pub(crate) mod recipient;
 pub(crate) mod reference;

@@ -189,6 +189,24 @@ impl<M: Send + 'static> ActorRef<M> {
         Ask::new(self, question)
     }
 
+    /// Like [`try_tell`](Self::try_tell), for a link that delivers the request of a remote ask. If
+    /// the message is discarded, that ask learns that no handler has seen it.
+    #[doc(hidden)]
+    #[inline]
+    pub fn try_tell_request(
+        &self,
+        message: M,
+        context: Option<MessageContext>,
+    ) -> Result<(), TellError<M>> {
+        self.try_send(Envelope::request(message, context))
+    }
+
+    /// Like [`try_tell_request`](Self::try_tell_request), but waits for capacity.
+    #[doc(hidden)]
+    pub fn tell_request(&self, message: M, context: Option<MessageContext>) -> Tell<'_, M> {
+        Tell::new(&self.cell, Envelope::request(message, context))
+    }
+
     #[inline(always)]
     fn try_send(&self, envelope: Envelope<M>) -> Result<(), TellError<M>> {
         match self.cell.push(envelope) {
@@ -265,6 +283,9 @@ impl<M> ActorRef<M> {
     /// Refuses new messages from now on, lets the actor handle those in the mailbox, then stops it
     /// like [`stop`](Self::stop).
     ///
+    /// If other nodes can call the actor, its mailbox stays open until the messages that they have
+    /// already sent are in it.
+    ///
     /// # Examples
     ///
     /// ```
@@ -316,6 +337,12 @@ impl<M> ActorRef<M> {
     /// Whether messages are being handled right now. May have changed by the time this returns.
     pub fn state(&self) -> AddressState {
         self.cell.core.state()
+    }
+
+    /// Returns whether the current or last incarnation was told to drain.
+    #[doc(hidden)]
+    pub fn is_draining(&self) -> bool {
+        self.cell.core.is_draining()
     }
 
     /// Returns whether the address is permanently gone.

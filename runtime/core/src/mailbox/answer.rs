@@ -74,8 +74,32 @@ struct AnswerCell<V> {
     _allocation: loom::alloc::Track<()>,
 }
 
-/// A callback that receives the reply instead of an asker.
-type Call<V> = Box<dyn FnOnce(V) + Send>;
+/// A recipient of the reply that is not an [`Answer`].
+pub(crate) trait Callback<V>: Send {
+    fn call(self: Box<Self>, value: V);
+
+    /// Returns whether it passes the reply to an asker, such as one on another node.
+    fn is_of_ask(&self) -> bool {
+        false
+    }
+
+    /// If it stands in for a right that was lent, takes that right back.
+    #[cfg_attr(
+        not(feature = "wire"),
+        allow(dead_code, reason = "for replies that leave")
+    )]
+    fn reclaim(&mut self) -> Option<Right<V>> {
+        None
+    }
+}
+
+impl<V, F: FnOnce(V) + Send> Callback<V> for F {
+    fn call(self: Box<Self>, value: V) {
+        self(value);
+    }
+}
+
+type Call<V> = Box<dyn Callback<V>>;
 
 /// Creates a reply channel. The reply wakes `asker`, unless the asker [polls](Answer::poll) with
 /// another waker.
@@ -141,7 +165,11 @@ impl<V> Right<V> {
 
     /// Creates a `Right` that calls `call` with the value.
     pub(crate) fn calling(call: Call<V>) -> Self {
-        let call = Box::into_raw(Box::new(call));
+        Self::of_call(Box::new(call))
+    }
+
+    fn of_call(call: Box<Call<V>>) -> Self {
+        let call = Box::into_raw(call);
         Self::of(
             call.cast::<AnswerCell<V>>()
                 .map_addr(|address| address | CALL),
@@ -167,7 +195,7 @@ impl<V> Right<V> {
             // SAFETY: `take_target` has emptied the only `Right` to this slot, so the slot is live
             // and is filled only once.
             Some(Target::Asker(slot)) => unsafe { fill(slot, Some(value), note) },
-            Some(Target::Call(call)) => call(value),
+            Some(Target::Call(call)) => (*call).call(value),
             None => {}
         }
     }
@@ -205,6 +233,35 @@ impl<V> Right<V> {
         let word = self.hold();
         self.word.store(ptr::null_mut(), Release);
         Self::of(word)
+    }
+
+    /// Stores `right` in place of one that was taken. If another is there by now, drops `right`.
+    #[cfg(feature = "wire")]
+    pub(crate) fn put(&self, right: Self) {
+        let mut word = self.hold();
+        if word.is_null() {
+            word = right.word.load(Relaxed);
+            right.word.store(ptr::null_mut(), Relaxed);
+        }
+        self.word.store(word, Release);
+    }
+
+    /// Passes the callback to `visit`, or returns `None` if the recipient is not a callback.
+    pub(crate) fn with_callback<R>(
+        &mut self,
+        visit: impl FnOnce(&mut dyn Callback<V>) -> R,
+    ) -> Option<R> {
+        match self.take_target()? {
+            Target::Asker(slot) => {
+                *self = Self::of(slot.as_ptr());
+                None
+            }
+            Target::Call(mut call) => {
+                let visited = visit(&mut **call);
+                *self = Self::of_call(call);
+                Some(visited)
+            }
+        }
     }
 
     /// Like [`take`](Self::take), with exclusive access.

@@ -10,9 +10,11 @@
 //! | word | means |
 //! |---|---|
 //! | null | nothing |
-//! | even | a context pointer from [`Arc::into_raw`] |
+//! | even | a context pointer from [`Arc::into_raw`], with the bit [`REQUEST`] for a request |
 //! | odd | a hint: the numbers of two cache lines, in [`FIELDS`] |
 //!
+//! * A *request* is the message that an ask has sent, before any handler has had it. Only a request
+//!   has a hint.
 //! * A hint is passed only to [`prefetch_to_write`]. The ask may have completed long ago, and the
 //!   memory may have been reused.
 //! * The word is too small for two full addresses, so the upper bits are taken from the header's
@@ -28,6 +30,8 @@ use std::sync::Arc;
 use super::prefetch::prefetch_to_write;
 
 const HINT: usize = 1;
+/// Marks a context pointer as that of a request. The alignment of an `Arc` leaves this bit free.
+const REQUEST: usize = 2;
 
 /// A cache line has 64 bytes.
 const LINE_BITS: u32 = 6;
@@ -64,6 +68,14 @@ impl<C> MessageHeader<C> {
         Self::of(context.map_or(ptr::null(), Arc::into_raw))
     }
 
+    /// Creates the header of a request that has no addresses for a hint.
+    pub(crate) fn request(context: Option<Arc<C>>) -> Self {
+        match context {
+            Some(context) => Self::of(Arc::into_raw(context).map_addr(|address| address | REQUEST)),
+            None => Self::hint([ptr::null(); 2]),
+        }
+    }
+
     /// Creates a hint for two addresses that handling the message will write to.
     #[inline(always)]
     pub(crate) fn hint(at: [*const (); 2]) -> Self {
@@ -82,6 +94,29 @@ impl<C> MessageHeader<C> {
     #[inline(always)]
     pub(crate) fn is_hint(&self) -> bool {
         self.word.addr() & HINT != 0
+    }
+
+    pub(crate) fn is_request(&self) -> bool {
+        self.word.addr() & (HINT | REQUEST) != 0
+    }
+
+    fn context_pointer(&self) -> *const C {
+        self.word.map_addr(|address| address & !REQUEST)
+    }
+
+    /// Changes the context, after creating it if there is none. A request stays a request.
+    pub(crate) fn change_context(&mut self, change: impl FnOnce(&mut Arc<C>))
+    where
+        C: Default,
+    {
+        let is_request = self.is_request();
+        let mut context = self.take().unwrap_or_default();
+        change(&mut context);
+        *self = if is_request {
+            Self::request(Some(context))
+        } else {
+            Self::context(Some(context))
+        };
     }
 
     /// Prefetches the hinted addresses, if there are any.
@@ -109,8 +144,9 @@ impl<C> MessageHeader<C> {
         if self.is_empty() || self.is_hint() {
             return None;
         }
-        // SAFETY: Any other word came from `Arc::into_raw`, and `self` holds its reference count.
-        Some(unsafe { &*self.word })
+        // SAFETY: Any other word came from `Arc::into_raw`, apart from the bit that is cleared here,
+        // and `self` holds its reference count.
+        Some(unsafe { &*self.context_pointer() })
     }
 
     /// Takes the context and leaves the header empty.
@@ -119,7 +155,7 @@ impl<C> MessageHeader<C> {
         taken.get()?;
         // SAFETY: The pointer came from `Arc::into_raw`. `taken` is not dropped, so its reference
         // count moves to the result.
-        Some(unsafe { Arc::from_raw(taken.word) })
+        Some(unsafe { Arc::from_raw(taken.context_pointer()) })
     }
 }
 
@@ -151,6 +187,18 @@ mod tests {
         assert!(header.is_empty() && header.take().is_none());
         drop(MessageHeader::context(Some(context.clone())));
         assert_eq!(Arc::strong_count(&context), 1);
+    }
+
+    #[test]
+    fn request_keeps_its_mark_and_owns_its_context() {
+        let context = Arc::new(7u8);
+        for given in [None, Some(context.clone())] {
+            let mut header = MessageHeader::request(given);
+            header.change_context(|context| *Arc::make_mut(context) = 8);
+            assert_eq!((header.get(), header.is_request()), (Some(&8), true));
+        }
+        assert_eq!(Arc::strong_count(&context), 1);
+        assert!(!MessageHeader::context(Some(context)).is_request());
     }
 
     #[test]

@@ -32,6 +32,14 @@ impl<M> Envelope<M> {
         }
     }
 
+    /// Wraps a message whose replies no handler of this node has had.
+    pub(crate) fn request(message: M, context: Option<MessageContext>) -> Self {
+        Self {
+            message,
+            header: MessageHeader::request(context.map(Arc::new)),
+        }
+    }
+
     /// Returns the criticality of the message.
     pub(crate) fn criticality(&self) -> Criticality {
         let context = self.header.get();
@@ -41,9 +49,8 @@ impl<M> Envelope<M> {
     /// Marks the message to be discarded when it is dequeued.
     pub(crate) fn mark_discarded(&mut self, reason: DeadLetterReason) {
         // The context may be shared with asks that inherited it; then this makes a copy.
-        let mut context = self.header.take().unwrap_or_default();
-        Arc::make_mut(&mut context).discard_reason = Some(reason);
-        self.header = MessageHeader::context(Some(context));
+        self.header
+            .change_context(|context| Arc::make_mut(context).discard_reason = Some(reason));
     }
 }
 
@@ -60,9 +67,7 @@ pub(crate) fn attach_span(header: &mut MessageHeader<MessageContext>) {
         return;
     };
 
-    let mut context = header.take().unwrap_or_default();
-    context.set_span(span);
-    *header = MessageHeader::context(Some(context));
+    header.change_context(|context| context.set_span(span));
 }
 
 fn current_span() -> Option<Arc<Span>> {

@@ -106,7 +106,8 @@ pub enum AskError {
     /// long, or a more critical message needed its slot. It was not handled. Retrying at once adds
     /// to the overload.
     Shed,
-    /// The actor received the request, and dropped the reply without answering.
+    /// The actor received the request, and dropped the reply without answering, or forwarded it in
+    /// a message that was not handled.
     NoReply,
     /// An actor asked itself from its own handler, which would deadlock. Nothing was sent.
     SelfAsk,
@@ -149,6 +150,20 @@ impl AskError {
             }
             // The handler may have run, and the request would be rejected again.
             Self::TooLarge { .. } | Self::TooMany { .. } | Self::NotEncoded => false,
+        }
+    }
+}
+
+impl AskError {
+    /// Returns the error for an ask whose reply was forwarded in a message that has failed with
+    /// this error. A handler has seen that ask, so the result is never safe to retry.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn after_forwarding(self) -> Self {
+        if self.is_safe_to_retry() {
+            Self::NoReply
+        } else {
+            self
         }
     }
 }

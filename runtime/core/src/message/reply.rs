@@ -21,7 +21,7 @@ pub(crate) type Answer<T> = answer::Answer<Result<T, AskError>>;
 #[doc(alias = "RpcReplyPort", alias = "ReplySender", alias = "replyTo")]
 #[must_use = "dropping a reply tells the asker that there is none"]
 pub struct Reply<T: Send + 'static> {
-    right: Right<Result<T, AskError>>,
+    pub(crate) right: Right<Result<T, AskError>>,
 }
 
 impl<T: Send + 'static> Reply<T> {
@@ -35,7 +35,9 @@ impl<T: Send + 'static> Reply<T> {
     /// A reply that calls `answered` exactly once: with the answer, or with the reason why there is
     /// none.
     ///
-    /// It runs in the task that sends or drops the reply, so it must not block.
+    /// It runs in the task that sends or drops the reply, so it must not block. If the reply is
+    /// discarded inside a message, it gets the error of that message, even if a handler has
+    /// forwarded it there. Use an ask to learn whether a retry is safe.
     pub fn from_fn(answered: impl FnOnce(Result<T, AskError>) + Send + 'static) -> Self {
         Self {
             right: Right::calling(Box::new(answered)),
@@ -94,18 +96,11 @@ impl<T: Send + 'static> Reply<T> {
     }
 
     /// Fails the ask with a runtime error. Use it when forwarding asks.
+    ///
+    /// With an error that is [safe to retry](AskError::is_safe_to_retry), the handler declares that
+    /// the request has had no effect, and may be sent again.
     pub fn refuse(mut self, error: AskError) {
         self.right.refuse(Err(error));
-    }
-
-    /// Moves the right to answer out, leaving a reply whose drop does nothing.
-    #[cfg(feature = "wire")]
-    pub(crate) fn take(&self) -> impl FnOnce(Result<T, AskError>) + Send + 'static {
-        let mut right = self.right.take();
-        move |answer| match answer {
-            Ok(_) => right.answer(answer),
-            Err(_) => right.refuse(answer),
-        }
     }
 
     /// Returns whether the caller has stopped waiting, so that a reply would be dropped. Use it to
@@ -127,7 +122,14 @@ impl<T: Send + 'static> Drop for Reply<T> {
 /// Settles an ask whose reply was dropped, either now or when the handler's outcome is known.
 #[cold]
 fn abandon<T: Send + 'static>(mut right: Right<Result<T, AskError>>) {
-    scope::abandon(Box::new(move |error| right.refuse(Err(error))));
+    let is_of_ask = is_of_ask(&mut right);
+    scope::abandon(Box::new(move |error| right.refuse(Err(error))), is_of_ask);
+}
+
+/// Returns whether an asker waits for the reply, and not merely a function.
+pub(crate) fn is_of_ask<V>(right: &mut Right<V>) -> bool {
+    let of_callback = right.with_callback(|callback| callback.is_of_ask());
+    of_callback.unwrap_or(true)
 }
 
 impl<T: Send + 'static> fmt::Debug for Reply<T> {

@@ -29,6 +29,8 @@ thread_local! {
     static CURRENT: Cell<usize> = const { Cell::new(0) };
     /// The error for the asks of messages that are currently being discarded.
     static DISCARDED_WITH: Cell<Option<AskError>> = const { Cell::new(None) };
+    /// The replies of asks in the message that is being discarded, if one is.
+    static DISCARDED_ASKS: RefCell<Option<Vec<UnansweredReply>>> = const { RefCell::new(None) };
     /// Whether there are unanswered replies, or deferred functions.
     static IS_UNSETTLED: Cell<bool> = const { Cell::new(false) };
     static UNANSWERED: RefCell<Vec<UnansweredReply>> = const { RefCell::new(Vec::new()) };
@@ -310,10 +312,7 @@ pub(crate) fn is_unsettled() -> bool {
 pub(crate) fn settle_unanswered(error: AskError) {
     while IS_UNSETTLED.swap(false) {
         for reply in UNANSWERED.take() {
-            // This may call a user function, whose panic must not end the run loop.
-            if contain(|| reply(error)).is_err() {
-                tracing::error!("the function of a reply panicked");
-            }
+            fail(reply, error);
         }
     }
     // Keep the flag set if deferred functions must still run at the end of the poll.
@@ -332,11 +331,69 @@ pub(crate) fn discarding<R>(error: AskError, discard: impl FnOnce() -> R) -> R {
     discard()
 }
 
-/// Handles a reply that was dropped unanswered.
-pub(crate) fn abandon(reply: UnansweredReply) {
+/// The kind of message in which a reply is discarded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Carrier {
+    /// The message that an ask has sent, before any handler has had it.
+    Request,
+    /// A tell, a timer's message or a stashed one. A reply gets there only through a handler.
+    Other,
+}
+
+/// Like [`discarding`], for the drop of one message. An ask gets an error that is safe to retry only
+/// if the message is its own request.
+///
+/// Nothing can mark the replies inside a message when its handler starts, so this infers which of
+/// them were forwarded. If a request has several, they cannot be told apart, and all count as such.
+pub(crate) fn discarding_message(error: AskError, carrier: Carrier, discard: impl FnOnce()) {
+    /// Fails the asks, also if the destructor of the message panics.
+    struct Collecting {
+        outer: Option<Vec<UnansweredReply>>,
+        error: AskError,
+        carrier: Carrier,
+    }
+
+    impl Drop for Collecting {
+        fn drop(&mut self) {
+            let asks = DISCARDED_ASKS
+                .replace(self.outer.take())
+                .unwrap_or_default();
+            let error = match (self.carrier, asks.len()) {
+                (Carrier::Request, 1) => self.error,
+                _ => self.error.after_forwarding(),
+            };
+            asks.into_iter().for_each(|reply| fail(reply, error));
+        }
+    }
+
+    // While a thread's locals are being destroyed, the list may be gone.
+    let Ok(outer) = DISCARDED_ASKS.try_with(|asks| asks.replace(Some(Vec::new()))) else {
+        return discarding(error.after_forwarding(), discard);
+    };
+    let _collecting = Collecting {
+        outer,
+        error,
+        carrier,
+    };
+    discarding(error, discard);
+}
+
+/// Fails an ask. This may call a user function, whose panic must not end the run loop.
+fn fail(reply: UnansweredReply, error: AskError) {
+    if contain(|| reply(error)).is_err() {
+        tracing::error!("the function of a reply panicked");
+    }
+}
+
+/// Handles a reply that was dropped unanswered. `is_of_ask` is `false` for a mere callback.
+pub(crate) fn abandon(reply: UnansweredReply, is_of_ask: bool) {
     // There is no scope while a thread's locals are being destroyed.
     let error = DISCARDED_WITH.try_with(Cell::get).ok().flatten();
+    let is_collecting = || DISCARDED_ASKS.try_with(|asks| asks.borrow().is_some()) == Ok(true);
     match error {
+        Some(_) if is_of_ask && is_collecting() => {
+            DISCARDED_ASKS.with_borrow_mut(|asks| asks.get_or_insert_default().push(reply));
+        }
         Some(error) => reply(error),
         None if is_inside() => {
             IS_UNSETTLED.store(true);

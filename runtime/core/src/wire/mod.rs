@@ -10,6 +10,7 @@
 //! serde error.
 
 pub mod codec;
+mod leaving;
 mod site;
 
 use std::{
@@ -24,8 +25,8 @@ use serde::{
 };
 use treewarden_base::local::LocalExt;
 
-use self::codec::named;
 pub use self::site::{EnteredSite, Site};
+use self::{codec::named, leaving::Leaving};
 use crate::message::{error::AskError, reply::Reply};
 
 /// Receives the encoded reply or the ask's error on the asking node.
@@ -35,7 +36,7 @@ pub type ReplySink = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 pub type ReplySource = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 
 /// Registers the sink of an outgoing reply, and returns the number that is sent in its place. The
-/// sink must be called once. This is a function pointer and not an object, because every outgoing
+/// sink must be called once, or dropped if the message is returned to its sender. This is a function pointer and not an object, because every outgoing
 /// message needs one and few messages contain a reply.
 pub type Export = fn(ReplySink) -> u64;
 
@@ -61,8 +62,10 @@ thread_local! {
     static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
     /// Applied to the replies that this thread is deserializing.
     static INTERCEPTOR: Cell<Option<Interceptor>> = const { Cell::new(None) };
-    /// Whether a reply was deserialized since this was last set.
-    static HAS_IMPORTED: Cell<bool> = const { Cell::new(false) };
+    /// The number of replies that this thread has deserialized. It wraps around.
+    static IMPORTED: Cell<usize> = const { Cell::new(0) };
+    /// Set while this thread serializes a message that its sender does not get back.
+    static IS_FINAL: Cell<bool> = const { Cell::new(false) };
     /// Set while a [`ReplySource`] is called for an answer that could not be encoded.
     static IS_UNENCODABLE: Cell<bool> = const { Cell::new(false) };
     /// Set when a [`ReplySink`] could not decode its answer.
@@ -81,6 +84,21 @@ pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
         }
     }
     let _restore = Restore(EXPORT.swap(Some(export)));
+    encode()
+}
+
+/// Runs `encode` for a message that is dropped whether or not it is sent. Its replies move out of
+/// it, which is cheaper than keeping them usable.
+#[inline]
+pub fn without_return<R>(encode: impl FnOnce() -> R) -> R {
+    struct Restore(bool);
+    impl Drop for Restore {
+        #[inline]
+        fn drop(&mut self) {
+            IS_FINAL.store(self.0);
+        }
+    }
+    let _restore = Restore(IS_FINAL.swap(true));
     encode()
 }
 
@@ -111,11 +129,26 @@ pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
     decode()
 }
 
-/// Runs `decode`, and also returns whether it deserialized a reply.
-pub fn has_reply<R>(decode: impl FnOnce() -> R) -> (R, bool) {
-    HAS_IMPORTED.set(false);
+/// Runs `decode`, and also returns how many replies it deserialized.
+#[inline]
+pub fn count_replies<R>(decode: impl FnOnce() -> R) -> (R, usize) {
+    let before = IMPORTED.load();
     let decoded = decode();
-    (decoded, HAS_IMPORTED.get())
+    (decoded, IMPORTED.load().wrapping_sub(before))
+}
+
+/// Runs `decode`, and also returns whether it deserialized a reply.
+#[inline]
+pub fn has_reply<R>(decode: impl FnOnce() -> R) -> (R, bool) {
+    let (decoded, replies) = count_replies(decode);
+    (decoded, replies > 0)
+}
+
+/// Fails the ask with this number, whose reply the decoder has skipped. Call it inside [`receive`].
+pub fn fail_skipped(number: u64) {
+    if let Some(port) = IMPORT.with_borrow(Option::clone) {
+        port.import(number)(Err(AskError::NoReply));
+    }
 }
 
 /// Returns whether the running [`ReplySource`] got its error because the answer could not be
@@ -150,15 +183,19 @@ impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
         }
 
         let site = Site::current();
-        let answer = self.take();
+        let reply = if IS_FINAL.load() {
+            Leaving::take(self)
+        } else {
+            Leaving::borrow(self)
+        };
         let number = export(Box::new(move |bytes| {
             let _site = site.enter();
             match bytes.map(|bytes| decode(&bytes)) {
-                Ok(Ok(decoded)) => answer(Ok(decoded)),
-                Err(error) => answer(Err(error)),
+                Ok(Ok(decoded)) => reply.settle(Ok(decoded)),
+                Err(error) => reply.settle(Err(error)),
                 Ok(Err(error)) => {
                     log_lost_answer("decode", type_name::<T>(), &error);
-                    answer(Err(AskError::NoReply));
+                    reply.settle(Err(AskError::NoReply));
                     WAS_UNDECODABLE.set(true);
                 }
             }
@@ -207,11 +244,12 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
     // `source` sends the encoded reply back to the asker. Sharding intercepts it, to check the
     // node's session before the reply leaves.
     let mut source = port.import(number);
-    if let Some(interceptor) = INTERCEPTOR.load() {
+    let interceptor = INTERCEPTOR.load();
+    if let Some(interceptor) = interceptor {
         source = interceptor(source);
     }
     // The receiver reads this through `has_reply`, to distinguish an ask from a tell.
-    HAS_IMPORTED.set(true);
+    IMPORTED.store(IMPORTED.load().wrapping_add(1));
 
     // The reply uses the encoding of its message.
     let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_vec;
@@ -222,7 +260,7 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
     // The closure runs when the actor replies, possibly on another thread. References in the
     // reply must then be encoded for the node that received the request.
     let site = Site::current();
-    Ok(Reply::from_fn(move |answer: Result<T, AskError>| {
+    let send_back = move |answer: Result<T, AskError>| {
         let _site = site.enter();
         match answer.map(|answer| encode(&answer)) {
             Ok(Ok(bytes)) => source(Ok(bytes)),
@@ -235,7 +273,11 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
                 IS_UNENCODABLE.set(false);
             }
         }
-    }))
+    };
+
+    // Sharding passes a request through mailboxes of its own, which is no forwarding.
+    let is_of_ask = interceptor.is_none();
+    Ok(leaving::arrived(is_of_ask, send_back))
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ use std::{
 };
 
 use slab::Slab;
-use tokio::time::Instant;
+use tokio::{sync::Notify, time::Instant};
 use treewarden_base::sync::MutexExt;
 
 use super::{Core, command};
@@ -48,6 +48,8 @@ pub(super) mod mark {
     pub(super) const HAS_TASKS: u8 = 1 << 4;
     /// The address has had a stash.
     pub(super) const HAS_STASH: u8 = 1 << 5;
+    /// The address has had an intake.
+    pub(super) const HAS_INTAKE: u8 = 1 << 6;
 }
 
 /// See the [module](self). Every supervised address has this state, so the fields that few of them
@@ -69,6 +71,8 @@ struct ColderState {
     /// Messages that were set aside; see [`crate::patterns::stash`].
     stash: Option<Box<dyn Any + Send>>,
     tasks: Option<Arc<Tasks>>,
+    /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor.
+    intakes: Vec<Arc<Notify>>,
     /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
     /// A pending failure request: the incarnation number and the failure.
@@ -391,6 +395,44 @@ impl Core {
             self.marks.fetch_or(mark::HAS_STASH, Ordering::SeqCst);
         }
         StashGuard(cold)
+    }
+
+    pub(crate) fn add_intake(&self, signal: Arc<Notify>) {
+        self.make_cold().colder().intakes.push(signal);
+        self.marks.fetch_or(mark::HAS_INTAKE, Ordering::SeqCst);
+    }
+
+    pub(crate) fn remove_intake(&self, signal: &Arc<Notify>) {
+        let mut cold = self.make_cold();
+        let intakes = &mut cold.colder().intakes;
+        intakes.retain(|other| !Arc::ptr_eq(other, signal));
+    }
+
+    /// Requests a drain that waits for the intakes, and returns `false` if there are none.
+    pub(super) fn hold_drain(&self, commands: u32) -> bool {
+        if !self.is_marked(mark::HAS_INTAKE) {
+            return false;
+        }
+
+        // Under the lock, an intake that is being dropped either is gone or will see the hold.
+        let mut cold = self.make_cold();
+        if cold.colder().intakes.is_empty() {
+            return false;
+        }
+        let hold = if self.is_draining() { 0 } else { command::HELD };
+        self.send_command(commands | command::DRAIN | hold);
+        drop(cold);
+
+        self.notify_intakes();
+        true
+    }
+
+    #[inline]
+    pub(super) fn notify_intakes(&self) {
+        if self.is_marked(mark::HAS_INTAKE) {
+            let intakes = self.make_cold().colder().intakes.clone();
+            intakes.iter().for_each(|signal| signal.notify_one());
+        }
     }
 
     /// Records idle times from the next park until the incarnation ends.

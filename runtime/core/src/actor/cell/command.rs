@@ -57,11 +57,14 @@ pub(crate) const RELEASE: u32 = 1 << 17;
 /// is never cleared.
 pub(super) const TRACE: u32 = 1 << 18;
 
+/// With `DRAIN`: an [intake](crate::actor::intake) has not released the drain yet.
+pub(crate) const HELD: u32 = 1 << 19;
+
 /// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
 
 /// The commands that apply to one incarnation and end with it.
-pub(super) const OF_AN_INCARNATION: u32 = STOP | SHUTDOWN | DRAIN | KILL | FAIL | RENEW;
+pub(super) const OF_AN_INCARNATION: u32 = STOP | SHUTDOWN | DRAIN | HELD | KILL | FAIL | RENEW;
 
 impl Core {
     /// Returns the pending requests.
@@ -88,6 +91,10 @@ impl Core {
 
     pub(crate) fn trace(&self) {
         self.send_command(TRACE);
+    }
+
+    pub(crate) fn is_drain_held(&self) -> bool {
+        self.commands() & HELD != 0
     }
 
     /// Sets request bits. The caller must wake the run loop.

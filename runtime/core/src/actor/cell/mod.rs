@@ -99,7 +99,7 @@ use crate::{
         envelope::{Envelope, MessageContext},
         error::{AskError, TellError},
         reply::Answer,
-        scope,
+        scope::{self, Carrier},
     },
     system::System,
 };
@@ -322,9 +322,15 @@ impl<M> Cell<M> {
     pub(crate) fn discard(&self, envelope: Envelope<M>, reason: DeadLetterReason) {
         self.record_dead(reason, envelope.header.get());
         let error = reason.told_to_asker();
+        let carrier = if envelope.header.is_request() {
+            Carrier::Request
+        } else {
+            Carrier::Other
+        };
+
         // The drop of a message is the user's code.
         let dropped = catch_unwind(AssertUnwindSafe(|| {
-            scope::discarding(error, || drop(envelope));
+            scope::discarding_message(error, carrier, || drop(envelope));
         }));
         if let Err(payload) = dropped {
             let panic = crate::failure::panics::describe(payload);
@@ -458,6 +464,9 @@ impl<M> Cell<M> {
 
     /// Closes the mailbox and requests an exit after the queued messages have been handled.
     pub(crate) fn drain(&self, commands: u32) {
+        if self.core.hold_drain(commands) {
+            return;
+        }
         self.queue.close();
         self.core.send_command(commands | command::DRAIN);
         // An incarnation may have begun in between.

@@ -199,10 +199,10 @@ fn take_next<A: Actor, W: Watch>(
     }
 }
 
-/// Returns whether the queue is empty and no task is running whose result must be handled.
+/// Returns whether the queue is empty, and no intake or running task can add to it.
 #[cold]
 fn is_drained<M>(cell: &Cell<M>) -> bool {
-    cell.queue.is_empty() && cell.core.running_tasks().is_none()
+    !cell.core.is_drain_held() && cell.queue.is_empty() && cell.core.running_tasks().is_none()
 }
 
 /// Returns the action that the control requests demand, or `None` to continue with the queue.

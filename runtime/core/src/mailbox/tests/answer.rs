@@ -170,7 +170,7 @@ fn a_call_is_made_once_and_not_if_the_right_is_dropped() {
     let calls = Arc::new(AtomicI64::new(0));
     let calling = || {
         let calls = calls.clone();
-        Right::calling(Box::new(move |n| {
+        Right::calling(Box::new(move |n: i64| {
             calls.fetch_add(n, Ordering::SeqCst);
         }))
     };
