@@ -36,7 +36,8 @@ pub enum LinkCount {
     /// Links that were closed because a frame was incomplete after the
     /// [`frame_timeout`](super::LinkConfig::frame_timeout).
     FramesTooSlow,
-    /// Queued messages that had not been written when their link was lost or failed to connect.
+    /// Queued messages that had not been written when their link was lost or failed to connect, or
+    /// that the peer had not read when it shut down.
     MessagesUnsent,
     /// Messages that the peer did not accept.
     MessagesNacked,
@@ -111,6 +112,7 @@ pub struct LinkCounters {
     refused: [AtomicU64; Refusal::ALL.len()],
     was_refused: [AtomicU64; Refusal::ALL.len()],
     asks_in_hand: AtomicU64,
+    link_changes: AtomicU64,
     listener: OnceLock<Box<Listener>>,
     refusal_listener: OnceLock<Box<RefusalListener>>,
 }
@@ -163,6 +165,17 @@ impl LinkCounters {
     /// Unlike the other values, this is a gauge.
     pub fn asks_in_hand(&self) -> u64 {
         self.asks_in_hand.load(Ordering::Acquire)
+    }
+
+    /// Returns a number that increases when an outgoing link or dial fails, and when the link works
+    /// again.
+    #[doc(hidden)]
+    pub fn link_changes(&self) -> u64 {
+        self.link_changes.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn note_link_change(&self) {
+        self.link_changes.fetch_add(1, Ordering::Release);
     }
 
     pub(crate) fn add(&self, what: LinkCount, by: u64) {

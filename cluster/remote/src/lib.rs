@@ -74,6 +74,8 @@ pub use links::directory::{Directory, Location};
 pub use links::{LinkIdentity, Links, LinksError};
 pub use message::RemoteMessage;
 pub use outbound::monitor::RemoteMonitor;
+#[doc(hidden)]
+pub use outbound::peer::Awaiting;
 pub use reference::acknowledged::{DeliveryError, RemoteDelivery};
 #[doc(hidden)]
 pub use reference::repeatable;

@@ -20,7 +20,7 @@ use treewarden_runtime::{
 };
 
 use super::{
-    codec::{CodecError, Encoded, Payload, from_postcard},
+    codec::{CodecError, Encoded, Payload, from_postcard, reply_list},
     error::RemoteAskError,
     frame::{NoAnswer, WireContext, WireDelivery},
 };
@@ -132,8 +132,11 @@ impl Cold {
         mut replies: Vec<Exported>,
         note: Option<Note>,
     ) -> Box<Self> {
+        // Only an ask has a note. The other replies in its message have been forwarded.
+        let may_be_forwarded = note.is_some() && replies.len() > 1;
         for reply in &mut replies {
             reply.sink.note.clone_from(&note);
+            reply.sink.may_be_forwarded = may_be_forwarded;
         }
         Box::new(Self {
             context,
@@ -155,6 +158,8 @@ pub(crate) struct Sink {
     sink: Option<ReplySink>,
     /// The slot for a more specific error than the runtime's.
     note: Option<Note>,
+    /// Whether a handler may have had the reply, so that no error of it is safe to retry.
+    may_be_forwarded: bool,
 }
 
 /// Passes a [`RemoteAsk`](super::RemoteAsk) an error that `AskError` cannot express.
@@ -165,6 +170,7 @@ impl Sink {
         Self {
             sink: Some(sink),
             note: Some(note),
+            may_be_forwarded: false,
         }
     }
 
@@ -180,13 +186,18 @@ impl Sink {
             // Only the first error is kept.
             let _ = place.set(note);
         }
+        let error = if self.may_be_forwarded {
+            error.after_forwarding()
+        } else {
+            error
+        };
         if let Some(sink) = self.sink.take() {
             sink(Err(error));
         }
     }
 
-    /// Drops the sink without failing the ask, because the message was returned to its sender or
-    /// the asker has stopped waiting.
+    /// Gives the reply back to its message, which is returned to its sender. If there is no such
+    /// message any more, the reply is dropped.
     pub(crate) fn disarm(mut self) {
         self.sink = None;
     }
@@ -219,6 +230,7 @@ fn export(sink: ReplySink) -> u64 {
     let sink = Sink {
         sink: Some(sink),
         note: None,
+        may_be_forwarded: false,
     };
     EXPORTED.with_borrow_mut(|exported| exported.push(Exported { number, sink }));
     EXPORTED_COUNT.store(EXPORTED_COUNT.load() + 1);
@@ -273,9 +285,22 @@ impl Encoding {
     }
 
     #[inline(always)]
-    fn write(&mut self, message: &impl RemoteMessage, site: Site) -> Result<(), CodecError> {
+    fn write<M: RemoteMessage>(&mut self, message: &M, site: Site) -> Result<(), CodecError> {
         let _site = site.enter();
-        wire::ship(export, || message.encode(&mut self.payload))
+        wire::ship(export, || message.encode(&mut self.payload))?;
+        if M::IS_SELF_DESCRIBING && self.replies.are_any() {
+            return self.list_replies();
+        }
+        Ok(())
+    }
+
+    fn list_replies(&mut self) -> Result<(), CodecError> {
+        EXPORTED.with_borrow(|exported| {
+            let numbers = exported[self.replies.before..]
+                .iter()
+                .map(|reply| reply.number);
+            reply_list::append(numbers, &mut self.payload)
+        })
     }
 
     fn finish(
@@ -311,7 +336,8 @@ impl Drop for Leaving {
 }
 
 /// Encodes `message` by reference, so that it can be returned if it is not sent. Once it is sent,
-/// the caller must drop it with [`hand_over`].
+/// the caller must drop it with [`hand_over`]. A `note` marks the message of an ask, which is not
+/// returned.
 pub(crate) fn encode<M: RemoteMessage>(
     message: &M,
     context: Option<MessageContext>,
@@ -320,7 +346,11 @@ pub(crate) fn encode<M: RemoteMessage>(
     site: Site,
 ) -> Result<Outgoing, CodecError> {
     let mut encoding = Encoding::begin(payload_bytes_max);
-    let written = encoding.write(message, site);
+    let mut write = || encoding.write(message, site);
+    let written = match note {
+        Some(_) => wire::without_return(write),
+        None => write(),
+    };
     encoding.finish(written, context, note)
 }
 
@@ -351,8 +381,7 @@ pub(crate) fn encode_plain<M: RemoteMessage, R>(
     otherwise(message, outgoing)
 }
 
-/// Drops a message whose bytes were sent. Encoding has taken out its replies, which the remote
-/// actor now answers.
+/// Drops a message whose bytes were sent. The link has its replies, so this does not end their asks.
 pub(crate) fn hand_over<M>(message: M) {
     drop(message);
 }

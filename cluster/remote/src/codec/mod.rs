@@ -1,5 +1,6 @@
 //! Message encoding and decoding. The default format is postcard.
 
+pub(crate) mod reply_list;
 pub(crate) mod shared_bytes;
 
 use std::{cell::Cell, io};

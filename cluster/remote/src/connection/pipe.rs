@@ -31,7 +31,7 @@ use super::{
 use crate::{
     config::LinkConfig,
     error::LinkError,
-    frame::{Frame, SHUTDOWN_CHANNEL},
+    frame::{Frame, HAS_COUNT, SHUTDOWN_CHANNEL},
     transport::{Reader, Writer},
 };
 use treewarden_base::sync::MutexExt;
@@ -77,6 +77,8 @@ pub(crate) struct Pipe {
     signals: Signals,
     /// The number of `TellWith` frames that the link has read.
     pub(crate) tells_with_context: AtomicU64,
+    /// The number of whole messages that the link has read.
+    messages_read: AtomicU64,
 }
 
 impl HasQueue for Pipe {
@@ -98,7 +100,7 @@ impl HasQueue for Pipe {
     fn close(&self) {
         self.push(&Frame::Credit {
             channel: SHUTDOWN_CHANNEL,
-            messages: 0,
+            messages: self.messages_read.load(Ordering::Relaxed) as u32 | HAS_COUNT,
             bytes: self.tells_with_context.load(Ordering::Relaxed),
         });
         self.with_queue(Queue::close);
@@ -106,6 +108,13 @@ impl HasQueue for Pipe {
 }
 
 impl Pipe {
+    /// Counts messages. Only the link's reader calls this, so it needs no atomic addition.
+    #[inline]
+    pub(crate) fn note_read(&self, messages: usize) {
+        let read = self.messages_read.load(Ordering::Relaxed) + messages as u64;
+        self.messages_read.store(read, Ordering::Relaxed);
+    }
+
     /// Queues a frame. Returns `false` and drops the frame if the link has ended.
     pub(crate) fn push(&self, frame: &Frame<'_>) -> bool {
         self.with_queue(|queue| queue.push(frame))

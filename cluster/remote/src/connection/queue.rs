@@ -17,6 +17,8 @@ pub(crate) struct Queue {
     longest_message_bytes: usize,
     /// Messages in the batch that is being written.
     messages_in_batch: u64,
+    /// Messages in the batches that were written completely.
+    pub(crate) messages_written: u64,
     phase: Phase,
     /// Whether the writer must be woken.
     has_news: bool,
@@ -183,7 +185,7 @@ impl Queue {
 
     /// Records that the last batch has been written.
     pub(crate) fn batch_is_written(&mut self) {
-        self.messages_in_batch = 0;
+        self.messages_written += std::mem::take(&mut self.messages_in_batch);
     }
 }
 

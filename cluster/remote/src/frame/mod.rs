@@ -35,7 +35,11 @@ pub(crate) use messages::{Run, SHARED_CHANNEL, varint};
 
 /// The pseudo-channel of a [`Frame::Credit`] with which an acceptor announces its shutdown. `bytes`
 /// is the number of [`Frame::TellWith`] that it has read. Dialers up to release 0.1.5 ignore it.
+///
+/// `messages` has the lower bits of the number of all messages that it has read, and the bit
+/// [`HAS_COUNT`]. Acceptors up to release 0.1.6 send 0.
 pub(crate) const SHUTDOWN_CHANNEL: u32 = SHARED_CHANNEL - 1;
+pub(crate) const HAS_COUNT: u32 = 1 << 31;
 
 /// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
 pub const FRAMING: u8 = 1;

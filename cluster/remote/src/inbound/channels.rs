@@ -114,6 +114,7 @@ impl InboundLink<'_> {
         messages: usize,
         deliver: impl FnOnce(&mut dyn Inbound) -> Result<Option<Forwarding>, Overrun>,
     ) -> Result<(), LinkError> {
+        self.answering.pipe.note_read(messages);
         match self.channels.get_mut(&channel.into()) {
             Some(Some(open)) => match deliver(&mut **open) {
                 Ok(None) => {}

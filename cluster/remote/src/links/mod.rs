@@ -222,6 +222,11 @@ impl Shared {
         self.site
     }
 
+    /// Returns the counters of all links.
+    pub fn counters(&self) -> Arc<LinkCounters> {
+        self.counters.clone()
+    }
+
     /// Returns the runtime on which the link tasks run.
     pub fn runtime(&self) -> &Handle {
         &self.runtime

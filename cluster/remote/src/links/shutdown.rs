@@ -4,9 +4,13 @@ use std::{sync::atomic::Ordering, time::Duration};
 
 use tokio::time::{sleep, timeout};
 use treewarden_base::sync::MutexExt;
+use treewarden_membership::swim::NodeId;
 
 use super::{Links, Shared};
-use crate::{error::LinkError, outbound::ticket::Unsent};
+use crate::{
+    error::LinkError,
+    outbound::{peer::Awaiting, ticket::Unsent},
+};
 
 /// The timeout of a flush, as a multiple of the `close_timeout`.
 const FLUSH_TIMEOUT_FACTOR: u32 = 5;
@@ -93,6 +97,19 @@ impl Drop for Links {
 }
 
 impl Shared {
+    /// Waits until the messages that this node has accepted for actors of `node` have arrived, or
+    /// their links are lost. `names` selects the actors, and `None` all those of the application.
+    pub async fn deliver_accepted(
+        &self,
+        node: &NodeId,
+        names: Option<&[String]>,
+        awaiting: Awaiting,
+    ) {
+        for peer in self.peers_of(node) {
+            peer.deliver_accepted(names, awaiting).await;
+        }
+    }
+
     /// Signals all links and tasks to stop.
     fn close(&self) {
         if self.closed.swap(true, Ordering::SeqCst) {

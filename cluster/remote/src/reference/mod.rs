@@ -120,9 +120,9 @@ impl<M: RemoteMessage> RemoteRef<M> {
 
     /// Like [`try_tell`](Self::try_tell), for a caller that sends a returned message again.
     ///
-    /// Encoding takes the replies out of a message. If the channel is full, a message with replies
-    /// therefore stays in the channel's queue, and the result is `Ok(false)`. To keep that queue
-    /// bounded, the caller must then await a [`tell`](Self::tell) before it calls this again.
+    /// If the channel is full, a message with replies stays in the channel's queue, and the result
+    /// is `Ok(false)`. To keep that queue bounded, the caller must then await a
+    /// [`tell`](Self::tell) before it calls this again.
     ///
     /// # Errors
     ///
@@ -288,6 +288,13 @@ impl<M> RemoteRef<M> {
     #[doc(hidden)]
     pub fn is_connected(&self) -> bool {
         self.target.peer.is_open()
+    }
+
+    /// Returns whether the last link to the actor's node has failed, and no new one is established.
+    /// In that case, it also dials again.
+    #[doc(hidden)]
+    pub fn redial_if_broken(&self) -> bool {
+        self.target.peer.redial_if_broken()
     }
 
     /// Dials the actor's node once if necessary, and waits for a round trip. The future stays
@@ -677,11 +684,10 @@ where
         }
 
         let outcome = by(self.deadline, answer).await;
-        if in_flight.more.is_empty() && matches!(outcome, Some(Ok(Ok(_)))) {
+        if matches!(outcome, Some(Ok(Ok(_)))) {
             // The ask was already unregistered when its reply arrived, so the guard need not take
-            // the peer's lock. If the message has several replies, any of them may still be
-            // registered.
-            in_flight.first = None;
+            // the peer's lock.
+            in_flight.number = None;
         }
         drop(in_flight);
         match outcome {
@@ -701,27 +707,27 @@ async fn by<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output
     }
 }
 
-/// A guard that unregisters the asks of a message when the caller stops waiting.
+/// A guard that unregisters an ask when its caller stops waiting.
 struct InFlight<'a> {
     peer: &'a Peer,
-    first: Option<u64>,
-    more: Vec<u64>,
+    number: Option<u64>,
 }
 
 impl<'a> InFlight<'a> {
     fn new(peer: &'a Peer, outgoing: &Outgoing) -> Self {
-        let mut numbers = outgoing.replies().iter().map(|reply| reply.number);
-        Self {
-            peer,
-            first: numbers.next(),
-            more: numbers.collect(),
-        }
+        // Further replies belong to other askers, which still wait. Each of them stays registered
+        // until it is answered or the link ends.
+        let number = match outgoing.replies() {
+            [only] => Some(only.number),
+            _ => None,
+        };
+        Self { peer, number }
     }
 }
 
 impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        for &number in self.first.iter().chain(&self.more) {
+        if let Some(number) = self.number {
             self.peer.forget_ask(number);
         }
     }

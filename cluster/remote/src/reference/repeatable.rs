@@ -19,7 +19,7 @@ use treewarden_runtime::{
 use crate::{
     error::RemoteAskError,
     links::Shared,
-    message::{Exported, RemoteMessage, encode},
+    message::{Exported, Note, RemoteMessage, encode},
     outbound::trial::tried,
 };
 
@@ -71,9 +71,10 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
 
         let site = links.site();
 
-        // Encoding takes the replies out of the message. No context or note is needed, because each
-        // attempt is a separate ask.
-        let outgoing = encode(&original, None, None, links.config.message_bytes_max, site)
+        // Encoding takes the replies out of the message, and the note marks it as an ask. No context
+        // is needed, because each attempt has its own.
+        let note = Some(Note::default());
+        let outgoing = encode(&original, None, note, links.config.message_bytes_max, site)
             .and_then(|outgoing| tried::<M>(outgoing, site))
             .map_err(RemoteAskError::from_encode)?;
         let Some(originals) = outgoing.cold.map(|cold| cold.replies) else {

@@ -13,6 +13,7 @@ mod loss;
 mod monitoring;
 mod nesting;
 mod relay;
+mod replies;
 mod shared;
 mod spans;
 mod support;

@@ -25,7 +25,8 @@ pub(crate) trait Inlet<M>: Send + Sync {
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M>;
 
-    fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Told<M>;
+    /// `has_reply` is `true` if any of the messages has one.
+    fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: bool) -> Told<M>;
 
     /// Waits for capacity. A message whose link ends first is counted in `answering`.
     fn tell<'a>(
@@ -46,14 +47,17 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
     }
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M> {
-        match context {
-            None => Self::try_tell(self, message),
-            Some(context) => self.try_tell_with(message, context.once_more()),
-        }
+        self.try_tell_request(message, context.map(MessageContext::once_more))
     }
 
-    fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Told<M> {
-        Self::try_tell_all(self, messages)
+    fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: bool) -> Told<M> {
+        if !has_reply {
+            return Self::try_tell_all(self, messages);
+        }
+        while let Some(message) = messages.pop_front() {
+            self.try_tell_request(message, None)?;
+        }
+        Ok(())
     }
 
     fn tell<'a>(
@@ -62,12 +66,8 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
         context: Option<MessageContext>,
         answering: &'a Answering,
     ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>> {
-        let telling = match context {
-            None => Self::tell(self, message),
-            Some(context) => self.tell_with(message, context),
-        };
         Box::pin(Telling {
-            telling: Some(telling),
+            telling: Some(self.tell_request(message, context)),
             answering,
         })
     }

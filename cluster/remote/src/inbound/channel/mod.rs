@@ -33,7 +33,7 @@ use treewarden_runtime::{MessageContext, TellError, wire};
 
 use super::Answering;
 use crate::{
-    codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
+    codec::{CodecError, LONG_BYTES, reply_list, shared_bytes::decoding},
     credit::{Overrun, ReceiveCredit, Returns},
     frame::{Messages, MessagesIter, WireContext},
     message::{RemoteMessage, context_from_wire},
@@ -165,7 +165,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         // `Deserialize` is user code. Its panic must not close the shared link.
         let result = catch_unwind(AssertUnwindSafe(|| {
             for payload in messages.take(TOGETHER) {
-                decoded.push_back(W::decode(payload)?.into());
+                decoded.push_back(decode_as_sent::<W>(payload)?.into());
             }
             Ok(())
         }));
@@ -173,12 +173,12 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
     }
 
     /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
-    fn hand_in(&self, actor: &dyn Inlet<M>, decoded: &mut VecDeque<M>) {
+    fn hand_in(&self, actor: &dyn Inlet<M>, decoded: &mut VecDeque<M>, has_reply: bool) {
         // Only this reader starts a forwarder. A running one holds earlier messages.
         if self.forwarder.is_at_work() {
             return;
         }
-        while let Err(error) = actor.try_tell_all(decoded) {
+        while let Err(error) = actor.try_tell_all(decoded, has_reply) {
             match error {
                 // Only a waiting tell reveals whether the overflow policy is to wait.
                 TellError::Full(message) => return decoded.push_front(message),
@@ -240,12 +240,13 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let mut left = messages.count();
         let mut decoded = VecDeque::with_capacity(TOGETHER);
         while left > 0 {
-            let decoding = Self::decode_some(&mut rest, &mut decoded);
+            let (decoding, has_reply) =
+                wire::has_reply(|| Self::decode_some(&mut rest, &mut decoded));
             let count = decoded.len();
             left -= count;
             self.received += count as u64;
             if let Receiver::Actor(actor) = &self.mailbox().target {
-                self.hand_in(&**actor, &mut decoded);
+                self.hand_in(&**actor, &mut decoded, has_reply);
             }
 
             // The mailbox has accepted or rejected these messages. The rest go to the backlog, and
@@ -363,10 +364,21 @@ fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() ->
 /// Decodes a message. Must run inside `wire::receive`, which routes the message's replies.
 fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Result<M, CodecError> {
     // `Deserialize` is user code. Its panic must not close the shared link.
-    let decoded = catch_unwind(AssertUnwindSafe(|| W::decode(payload).map(M::from)));
+    let decoded = catch_unwind(AssertUnwindSafe(|| {
+        decode_as_sent::<W>(payload).map(M::from)
+    }));
     match decoded {
         Ok(result) => result,
         Err(_panic) => Err(decoder_panicked()),
+    }
+}
+
+#[inline(always)]
+fn decode_as_sent<W: RemoteMessage>(payload: &[u8]) -> Result<W, CodecError> {
+    if W::IS_SELF_DESCRIBING {
+        reply_list::decode(payload, W::decode)
+    } else {
+        W::decode(payload)
     }
 }
 

@@ -5,7 +5,8 @@
 //! mailbox. The acceptors of all releases do that.
 //!
 //! **The other node leaves.** Before its goodbye, it reports how much it has read. The asks beyond
-//! that point were certainly not handled, so their callers can send them elsewhere.
+//! that point were certainly not handled, so their callers can send them elsewhere, and the tells
+//! are counted.
 //!
 //! Both apply only to the [application's channels](super::TargetKey::is_of_application).
 
@@ -15,7 +16,7 @@ use super::{
     Peer,
     state::{Aftermath, Channel, ChannelId, Phase, State},
 };
-use crate::{error::RemoteAskError, outbound::ticket::Unsent};
+use crate::{error::RemoteAskError, frame::HAS_COUNT, outbound::ticket::Unsent};
 
 /// The most receivers that one warning names.
 const RECEIVERS_LOGGED_MAX: usize = 10;
@@ -108,6 +109,22 @@ impl State {
                     .receivers
                     .push(format!("{} ({})", key.name, key.message));
             }
+        }
+    }
+
+    /// If the other node has shut down, returns how many written messages it has not read.
+    pub(super) fn take_unread(&mut self) -> u64 {
+        let read = std::mem::take(&mut self.messages_at_shutdown);
+        if read & HAS_COUNT == 0 {
+            return 0;
+        }
+
+        // The difference of the two 31-bit counts is negative if it has read from an unfinished batch.
+        let difference = (self.queue.messages_written as u32).wrapping_sub(read) & !HAS_COUNT;
+        if difference < HAS_COUNT / 2 {
+            difference.into()
+        } else {
+            0
         }
     }
 

@@ -16,6 +16,7 @@
 //!   operations that depend on it are notified. The next operation dials again, after a backoff
 //!   that grows with the number of failures.
 
+mod draining;
 mod leaving;
 mod locked;
 mod places;
@@ -57,10 +58,11 @@ use crate::{
     message::{error_from_wire, next_number},
 };
 use locked::Locked;
-use state::{Aftermath, AskInFlight, Phase, State};
+use state::{Aftermath, AskInFlight, Phase, Refused, State};
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
+pub use draining::Awaiting;
 pub(crate) use target::{Target, TargetKey};
 
 /// The number of the monitor in an [echo request](Peer::echo). Real monitors are numbered from 1.
@@ -152,6 +154,15 @@ impl Peer {
     /// Returns whether the link is established.
     pub(crate) fn is_open(&self) -> bool {
         matches!(self.locked().phase, Phase::Open { .. })
+    }
+
+    /// Returns whether the last link has failed and no new one is open. In that case, dials again.
+    pub(crate) fn redial_if_broken(self: &Arc<Self>) -> bool {
+        let mut state = self.locked();
+        if state.is_broken {
+            self.want_link(&mut state);
+        }
+        state.is_broken
     }
 
     /// Returns a delivery ID that is unique within this boot. If the links were dropped, nothing
@@ -286,6 +297,9 @@ impl Peer {
         }
 
         state.read_at_shutdown = None;
+        if std::mem::take(&mut state.is_broken) {
+            self.counters.note_link_change();
+        }
         if let Phase::Dialing = state.phase {
             state.phase = Phase::Open {
                 since: Instant::now(),
@@ -311,6 +325,11 @@ impl Peer {
 
     /// Fails all pending operations after the link has ended or failed to connect.
     pub(crate) fn lost(&self, why: &LinkError) {
+        let unread = self.locked().take_unread();
+        if unread > 0 {
+            self.counters.add(LinkCount::MessagesUnsent, unread);
+        }
+
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
         if let Phase::Ended(_) = state.phase {
@@ -326,6 +345,8 @@ impl Peer {
         state.return_unread(&mut aftermath);
         state.return_unsent_asks(&mut aftermath);
         state.phase = Phase::Idle;
+        state.is_broken = true;
+        self.counters.note_link_change();
         let messages = state.queue.end();
         state.queue = Queue::default();
         let monitors = state.clear(Unsent::Disconnected, &mut aftermath);
@@ -470,16 +491,20 @@ impl Peer {
 
             // The next two frames grant no credit. With the first, the acceptor announces that it
             // reads frames that several channels share. With the second, it announces its shutdown,
-            // and how many `TellWith` frames it has read.
+            // and how much it has read.
             Frame::Credit {
                 channel: SHARED_CHANNEL,
                 ..
             } => self.locked().queue.can_share = true,
             Frame::Credit {
                 channel: SHUTDOWN_CHANNEL,
+                messages,
                 bytes: read,
-                ..
-            } => self.locked().read_at_shutdown = Some(read),
+            } => {
+                let mut state = self.locked();
+                state.read_at_shutdown = Some(read);
+                state.messages_at_shutdown = messages;
+            }
             Frame::Credit {
                 channel,
                 messages,
@@ -512,16 +537,22 @@ impl Peer {
                 if reason == Nack::Undecodable && self.note_undecodable(channel) {
                     error = AskError::Incompatible;
                 }
-                if reason == Nack::Gone {
-                    // Another actor may have the name by now, so the next message reopens the
-                    // channel.
-                    self.close_refused(channel);
+
+                // Another actor may have the name by now, so the next message reopens the channel.
+                // A message that is cut short by that gets no nack of its own.
+                let unfinished = match reason {
+                    Nack::Gone => self.close_refused(channel).unfinished,
+                    _ => None,
+                };
+                if unfinished.is_some() {
+                    self.counters.add(LinkCount::MessagesNacked, 1);
                 }
 
                 // A nack names its message by the position on the channel. For a tell, no ask
                 // matches.
                 self.fail_asks(error, note, |ask| {
-                    ask.channel == channel && ask.sequence == sequence
+                    ask.channel == channel
+                        && (ask.sequence == sequence || Some(ask.sequence) == unfinished)
                 });
             }
             Frame::Closed { channel } => {
@@ -534,7 +565,7 @@ impl Peer {
             Frame::OpenRefused { channel, reason } => {
                 // The channel is closed before its asks fail. Otherwise a caller could send another
                 // ask on it, and the receiver refuses a channel only once.
-                let nacked = self.close_refused(channel);
+                let nacked = self.close_refused(channel).sent;
                 self.counters.add(LinkCount::MessagesNacked, nacked);
                 let note = RemoteAskError::NotOpened(reason);
 
@@ -650,17 +681,17 @@ impl Peer {
         }
     }
 
-    /// Closes a channel that the receiver has refused, and returns how many messages it carried.
+    /// Closes a channel that the receiver has refused.
     ///
     /// Call this before failing the channel's asks. Otherwise a caller could send another ask on it
     /// in between, and the receiver refuses a channel only once.
-    fn close_refused(&self, channel: u32) -> u64 {
+    fn close_refused(&self, channel: u32) -> Refused {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
-        let sent = state.close_refused(channel, &self.config, &mut aftermath);
+        let refused = state.close_refused(channel, &self.config, &mut aftermath);
         drop(state);
         aftermath.settle();
-        sent
+        refused
     }
 }
 

@@ -44,9 +44,13 @@ pub(super) struct State {
     pub(super) queue: Queue,
     /// The number of consecutive failed dials or short-lived links.
     pub(super) failures: u32,
+    /// Whether the last link or dial has failed, and no link has opened since.
+    pub(super) is_broken: bool,
     /// The channels, in a slab because every message looks one up.
     pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
+    /// The names and versions of all message types that channels have had.
+    message_types: Vec<(&'static str, u32)>,
     /// Open channels without a reference, in the order in which they lost it.
     pub(super) idle: VecDeque<ChannelId>,
     pub(super) slot_of_number: HashMap<u32, ChannelId>,
@@ -65,6 +69,8 @@ pub(super) struct State {
     pub(super) flush: Option<Unconfirmed>,
     /// Set once the other node has shut down: how many `TellWith` frames of the last link it read.
     pub(super) read_at_shutdown: Option<u64>,
+    /// The `messages` of that announcement, until the link has ended.
+    pub(super) messages_at_shutdown: u32,
 }
 
 pub(super) enum Phase {
@@ -114,6 +120,15 @@ pub(super) struct AskInFlight {
     pub(super) is_of_application: bool,
 }
 
+/// What a channel had carried when it was refused.
+#[derive(Default)]
+pub(super) struct Refused {
+    /// The number of its messages.
+    pub(super) sent: u64,
+    /// The position of a fragmented message whose rest was discarded, so that it never arrives.
+    pub(super) unfinished: Option<u64>,
+}
+
 /// Deferred actions that run after the lock is released.
 #[derive(Default)]
 pub(super) struct Aftermath {
@@ -128,8 +143,10 @@ impl State {
             phase: Phase::Idle,
             queue: Queue::default(),
             failures: 0,
+            is_broken: false,
             channels: Places::new(),
             slot_of_key: HashMap::default(),
+            message_types: Vec::new(),
             idle: VecDeque::new(),
             slot_of_number: HashMap::default(),
             next_channel_number: 0,
@@ -141,10 +158,15 @@ impl State {
             warned_at: None,
             flush: None,
             read_at_shutdown: None,
+            messages_at_shutdown: 0,
         }
     }
 
     pub(super) fn add_channel(&mut self, key: TargetKey) -> ChannelId {
+        if !self.message_types.contains(&(key.message, key.version)) {
+            self.message_types.push((key.message, key.version));
+        }
+
         let channel = Channel {
             key: key.clone(),
             target: Weak::new(),
@@ -168,6 +190,20 @@ impl State {
 
     pub(super) fn slot_of_key(&self, key: &TargetKey) -> Option<ChannelId> {
         self.slot_of_key.get(key).copied()
+    }
+
+    /// Returns the channels to the actor with this name, which has one for each message type.
+    pub(super) fn slots_of_name(&self, name: Arc<str>) -> impl Iterator<Item = ChannelId> {
+        self.message_types
+            .iter()
+            .filter_map(move |&(message, version)| {
+                self.slot_of_key(&TargetKey {
+                    name: name.clone(),
+                    message,
+                    version,
+                    is_endpoint: false,
+                })
+            })
     }
 
     /// Attaches a target to a channel, which is then no longer idle.
@@ -512,26 +548,28 @@ impl State {
         self.serve_channel(slot, config, aftermath);
     }
 
-    /// Closes a refused channel, so that the next message opens a new one. Returns the number of
-    /// messages that were sent on it.
+    /// Closes a refused channel, so that the next message opens a new one.
     pub(super) fn close_refused(
         &mut self,
         number: u32,
         config: &LinkConfig,
         aftermath: &mut Aftermath,
-    ) -> u64 {
+    ) -> Refused {
         let Some(&slot) = self.slot_of_number.get(&number) else {
-            return 0;
+            return Refused::default();
         };
         let channel = self.channel(slot);
-        let nacked = channel.sent;
+        let sent = channel.sent;
+        let mut unfinished = None;
         if !channel.is_closing {
             self.slot_of_number.remove(&number);
-            self.queue.cancel_large(number);
+            if self.queue.cancel_large(number) {
+                unfinished = Some(sent - 1);
+            }
             self.queue.push(&Frame::Close { channel: number });
             self.reset_channel(slot, config, aftermath);
         }
-        nacked
+        Refused { sent, unfinished }
     }
 
     /// Fails the asks to endpoints as not handled if the link has never opened, so that their callers

@@ -1,0 +1,126 @@
+//! Delivers the accepted messages to actors of the other node that are about to stop.
+//!
+//! The acceptor confirms a closed channel when its messages have reached the mailbox. A channel is
+//! closed only after the senders that were already waiting for it, so none of them gets an error.
+//! Later senders open it again.
+
+use std::{sync::Arc, time::Duration};
+
+use tokio::time::sleep;
+
+use super::{
+    Peer,
+    state::{ChannelId, State},
+};
+use crate::outbound::ticket::Ticket;
+
+/// A sender may have chosen its receiver just before the first pass, and send just after it.
+const PASSES: usize = 2;
+
+const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(1);
+const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(32);
+
+/// What [`deliver_accepted`](crate::LinksShared::deliver_accepted) waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Awaiting {
+    /// The messages are in their mailboxes.
+    Arrival,
+    /// Their asks have also ended.
+    Replies,
+}
+
+/// The progress of one channel.
+enum Step {
+    /// These senders are ahead of the close.
+    Waiting(ChannelId, Vec<Arc<Ticket>>),
+    /// The channel with this number awaits its confirmation.
+    Closing(u32),
+}
+
+impl Peer {
+    /// Waits for the messages to the actors with these names, or with `None` to all actors of the
+    /// application. It also returns if the link is lost.
+    pub(crate) async fn deliver_accepted(&self, names: Option<&[String]>, awaiting: Awaiting) {
+        let mut closed = Vec::new();
+        for _ in 0..PASSES {
+            let mut steps = self.locked().first_steps(names);
+            self.until(|state| {
+                steps.retain_mut(|step| !state.advance(step, &mut closed));
+                steps.is_empty()
+            })
+            .await;
+        }
+
+        if awaiting == Awaiting::Replies {
+            self.until(|state| {
+                state
+                    .asks
+                    .values()
+                    .all(|ask| !closed.contains(&ask.channel))
+            })
+            .await;
+        }
+    }
+
+    async fn until(&self, mut is_done: impl FnMut(&mut State) -> bool) {
+        let mut interval = CHECK_INTERVAL_MIN;
+        while !is_done(&mut self.locked()) {
+            sleep(interval).await;
+            interval = CHECK_INTERVAL_MAX.min(interval * 2);
+        }
+    }
+}
+
+impl State {
+    fn first_steps(&mut self, names: Option<&[String]>) -> Vec<Step> {
+        let slots: Vec<_> = match names {
+            Some(names) => names
+                .iter()
+                .flat_map(|name| self.slots_of_name(name.as_str().into()))
+                .collect(),
+            None => self.slot_of_number.values().copied().collect(),
+        };
+
+        let step = |slot| {
+            let channel = self.channels.get(slot)?;
+            let ahead = channel.line.iter().map(|waiting| waiting.ticket.clone());
+            let is_meant = names.is_some() || channel.key.is_of_application();
+            is_meant.then(|| Step::Waiting(slot, ahead.collect()))
+        };
+        slots.into_iter().filter_map(step).collect()
+    }
+
+    /// Takes the next step if it can, and returns whether the channel is done. The number of a
+    /// channel that it closes is added to `closed`.
+    fn advance(&mut self, step: &mut Step, closed: &mut Vec<u32>) -> bool {
+        let (slot, ahead) = match step {
+            Step::Waiting(slot, ahead) => (*slot, ahead),
+            Step::Closing(number) => return !self.slot_of_number.contains_key(number),
+        };
+        let Some(channel) = self.channels.get(slot) else {
+            return true;
+        };
+
+        // A fragmented message must be written completely before the close.
+        let is_ahead = |first: &Arc<Ticket>| ahead.iter().any(|ticket| Arc::ptr_eq(ticket, first));
+        if channel.is_sending_large
+            || channel
+                .line
+                .front()
+                .is_some_and(|first| is_ahead(&first.ticket))
+        {
+            return false;
+        }
+        let Some(number) = channel.number else {
+            return true;
+        };
+
+        if !channel.is_closing {
+            self.idle.retain(|&idle| idle != slot);
+            self.close(slot);
+        }
+        closed.push(number);
+        *step = Step::Closing(number);
+        false
+    }
+}
