@@ -12,15 +12,17 @@ use std::{
 
 use tokio::sync::{Notify, broadcast, broadcast::error::RecvError};
 use treewarden_base::task;
-use treewarden_runtime::{ActorRef, MonitorEvent};
+use treewarden_runtime::{ActorRef, plumbing::Intake};
 
 use super::{
     change::Change,
+    drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
+    local::{Local, LocalActor, LocalAsks},
     reference::ClusterRef,
     replica::Replica,
 };
-use crate::remote::{LinksShared, RemoteMessage};
+use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
 
 /// The number of changes that are buffered for a slow subscriber.
@@ -34,27 +36,17 @@ pub(crate) struct Directory {
     /// Increases whenever the result of a lookup may have changed.
     generation: AtomicU64,
     links: Weak<LinksShared>,
+    pub(super) counters: Arc<LinkCounters>,
 }
 
 pub(super) struct State {
     pub(super) replica: Replica,
-    /// The local actors that have or had entries, by target.
-    locals: HashMap<String, Arc<dyn LocalActor>>,
+    /// The local actors that are exposed or have had entries, by target.
+    locals: HashMap<String, Local>,
     /// The paths of the singleton trees that run on this node, each with a trailing slash.
     singleton_trees: Vec<String>,
     /// `None` after the node has stopped.
     changes: Option<broadcast::Sender<Change>>,
-}
-
-/// An `ActorRef` of any message type.
-trait LocalActor: Any + Send + Sync {
-    fn is_gone(&self) -> bool;
-}
-
-impl<M: Send + 'static> LocalActor for ActorRef<M> {
-    fn is_gone(&self) -> bool {
-        ActorRef::is_gone(self)
-    }
 }
 
 impl State {
@@ -67,11 +59,29 @@ impl State {
             && self
                 .locals
                 .get(&address.target)
-                .is_some_and(|actor| actor.is_gone());
+                .is_some_and(|local| local.actor.is_gone());
         if is_gone {
             self.replica.withdraw(&address.target);
         }
         is_gone
+    }
+
+    /// Adds an actor to the stopped ones or removes it.
+    fn set_stopped(&mut self, target: &str, is_stopped: bool) {
+        if !is_stopped {
+            self.replica.leave(STOPPED, target);
+        } else if let Err(error) = self.replica.join(STOPPED, target) {
+            tracing::warn!(%error, "failed to announce a stop; other nodes keep sending until it ends");
+        }
+    }
+
+    /// Publishes whether a local actor is stopped, if it can be found in the directory.
+    fn announce(&mut self, target: &str) {
+        if let Some(local) = self.locals.get(target)
+            && self.replica.has_entries(target)
+        {
+            self.set_stopped(target, local.actor.is_stopped());
+        }
     }
 
     fn register(&mut self, name: &str, target: &str, path: &str) -> Result<(), GroupError> {
@@ -118,6 +128,10 @@ impl Directory {
             }),
             wake: Notify::new(),
             generation: AtomicU64::new(0),
+            counters: links
+                .upgrade()
+                .map(|links| links.counters())
+                .unwrap_or_default(),
             links,
         })
     }
@@ -142,7 +156,43 @@ impl Directory {
 
     /// Returns all groups, each with the node name of each of its actors.
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
-        self.locked().replica.nodes_of_groups()
+        let mut groups = self.locked().replica.nodes_of_groups();
+        groups.remove(STOPPED);
+        groups
+    }
+
+    pub(super) fn set_stopped(&self, target: &str, is_stopped: bool) {
+        self.with(|state| state.set_stopped(target, is_stopped));
+        self.wake.notify_one();
+    }
+
+    /// Publishes whether a local actor is stopped, and returns what is known about it.
+    pub(super) fn announce(&self, target: &str) -> Option<Local> {
+        let local = self.with(|state| {
+            state.announce(target);
+            state.locals.get(target).cloned()
+        });
+        self.wake.notify_one();
+        local
+    }
+
+    /// Removes all entries of a local actor that is gone.
+    pub(super) fn forget(&self, target: &str) {
+        let forgotten = self.with(|state| {
+            state.replica.withdraw(target);
+            state.locals.remove(target)
+        });
+        drop(forgotten);
+        self.wake.notify_one();
+    }
+
+    pub(super) fn local_actors(&self) -> Vec<Arc<dyn LocalActor>> {
+        let state = self.locked();
+        state
+            .locals
+            .values()
+            .map(|local| local.actor.clone())
+            .collect()
     }
 
     /// Ends all subscriptions, because the node has stopped.
@@ -421,13 +471,35 @@ impl ClusterGroups {
         self.directory.locked().replica.zone().to_owned()
     }
 
+    /// Returns whether the actor's node has announced that the actor is draining or stopped.
+    pub(super) fn is_stopped(&self, Address { node, target }: &Address) -> bool {
+        let replica = &self.directory.locked().replica;
+        replica.is_in_group(STOPPED, node, target) || replica.is_in_group(STOPPED, node, WHOLE_NODE)
+    }
+
+    /// Returns the counter of this node's asks by name to the local actor `target`.
+    pub(super) fn local_asks(&self, target: &str) -> Option<LocalAsks> {
+        Some(self.directory.locked().locals.get(target)?.asks.clone())
+    }
+
+    /// Makes the drains of an actor that is exposed as `name` wait for its remote callers.
+    pub(crate) fn note_exposed<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
+        // The library's own protocols recover from a lost message.
+        if let Some(links) = self.directory.links()
+            && !M::NAME.starts_with("treewarden/")
+        {
+            self.directory
+                .with(|state| self.track(state, &links, name, actor));
+        }
+    }
+
     pub(super) fn reference<M: RemoteMessage>(&self, found: &Found) -> Option<ClusterRef<M>> {
         let links = self.directory.links()?;
         let address = &found.address;
         if links.id() == address.node {
             let local: Arc<dyn Any> = {
                 let state = self.directory.locked();
-                state.locals.get(&address.target)?.clone()
+                state.locals.get(&address.target)?.actor.clone()
             };
             let actor = local.downcast_ref::<ActorRef<M>>()?;
             return Some(ClusterRef::Local(actor.clone()));
@@ -445,14 +517,16 @@ impl ClusterGroups {
     ) -> Result<(), GroupError> {
         let target = target_of(actor);
         self.directory.with(|state| {
-            if !state.locals.contains_key(&target)
+            let local = state.locals.get(&target);
+            if local.is_none_or(|local| !local.names.contains(&target))
                 && let Some(links) = self.directory.links()
             {
                 links.expose(&target, actor).map_err(GroupError::Expose)?;
-                state.locals.insert(target.clone(), Arc::new(actor.clone()));
-                self.watch(&links, &target, actor);
+                self.track(state, &links, &target, actor);
             }
-            act(state, &target)
+            act(state, &target)?;
+            state.announce(&target);
+            Ok(())
         })?;
         self.directory.wake.notify_one();
         Ok(())
@@ -464,27 +538,31 @@ impl ClusterGroups {
         was_there
     }
 
-    /// Removes all entries of an actor when it is permanently gone.
-    fn watch<M: RemoteMessage>(&self, links: &LinksShared, target: &str, actor: &ActorRef<M>) {
-        let directory = Arc::downgrade(&self.directory);
-        let target = target.to_owned();
-        // The task holds only the monitor, so that it does not keep the address alive.
-        let mut monitor = actor.monitor();
-        task::detach_on(links.runtime(), async move {
-            while let Some(event) = monitor.next().await {
-                if !matches!(event, MonitorEvent::Gone { .. }) {
-                    continue;
+    /// Records that an actor is exposed as `name`, and follows it until it is gone.
+    fn track<M: RemoteMessage>(
+        &self,
+        state: &mut State,
+        links: &LinksShared,
+        name: &str,
+        actor: &ActorRef<M>,
+    ) {
+        let local = state
+            .locals
+            .entry(target_of(actor))
+            .or_insert_with_key(|target| {
+                let directory = Arc::downgrade(&self.directory);
+                let intake = Intake::attach(actor);
+                let following = drain::follow(directory, target.clone(), actor.monitor(), intake);
+                task::detach_on(links.runtime(), following);
+                Local {
+                    actor: Arc::new(actor.clone()),
+                    names: Vec::new(),
+                    asks: LocalAsks::default(),
                 }
-                let Some(directory) = directory.upgrade() else {
-                    return;
-                };
-                directory.with(|state| {
-                    state.locals.remove(&target);
-                    state.replica.withdraw(&target);
-                });
-                directory.wake.notify_one();
-            }
-        });
+            });
+        if !local.names.iter().any(|known| known == name) {
+            local.names.push(name.to_owned());
+        }
     }
 }
 
@@ -507,6 +585,16 @@ impl Changes {
     /// If the subscriber has fallen behind, [`missed`](Self::missed) increases. The subscriber
     /// should then look up the names and groups again.
     pub async fn next(&mut self) -> Option<Change> {
+        loop {
+            match self.next_or_stop().await? {
+                Change::Joined { group, .. } | Change::Left { group, .. } if group == STOPPED => {}
+                change => return Some(change),
+            }
+        }
+    }
+
+    /// Like [`next`](Self::next), but also returns the announcements of stops and starts.
+    pub(super) async fn next_or_stop(&mut self) -> Option<Change> {
         loop {
             match self.receiver.recv().await {
                 Ok(change) => return Some(change),

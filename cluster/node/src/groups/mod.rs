@@ -27,12 +27,14 @@
 mod ask;
 pub(crate) mod calls;
 mod change;
+pub(crate) mod drain;
 mod entry;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub mod fuzz;
 mod gossip;
 mod handle;
+mod local;
 mod reference;
 mod replica;
 mod route_error;

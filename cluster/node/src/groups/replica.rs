@@ -258,6 +258,26 @@ impl Replica {
         groups
     }
 
+    /// Returns whether the actor that `node` exposes as `target` is in a group.
+    pub(super) fn is_in_group(&self, group: &str, node: &NodeId, target: &str) -> bool {
+        let key = Key::Group {
+            group: group.to_owned(),
+            target: target.to_owned(),
+        };
+        let entries = self.entries_of(node);
+        entries.is_some_and(|entries| entries.entry(&key).is_some())
+    }
+
+    /// Returns whether a local actor has a name or is in a group.
+    pub(super) fn has_entries(&self, target: &str) -> bool {
+        self.held.contains_key(target)
+    }
+
+    /// Returns the version up to which this replica has the entries of a node.
+    pub(super) fn version_of(&self, node: &NodeId) -> u64 {
+        self.entries_of(node).map_or(0, VersionedEntries::version)
+    }
+
     /// Returns the holder of a name.
     pub(crate) fn name(&self, name: &str) -> Option<Found> {
         let holder = self.holder(name)?;
@@ -352,7 +372,12 @@ impl Replica {
         differs
     }
 
-    fn reachable(&self) -> impl Iterator<Item = &NodeId> {
+    pub(super) fn is_reachable(&self, node: &NodeId) -> bool {
+        let standing = self.members.get(node);
+        standing.is_some_and(|standing| standing.is_reachable)
+    }
+
+    pub(super) fn reachable(&self) -> impl Iterator<Item = &NodeId> {
         let members = self.members.iter();
         members.filter_map(|(node, standing)| standing.is_reachable.then_some(node))
     }

@@ -276,6 +276,7 @@ impl Node {
         let directory_actor = groups::server(directory.clone())
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");
+        groups::drain::serve(&links, &directory);
 
         let inner = Arc::new(Inner {
             elections: Elections::new(system, &cluster, &agent, founds),
@@ -468,7 +469,9 @@ impl Node {
         name: &str,
         target: &ActorRef<M>,
     ) -> Result<(), ExposeError> {
-        self.inner.links.expose(name, target)
+        self.inner.links.expose(name, target)?;
+        self.groups().note_exposed(name, target);
+        Ok(())
     }
 
     /// Lets an exposed actor also accept another version of its messages. See
@@ -592,6 +595,7 @@ impl Node {
     /// restarts its singletons.
     pub async fn leave(&self) -> Result<(), CallError> {
         let handed_over = self.inner.elections.hand_over().await;
+        let _leaving = groups::drain::Leaving::announce(&self.inner.directory).await;
         let _flush = self.inner.links.flush().await;
 
         // From here on, the node leaves even if this future is dropped.
@@ -608,8 +612,9 @@ impl Node {
     /// and leaves the cluster.
     ///
     /// A `singleton::child` has the shutdown timeouts of its tree, and other singletons have 10
-    /// seconds. Tells then have 10 seconds by default to reach their mailboxes, and a warning
-    /// reports the rest; see [`Links::shutdown`]. The leave is then gossiped for the membership's
+    /// seconds. The tells of other nodes then have up to 10 seconds to reach this node's mailboxes.
+    /// This node's own tells have as long again by default, and a warning reports the rest; see
+    /// [`Links::shutdown`]. The leave is then gossiped for the membership's
     /// `leave_linger`, but for at most 10 seconds.
     ///
     /// Asks in flight in both directions fail with
@@ -655,6 +660,7 @@ impl Inner {
 
     async fn end(&self) {
         self.elections.hand_over().await.make_permanent();
+        let _leaving = groups::drain::Leaving::announce(&self.directory).await;
 
         // Other nodes drop their links when they learn of the leave, so the links finish first.
         self.links.shutdown().await;

@@ -20,11 +20,7 @@ use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
 use super::{Deposed, tree_child};
 
-/// How long the actor keeps serving after its name has been withdrawn, so that the messages that
-/// other nodes have already sent still reach it.
-const GRACE_PERIOD: Duration = Duration::from_millis(250);
-
-/// How long a handover waits for the mailbox to become empty.
+/// How long a handover waits for the accepted calls.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How often a handover checks whether the mailbox is empty.
@@ -46,9 +42,9 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// Calls wait for the next holder, within their timeout and the handle's
 /// [limits](treewarden_cluster::groups::WaitLimits).
 ///
-/// - When the holder stops gracefully, it withdraws the name, keeps serving for 250 ms, and then has
-///   up to 5 seconds to empty its mailbox. Asks that are left over go to the next holder, and tells
-///   become dead letters.
+/// - When the holder stops gracefully, it withdraws the name. It then has up to 5 seconds to handle
+///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
+///   not begun go to the next holder, and tells that are left over become dead letters.
 /// - When the holder crashes or is cut off, the asks that were sent to it fail with an error that is
 ///   not [safe to retry](treewarden_cluster::remote::RemoteAskError::is_safe_to_retry). They are not
 ///   repeated, and the tells that were sent to it may be lost.
@@ -196,7 +192,7 @@ struct NameHolder {
 
 impl NameHolder {
     /// Registers the actor's name until the tree shuts down. In a handover, it then delays the
-    /// actor's stop until its mailbox is empty, because the actor stops only after this task.
+    /// actor's stop until its calls are done, because the actor stops only after this task.
     async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
         let actor = cx.system().actor::<M>(&format!("/{}/actor", self.name))?;
         self.node.groups().register(&self.name, &actor)?;
@@ -216,22 +212,33 @@ impl NameHolder {
             return Ok(());
         }
 
-        // The mailbox stays open, unlike in `ActorRef::drain`, because further messages can be
-        // waiting in the links for its capacity.
-        sleep(GRACE_PERIOD).await;
+        let groups = self.node.groups();
+        let finished = async {
+            groups.finish_calls(&actor).await;
+            while actor.queue_depth() > 0 {
+                sleep(DRAIN_CHECK_INTERVAL).await;
+            }
+        };
 
         // The wait also ends if the actor is not running, because nothing empties its mailbox then.
-        let drained = async {
-            while actor.queue_depth() > 0 && actor.state() == AddressState::Running {
+        let exited = async {
+            while actor.state() == AddressState::Running {
                 sleep(DRAIN_CHECK_INTERVAL).await;
+            }
+        };
+        let drained = async {
+            tokio::select! {
+                biased;
+                () = finished => {}
+                () = exited => {}
             }
         };
         if timeout(DRAIN_TIMEOUT, drained).await.is_err() {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
-                "the singleton did not empty its mailbox within {DRAIN_TIMEOUT:?} of a handover; \
-                 the remaining asks go to the next holder, and the tells become dead letters"
+                "the singleton did not finish its calls within {DRAIN_TIMEOUT:?} of a handover; \
+                 the queued asks go to the next holder, and the tells become dead letters"
             );
         }
         Ok(())

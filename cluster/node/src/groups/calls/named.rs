@@ -20,7 +20,7 @@ use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms}
 
 use super::ask::Question;
 use crate::{
-    groups::{ClusterGroups, ClusterRef, ClusterTellError},
+    groups::{ClusterGroups, ClusterRef, ClusterTellError, Found, local::LocalAsks},
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
 };
 
@@ -82,7 +82,26 @@ pub(super) struct Named<M> {
 struct Lookup<M> {
     /// The directory's generation before the lookup, or `None` before the first one.
     generation: Option<u64>,
-    holder: Option<ClusterRef<M>>,
+    holder: Option<Holder<M>>,
+}
+
+struct Holder<M> {
+    actor: ClusterRef<M>,
+    /// Whether its node has announced that it is draining or stopped. A local holder refuses
+    /// messages itself, so this is never set for one.
+    is_stopped: bool,
+    /// Present if it is local.
+    asks: Option<LocalAsks>,
+}
+
+impl<M> Clone for Holder<M> {
+    fn clone(&self) -> Self {
+        Self {
+            actor: self.actor.clone(),
+            is_stopped: self.is_stopped,
+            asks: self.asks.clone(),
+        }
+    }
 }
 
 /// The reason why a call got no holder.
@@ -116,8 +135,13 @@ impl<M: RemoteMessage> Named<M> {
         .into()
     }
 
-    /// Returns the holder, unless its node is unreachable.
-    pub(super) fn holder(&self) -> Option<ClusterRef<M>> {
+    /// Returns the holder, unless it is known to be unreachable or stopped.
+    pub(super) fn running_holder(&self) -> Option<ClusterRef<M>> {
+        let holder = self.cached()?;
+        (!holder.is_stopped).then_some(holder.actor)
+    }
+
+    fn cached(&self) -> Option<Holder<M>> {
         let generation = self.groups.generation();
         let lookup = self.lookup.locked();
         if lookup.generation == Some(generation) {
@@ -130,19 +154,42 @@ impl<M: RemoteMessage> Named<M> {
 
     /// Reads the holder from the directory, and caches it. A call that a change has woken cannot use
     /// the cache, because the directory publishes a change before it raises its generation.
-    fn look_up(&self) -> Option<ClusterRef<M>> {
+    fn look_up(&self) -> Option<Holder<M>> {
         let generation = Some(self.groups.generation());
         let found = self
             .groups
             .whereis(&self.name)
             .filter(|found| found.is_reachable);
-        let holder = found.and_then(|found| self.groups.reference(&found));
+        let holder = found.and_then(|found| self.holder_at(&found));
 
         *self.lookup.locked() = Lookup {
             generation,
             holder: holder.clone(),
         };
         holder
+    }
+
+    fn holder_at(&self, found: &Found) -> Option<Holder<M>> {
+        let address = &found.address;
+
+        // A local holder of another Rust type is called through a link, as from any other node. The
+        // link compares the names and versions of the two types.
+        let through_link = || {
+            let links = self.groups.directory.links()?;
+            Some(ClusterRef::Remote(
+                links.remote(&address.node, &address.target),
+            ))
+        };
+        let actor = self.groups.reference(found).or_else(through_link)?;
+
+        let is_local = actor.is_local();
+        Some(Holder {
+            actor,
+            is_stopped: !is_local && self.groups.is_stopped(address),
+            asks: is_local
+                .then(|| self.groups.local_asks(&address.target))
+                .flatten(),
+        })
     }
 
     pub(super) async fn tell(&self, mut message: M) -> Result<(), ClusterTellError<M>> {
@@ -153,12 +200,17 @@ impl<M: RemoteMessage> Named<M> {
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
 
-            let Err(error) = holder.tell(message).await else {
+            let told = if holder.is_stopped {
+                Err(ClusterTellError::Local(TellError::Stopped(message)))
+            } else {
+                holder.actor.tell(message).await
+            };
+            let Err(error) = told else {
                 return Ok(());
             };
             let is_repeated = match error {
                 ClusterTellError::Local(TellError::Stopped(_) | TellError::Gone(_)) => {
-                    self.loses_name(&holder, deadline).await
+                    self.is_replaced(&holder, deadline).await
                 }
                 ClusterTellError::Remote(
                     RemoteTellError::Disconnected(_) | RemoteTellError::NodeDown(_),
@@ -196,7 +248,21 @@ impl<M: RemoteMessage> Named<M> {
         loop {
             let holder = self.wait_for_holder(deadline).await;
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
-            let error = match holder.ask_with(terms.clone(), request.attempt()?).await {
+            if holder.is_stopped {
+                if self.is_replaced(&holder, deadline).await {
+                    continue;
+                }
+                return Err(AskError::Dead.into());
+            }
+
+            // A holder that hands over waits for the asks that it has accepted.
+            let pending = holder.asks.clone().map(LocalAsks::begin);
+            let answer = holder
+                .actor
+                .ask_with(terms.clone(), request.attempt()?)
+                .await;
+            drop(pending);
+            let error = match answer {
                 Ok(answer) => return Ok(answer),
                 // The request was not sent, and `wait_for_holder` waits for the link. A request
                 // cannot be repeated if it carries the replies of other askers, because they have
@@ -215,15 +281,15 @@ impl<M: RemoteMessage> Named<M> {
             );
 
             // While the stopped holder still has the name, a repeat would go to it again.
-            if !(has_stopped && request.can_repeat() && self.loses_name(&holder, deadline).await) {
+            if !(has_stopped && request.can_repeat() && self.is_replaced(&holder, deadline).await) {
                 return Err(error);
             }
         }
     }
 
-    /// Returns a holder that is local or has an established link.
-    async fn wait_for_holder(&self, deadline: Instant) -> Result<ClusterRef<M>, NoHolder> {
-        if let Some(holder) = self.holder().filter(is_connected) {
+    /// Returns a holder that is local, has an established link, or is known to be stopped.
+    async fn wait_for_holder(&self, deadline: Instant) -> Result<Holder<M>, NoHolder> {
+        if let Some(holder) = self.cached().filter(needs_no_link) {
             return Ok(holder);
         }
 
@@ -239,16 +305,16 @@ impl<M: RemoteMessage> Named<M> {
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 
-    async fn follow_directory(&self) -> Result<ClusterRef<M>, NoHolder> {
+    async fn follow_directory(&self) -> Result<Holder<M>, NoHolder> {
         let _first = self.queue.lock().await;
         let mut changes = self.groups.changes();
         loop {
             let unconnected = match self.look_up() {
-                Some(holder) if is_connected(&holder) => return Ok(holder),
+                Some(holder) if needs_no_link(&holder) => return Ok(holder),
                 holder => holder,
             };
             let connect = async {
-                match &unconnected {
+                match unconnected.as_ref().map(|holder| &holder.actor) {
                     Some(ClusterRef::Remote(holder)) => holder.connect().await,
                     _ => pending().await,
                 }
@@ -265,12 +331,18 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
-    /// Waits until `holder` no longer has the name, and returns whether that happened in time.
-    async fn loses_name(&self, holder: &ClusterRef<M>, deadline: Instant) -> bool {
+    /// Waits until a stopped `holder` has lost the name or is announced to run again, and returns
+    /// whether that happened in time.
+    async fn is_replaced(&self, holder: &Holder<M>, deadline: Instant) -> bool {
         let mut changes = self.groups.changes();
         let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
-        while self.look_up().as_ref() == Some(holder) {
-            if !matches!(timeout_at(deadline, changes.next()).await, Ok(Some(_))) {
+        let is_unchanged =
+            |now: Holder<M>| now.actor == holder.actor && (now.is_stopped || !holder.is_stopped);
+        while self.look_up().is_some_and(is_unchanged) {
+            if !matches!(
+                timeout_at(deadline, changes.next_or_stop()).await,
+                Ok(Some(_))
+            ) {
                 return false;
             }
         }
@@ -299,10 +371,11 @@ impl<M: RemoteMessage> Named<M> {
     }
 }
 
-fn is_connected<M>(holder: &ClusterRef<M>) -> bool {
-    match holder {
+/// Returns whether a call can proceed without waiting for a new link.
+fn needs_no_link<M>(holder: &Holder<M>) -> bool {
+    match &holder.actor {
         ClusterRef::Local(_) => true,
-        ClusterRef::Remote(holder) => holder.is_connected(),
+        ClusterRef::Remote(actor) => holder.is_stopped || actor.is_connected(),
     }
 }
 

@@ -58,7 +58,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
     pub fn try_tell(&self, message: M) -> Result<(), ClusterTellError<M>> {
         match &self.0 {
             Route::Actor(actor) => actor.try_tell(message),
-            Route::Name(named) => match named.holder() {
+            Route::Name(named) => match named.running_holder() {
                 Some(holder) => holder.try_tell(message),
                 None => Err(self.no_receiver(message)),
             },

@@ -71,7 +71,7 @@ impl CurrentNode {
 
 impl<M: RemoteMessage> Serialize for ClusterRef<M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let links = CurrentNode::find().map_err(ser::Error::custom)?.links;
+        let CurrentNode { groups, links } = CurrentNode::find().map_err(ser::Error::custom)?;
         let address = match self {
             Self::Remote(actor) => Address {
                 node: actor.node().clone(),
@@ -82,6 +82,7 @@ impl<M: RemoteMessage> Serialize for ClusterRef<M> {
                 let target = target_of(actor);
                 if links.exposed(&target).as_ref() != Some(actor) {
                     links.expose(&target, actor).map_err(ser::Error::custom)?;
+                    groups.note_exposed(&target, actor);
                 }
                 Address {
                     node: links.id(),

@@ -21,8 +21,8 @@ pub struct Member<M> {
     pub(super) address: Address,
     reference: ClusterRef<M>,
     identity: u64,
-    /// Whether its node is reachable, and neither draining nor cordoned.
-    is_open: bool,
+    /// Whether its node takes work, and the actor is not known to be out of reach or stopped.
+    pub(super) is_open: bool,
     /// Whether it is in this node's zone.
     is_near: bool,
     pub(super) measured: Arc<Measured>,
@@ -43,6 +43,23 @@ impl<M> Member<M> {
             is_near: !zone.is_empty() && found.zone == zone,
             measured: measured.unwrap_or_default(),
             address: found.address,
+        }
+    }
+}
+
+/// Closes the members whose link has failed, because a tell would be queued for a dial that may fail
+/// too. Membership needs seconds to report a dead node. If no other member is left, they stay open.
+pub(super) fn avoid_broken_links<M: RemoteMessage>(members: &mut [Member<M>]) {
+    let is_broken = |member: &Member<M>| match &member.reference {
+        ClusterRef::Remote(actor) => member.is_open && actor.redial_if_broken(),
+        ClusterRef::Local(_) => false,
+    };
+    let are_broken: Vec<_> = members.iter().map(is_broken).collect();
+
+    let mut all = members.iter().zip(&are_broken);
+    if all.any(|(member, is_broken)| !is_broken && member.is_available()) {
+        for (member, is_broken) in members.iter_mut().zip(are_broken) {
+            member.is_open &= !is_broken;
         }
     }
 }
@@ -69,7 +86,9 @@ impl<M: RemoteMessage> Target for Member<M> {
     fn is_available(&self) -> bool {
         self.is_open
             && match &self.reference {
-                ClusterRef::Local(actor) => actor.state() == AddressState::Running,
+                ClusterRef::Local(actor) => {
+                    actor.state() == AddressState::Running && !actor.is_draining()
+                }
                 ClusterRef::Remote(_) => true,
             }
     }

@@ -26,7 +26,7 @@ use treewarden_runtime::{
     },
 };
 
-use self::member::Member;
+use self::member::{Member, avoid_broken_links};
 use super::{
     entry::{Address, Found},
     handle::ClusterGroups,
@@ -45,8 +45,9 @@ pub use self::builder::GroupRouterBuilder;
 ///
 /// The router skips members on nodes that are unreachable,
 /// [draining](crate::membership::Metadata::is_draining) or
-/// [cordoned](crate::membership::Metadata::is_cordoned). It also skips local members that are
-/// restarting or stopped, and members that are [ejected](GroupRouterBuilder::eject).
+/// [cordoned](crate::membership::Metadata::is_cordoned). It also skips members that are draining,
+/// stopped or [ejected](GroupRouterBuilder::eject), and local members that are restarting. After the
+/// link to a node has failed, the router prefers other members until a new link is established.
 ///
 /// Messages without a key stay in the router's own zone, unless its members are all full or
 /// ineligible. Messages with a key ignore zones, so all nodes send a key to the same member as long
@@ -82,7 +83,7 @@ struct Inner<M> {
     groups: ClusterGroups,
     group: String,
     balancer: Balancer,
-    /// The cached members, with the directory generation at which they were read.
+    /// The cached members, with the generation of the directory and the links at which they were read.
     members: Mutex<(Option<u64>, Targets<Member<M>>)>,
 }
 
@@ -317,10 +318,11 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
         &self.inner.balancer
     }
 
-    /// Returns the current members, and refreshes the cache if the directory has changed.
+    /// Returns the current members, and refreshes the cache if the directory or a link has changed.
     fn targets(&self) -> Targets<Member<M>> {
         let inner = &*self.inner;
-        let generation = inner.groups.generation();
+        let link_changes = inner.groups.directory.counters.link_changes();
+        let generation = inner.groups.generation() + link_changes;
         let mut cached = inner.members.locked();
         if cached.0 != Some(generation) {
             let zone = inner.groups.zone();
@@ -330,11 +332,17 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
                 let before = known.binary_search_by(|known| known.address.cmp(&found.address));
                 let measured = before.ok().map(|index| known[index].measured.clone());
                 let reference = inner.groups.reference(&found)?;
-                Some(Member::new(found, reference, &zone, measured))
+
+                // The state of a local member is read at each message, and is more recent.
+                let is_stopped = !reference.is_local() && inner.groups.is_stopped(&found.address);
+                let mut member = Member::new(found, reference, &zone, measured);
+                member.is_open &= !is_stopped;
+                Some(member)
             };
             let found = inner.groups.addresses(&inner.group);
-            let members = found.into_iter().filter_map(member).collect();
-            *cached = (Some(generation), members);
+            let mut members: Vec<_> = found.into_iter().filter_map(member).collect();
+            avoid_broken_links(&mut members);
+            *cached = (Some(generation), members.into());
         }
         cached.1.clone()
     }

@@ -1,0 +1,295 @@
+//! How an actor or a node stops without losing the messages that other nodes have accepted for it.
+//!
+//! 1. Its node *announces* the stop, by adding it to the reserved group [`STOPPED`]. Routers and
+//!    calls by name avoid the members of that group. A singleton withdraws its name instead.
+//! 2. The node sends a [`Flush`] to each reachable member. A member confirms it when its directory
+//!    has the announcement, and its earlier messages have reached the mailbox.
+//! 3. The mailbox closes, and the actor works it off.
+//!
+//! A node of release 0.1.6 or earlier knows neither the group nor the request, and gets
+//! [`GRACE_PERIOD`] instead.
+
+use std::{
+    future::pending,
+    pin::{Pin, pin},
+    sync::{Arc, Weak},
+    time::Duration,
+};
+
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::{join::join_all, task};
+use treewarden_runtime::{
+    ActorRef, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
+};
+
+use super::handle::{ClusterGroups, Directory, target_of};
+use crate::{
+    membership::NodeId,
+    remote::{
+        Awaiting, Lane, Links, LinksShared, OpenRefusal, RemoteAskError, RemoteMessage,
+        endpoint::{Endpoint, Entrance, Offered},
+    },
+};
+
+/// The group of the actors that are draining or stopped, but keep their names and groups.
+pub(super) const STOPPED: &str = "~stopped";
+
+/// The member of [`STOPPED`] that stands for all actors of its node.
+pub(super) const WHOLE_NODE: &str = "*";
+
+/// The endpoint that serves a [`Flush`], and the prefix of its name.
+const TARGET: &str = "~drain/flush";
+const PREFIX: &str = "~drain";
+
+/// How long a stop waits for a member that does not confirm, once the mailbox is empty. It is below
+/// the default shutdown timeout of a child.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long a node that leaves waits for its members, if its mailboxes are not empty.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The time for the messages of a node that cannot confirm them.
+const GRACE_PERIOD: Duration = Duration::from_millis(250);
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Asks a member to deliver what it has accepted for some actors of `node`.
+#[derive(Serialize, Deserialize)]
+struct Flush {
+    node: NodeId,
+    /// The version of that node's entries that contains the announcement.
+    version: u64,
+    /// The exposed names of the actor, or `None` for all actors.
+    names: Option<Vec<String>>,
+    /// Whether the member's asks must also have ended.
+    awaits_replies: bool,
+    confirmed: Reply<()>,
+}
+
+impl RemoteMessage for Flush {
+    const NAME: &'static str = "treewarden/flush";
+    const VERSION: u32 = 1;
+}
+
+// The side of the callers.
+
+/// Makes this node answer the [`Flush`] requests of others.
+pub(crate) fn serve(links: &Links, directory: &Arc<Directory>) {
+    let endpoint = Arc::new(FlushEndpoint(Arc::downgrade(directory)));
+    let resolver = move |_: &str, message: &str, version: u32| match (message, version) {
+        (Flush::NAME, Flush::VERSION) => Ok(Entrance::new::<Flush, Flush>(endpoint.clone())),
+        _ => Err(OpenRefusal::WrongType),
+    };
+    links
+        .expose_endpoints(PREFIX, Arc::new(resolver))
+        .expect("nothing has this prefix yet");
+}
+
+struct FlushEndpoint(Weak<Directory>);
+
+impl Endpoint<Flush> for FlushEndpoint {
+    fn offer(&self, request: Flush, _: Option<&MessageContext>) -> Offered<Flush> {
+        let Some(directory) = self.0.upgrade() else {
+            return Offered::Gone(request);
+        };
+        task::detach(confirm(directory, request));
+        Offered::Taken
+    }
+
+    fn capacity(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        // It is never full.
+        Box::pin(pending())
+    }
+
+    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
+        tracing::warn!(%sender, "failed to decode a request to flush messages");
+    }
+}
+
+async fn confirm(directory: Arc<Directory>, request: Flush) {
+    // Until the announcement has arrived, routers and names would add further messages. It travels
+    // at the same time as the request, and anti-entropy repairs its loss.
+    let given_up_at = Instant::now() + CONFIRMATION_TIMEOUT;
+    let version = || directory.with(|state| state.replica.version_of(&request.node));
+    let mut interval = Duration::from_millis(1);
+    while version() < request.version && Instant::now() < given_up_at {
+        sleep(interval).await;
+        interval = CHECK_INTERVAL;
+    }
+
+    let awaiting = if request.awaits_replies {
+        Awaiting::Replies
+    } else {
+        Awaiting::Arrival
+    };
+    if let Some(links) = directory.links() {
+        let names = request.names.as_deref();
+        links.deliver_accepted(&request.node, names, awaiting).await;
+    }
+    request.confirmed.send(());
+}
+
+// The side of the actor that stops.
+
+/// Waits until every reachable node has confirmed its messages to the local actors with these
+/// names, or with `None` to all of them.
+async fn flush(directory: &Directory, names: Option<Vec<String>>, awaiting: Awaiting) {
+    let Some(links) = directory.links() else {
+        return;
+    };
+    let members: Vec<_> = directory.with(|state| state.replica.reachable().cloned().collect());
+    let names = names.as_deref();
+    let of_member = |member| flush_member(directory, &links, member, names, awaiting);
+
+    // This node can reach its own actors through a link too.
+    let me = links.id();
+    let of_members = join_all(members.iter().map(of_member));
+    tokio::join!(of_members, links.deliver_accepted(&me, names, awaiting));
+}
+
+async fn flush_member(
+    directory: &Directory,
+    links: &Arc<LinksShared>,
+    member: &NodeId,
+    names: Option<&[String]>,
+    awaiting: Awaiting,
+) {
+    let node = links.id();
+    let version = directory.with(|state| state.replica.version_of(&node));
+    let there = links.remote::<Flush>(member, TARGET).on(Lane::Control);
+    let asking = there.ask(|confirmed| Flush {
+        node,
+        version,
+        names: names.map(<[String]>::to_vec),
+        awaits_replies: awaiting == Awaiting::Replies,
+        confirmed,
+    });
+
+    let mut asking = pin!(asking.run());
+    while directory.with(|state| state.replica.is_reachable(member)) {
+        match timeout(10 * CHECK_INTERVAL, &mut asking).await {
+            Err(_elapsed) => {}
+            Ok(Err(RemoteAskError::NotOpened(_) | RemoteAskError::TooManyAsks { .. })) => {
+                return sleep(GRACE_PERIOD).await;
+            }
+            // After any other error, one of the two nodes has lost its links.
+            Ok(_) => return,
+        }
+    }
+}
+
+/// Like [`flush`], but a member that hangs delays the stop only by [`CONFIRMATION_TIMEOUT`]. While
+/// `is_busy`, its messages may merely be waiting for the mailbox.
+async fn flush_in_time(
+    directory: &Directory,
+    names: Option<Vec<String>>,
+    is_busy: impl Fn() -> bool,
+) {
+    let given_up = async {
+        sleep(CONFIRMATION_TIMEOUT).await;
+        while is_busy() {
+            sleep(CHECK_INTERVAL).await;
+        }
+    };
+
+    tokio::select! {
+        biased;
+        () = flush(directory, names.clone(), Awaiting::Arrival) => {}
+        () = given_up => tracing::warn!(
+            ?names,
+            "a stop continues although another node has not confirmed its messages within \
+             {CONFIRMATION_TIMEOUT:?}; those that arrive later are refused"
+        ),
+    }
+}
+
+/// Announces the stops and starts of a local actor, and completes its drains. When the actor is
+/// gone, this removes its entries.
+pub(super) async fn follow(
+    directory: Weak<Directory>,
+    target: String,
+    mut monitor: Monitor,
+    intake: Intake,
+) {
+    loop {
+        let complete_drain = async {
+            if let Some(directory) = directory.upgrade() {
+                let local = directory.announce(&target);
+                if let Some(local) = local.filter(|_| intake.is_holding()) {
+                    let is_busy = || local.actor.has_messages();
+                    flush_in_time(&directory, Some(local.names), is_busy).await;
+                    intake.release();
+                }
+            } else {
+                intake.release();
+            }
+            pending().await
+        };
+
+        // Each event can change what there is to announce, so it starts the work again.
+        tokio::select! {
+            biased;
+            event = monitor.next() => if let None | Some(MonitorEvent::Gone { .. }) = event {
+                break;
+            },
+            () = intake.changed() => {}
+            () = complete_drain => {}
+        }
+    }
+
+    if let Some(directory) = directory.upgrade() {
+        directory.forget(&target);
+    }
+}
+
+/// The announcement that all actors of this node stop. Dropping it withdraws the announcement.
+pub(crate) struct Leaving(Arc<Directory>);
+
+impl Leaving {
+    /// Announces that this node leaves, and waits for the messages that others have accepted.
+    pub(crate) async fn announce(directory: &Arc<Directory>) -> Option<Self> {
+        let actors = directory.local_actors();
+        if actors.is_empty() {
+            return None;
+        }
+
+        let leaving = Self(directory.clone());
+        directory.set_stopped(WHOLE_NODE, true);
+        let deadline = Instant::now() + LEAVE_TIMEOUT;
+        let is_busy =
+            || Instant::now() < deadline && actors.iter().any(|actor| actor.has_messages());
+        flush_in_time(directory, None, is_busy).await;
+        Some(leaving)
+    }
+}
+
+impl Drop for Leaving {
+    fn drop(&mut self) {
+        self.0.set_stopped(WHOLE_NODE, false);
+    }
+}
+
+impl ClusterGroups {
+    /// Waits until the calls that any node has accepted for a local actor are in its mailbox, and
+    /// their asks have ended. Withdraw its name first, and limit the time.
+    #[doc(hidden)]
+    pub fn finish_calls<M: RemoteMessage>(
+        &self,
+        actor: &ActorRef<M>,
+    ) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        self.finish_calls_to(target_of(actor))
+    }
+
+    fn finish_calls_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(async move {
+            let Some(local) = self.directory.announce(&target) else {
+                return;
+            };
+            flush(&self.directory, Some(local.names), Awaiting::Replies).await;
+            while local.asks.are_pending() {
+                sleep(CHECK_INTERVAL).await;
+            }
+        })
+    }
+}
