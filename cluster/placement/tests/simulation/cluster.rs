@@ -12,6 +12,7 @@ use treewarden_cluster::NodeConfig;
 use treewarden_cluster::agent::{Agent, AgentHandle};
 use treewarden_cluster::membership::State;
 use treewarden_cluster::node::Key;
+use treewarden_cluster::remote::LinkConfig;
 use treewarden_runtime::plumbing::YieldNow;
 
 use super::network::Network;
@@ -57,9 +58,13 @@ pub(super) struct Cluster {
     pub(super) random: Random,
     pub(super) now: Duration,
     pub(super) journal: Arc<Journal>,
+    /// The settings of the nodes that start from now on.
+    pub(super) links: LinkConfig,
     network: Arc<Network>,
     addresses: Vec<SocketAddr>,
     members: Vec<Option<Member>>,
+    /// The machines whose links are stalled, each with the end of its stall.
+    stalls: Vec<(usize, Duration)>,
     timeline: Vec<String>,
 }
 
@@ -75,14 +80,16 @@ impl Cluster {
                 cleanup,
                 ..Journal::default()
             }),
+            links: LinkConfig::default(),
             addresses: (0..machines).map(address).collect(),
             members: (0..machines).map(|_| None).collect(),
             network,
+            stalls: Vec::new(),
             timeline: vec![format!("seed {seed}, cleanup {cleanup:?}")],
         }
     }
 
-    fn note(&mut self, event: String) {
+    pub(super) fn note(&mut self, event: String) {
         self.timeline.push(format!("{:?}: {event}", self.now));
     }
 
@@ -113,6 +120,11 @@ impl Cluster {
     // Time.
 
     fn run_round(&mut self) {
+        while let Some(position) = self.stalls.iter().position(|(_, end)| *end <= self.now) {
+            let (machine, _) = self.stalls.remove(position);
+            self.stall_links(machine, false);
+        }
+
         let traffic = self.network.deliver(self.now);
         let is_busy = traffic.has_delivered || traffic.next_in < IDLE_ROUND;
         let end = self.now + if is_busy { BUSY_ROUND } else { IDLE_ROUND };
@@ -179,9 +191,13 @@ impl Cluster {
     pub(super) fn start(&mut self, machine: usize, kind: Kind) {
         self.note(format!("start {machine} as {kind:?}"));
         let address = self.addresses[machine];
+        // A node that has seeds runs no singleton while it is alone.
+        let has_peers = self.addresses.len() > 1;
+        let seeds = self.addresses.iter().copied().filter(|_| has_peers);
         let config = NodeConfig::new("test", format!("n{machine}"))
             .listen(address)
-            .seeds(self.addresses.clone())
+            .seeds(seeds)
+            .links(self.links.clone())
             .key(Key::from_bytes([7; 32]))
             .plaintext_links_on_loopback();
 
@@ -266,6 +282,20 @@ impl Cluster {
             let from = self.addresses[machine].ip();
             self.network.set_tcp_cut(from, to.ip(), is_stalled);
         }
+    }
+
+    /// Holds back the TCP traffic of a machine for `time`, and returns at once.
+    pub(super) fn stall_links_for(&mut self, machine: usize, time: Duration) {
+        self.stall_links(machine, true);
+        self.stalls.push((machine, self.now + time));
+    }
+
+    /// Delays each packet that a machine sends by up to `delay`.
+    pub(super) fn delay_packets(&mut self, machine: usize, delay: Duration) {
+        self.note(format!("delay the packets of {machine} by {delay:?}"));
+        let loss = 0.0;
+        self.network
+            .impair(self.addresses[machine].ip(), delay, loss);
     }
 
     /// Keeps the worker of `to` busy for a while, and sends it `count` tells from `from`.

@@ -7,7 +7,9 @@
 //! | `cluster` | Starts, stops and faults, and the checks that go with them |
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
+//! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
 //! | `histories` | Random sequences of operations and faults |
+//! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
 //! The network is that of the simulation of `App`. It is included by path, so that these tests do
 //! not have to build that crate.
@@ -16,11 +18,13 @@ mod calls;
 mod cases;
 mod cluster;
 mod histories;
+mod ledger;
 #[allow(dead_code, reason = "these tests use only some of its faults")]
 #[path = "../../../../app/src/testkit/simulation/network.rs"]
 mod network;
 mod process;
 mod program;
+mod routes;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
 

@@ -47,7 +47,7 @@ pub(super) struct Journal {
 
 /// Asks the singleton for the index of its term.
 #[derive(Serialize, Deserialize)]
-pub(super) struct WhichTerm(Reply<usize>);
+pub(super) struct WhichTerm(pub(super) Reply<usize>);
 
 impl RemoteMessage for WhichTerm {
     const NAME: &'static str = "test/which-term";

@@ -1,0 +1,115 @@
+//! Group routers, names and drains, beside nodes that are dead or hang.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
+use treewarden_runtime::Routing;
+
+use super::cluster::{Cluster, Kind, SECOND};
+use super::program::{Job, WORKERS, WhichTerm, Worker};
+
+fn three_nodes() -> Cluster {
+    let mut cluster = Cluster::new(0, 3, Duration::ZERO);
+    (0..3).for_each(|machine| cluster.start(machine, Kind::Candidate));
+    cluster.until_serving();
+    cluster
+}
+
+/// Sends tells through `router` from the first machine, and checks that all are handled.
+fn count_through(cluster: &mut Cluster, router: &treewarden_cluster::groups::GroupRouter<Job>) {
+    let router = router.clone();
+    cluster.on(0, async move |_| {
+        for _ in 0..30 {
+            router.tell(Job::Count).await.unwrap();
+            sleep(SECOND / 100).await;
+        }
+    });
+    cluster.until_counted(30);
+}
+
+#[test]
+fn router_accepts_no_tell_for_a_killed_node() {
+    let mut cluster = three_nodes();
+    let groups = cluster.program(0).node.groups();
+    let router = groups.router(WORKERS, Routing::RoundRobin);
+    count_through(&mut cluster, &router);
+
+    cluster.kill(2);
+    cluster.run_for(SECOND / 10);
+    count_through(&mut cluster, &router);
+}
+
+#[test]
+fn router_returns_to_a_member_whose_link_works_again() {
+    let mut cluster = three_nodes();
+    let groups = cluster.program(0).node.groups();
+    let router = groups.router(WORKERS, Routing::RoundRobin);
+    count_through(&mut cluster, &router);
+
+    cluster.on(2, async |program| program.node.links().break_all());
+    cluster.run_for(SECOND / 10);
+    count_through(&mut cluster, &router);
+    let members = cluster.on(0, async move |_| router.members());
+    assert!(members.iter().all(|member| member.is_eligible));
+}
+
+#[test]
+fn call_by_name_with_another_type_fails_at_once_on_every_node() {
+    let mut cluster = three_nodes();
+    cluster.on(0, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        program.node.groups().register("worker", &worker).unwrap();
+    });
+
+    for machine in [0, 1] {
+        let answer = cluster.on(machine, async |program| {
+            let handle = program.node.groups().named("worker");
+            handle.ask(WhichTerm).timeout(SECOND).await
+        });
+        assert_eq!(
+            answer,
+            Err(RemoteAskError::NotOpened(OpenRefusal::WrongType))
+        );
+    }
+}
+
+#[test]
+fn drain_waits_three_seconds_for_a_node_whose_links_hang() {
+    let mut cluster = three_nodes();
+    cluster.stall_links(2, true);
+    let took = cluster.on(0, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        program.node.groups().join("others", &worker).unwrap();
+
+        let began = Instant::now();
+        worker.drain();
+        assert!(worker.closed().await.is_orderly());
+        began.elapsed()
+    });
+    assert_eq!(took.as_secs(), 3);
+}
+
+#[test]
+fn drain_handles_the_backlog_of_a_remote_reference() {
+    let mut cluster = three_nodes();
+    let (node, worker) = cluster.on(1, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        program.node.expose("draining", &worker).unwrap();
+        (program.node.id(), worker)
+    });
+
+    // The backlog exceeds the mailbox, and lasts longer than the wait for a node that hangs.
+    cluster.on(0, async move |program| {
+        let remote = program.node.remote(&node, "draining");
+        remote.tell(Job::Sleep(4 * SECOND)).await.unwrap();
+        for _ in 0..1500 {
+            remote.tell(Job::Count).await.unwrap();
+        }
+    });
+    cluster.on(1, async move |_| {
+        worker.drain();
+        worker.closed().await;
+    });
+    cluster.until_counted(1500);
+}
