@@ -155,6 +155,10 @@ async fn flush_member(
     names: Option<&[String]>,
     awaiting: Awaiting,
 ) {
+    if directory.with(|state| state.without_flush.contains(member)) {
+        return sleep(GRACE_PERIOD).await;
+    }
+
     let node = links.id();
     let version = directory.with(|state| state.replica.version_of(&node));
     let there = links.remote::<Flush>(member, TARGET).on(Lane::Control);
@@ -170,13 +174,24 @@ async fn flush_member(
     while directory.with(|state| state.replica.is_reachable(member)) {
         match timeout(10 * CHECK_INTERVAL, &mut asking).await {
             Err(_elapsed) => {}
-            Ok(Err(RemoteAskError::NotOpened(_) | RemoteAskError::TooManyAsks { .. })) => {
+            Ok(Err(RemoteAskError::NotOpened(_))) => {
+                note_without_flush(directory, member);
                 return sleep(GRACE_PERIOD).await;
             }
+            Ok(Err(RemoteAskError::TooManyAsks { .. })) => return sleep(GRACE_PERIOD).await,
             // After any other error, one of the two nodes has lost its links.
             Ok(_) => return,
         }
     }
+}
+
+fn note_without_flush(directory: &Directory, member: &NodeId) {
+    directory.with(|state| {
+        let replica = &state.replica;
+        let stays = |other: &NodeId| other != member && replica.is_reachable(other);
+        state.without_flush.retain(stays);
+        state.without_flush.push(member.clone());
+    });
 }
 
 /// Like [`flush`], but a member that hangs delays the stop only by [`CONFIRMATION_TIMEOUT`]. While

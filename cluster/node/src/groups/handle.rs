@@ -22,6 +22,7 @@ use super::{
     reference::ClusterRef,
     replica::Replica,
 };
+use crate::membership::NodeId;
 use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
 
@@ -43,6 +44,9 @@ pub(super) struct State {
     pub(super) replica: Replica,
     /// The local actors that are exposed or have had entries, by target.
     locals: HashMap<String, Local>,
+    /// The members that do not know the [flush](drain) request. They would count each further one as
+    /// misdirected, and raise an alert.
+    pub(super) without_flush: Vec<NodeId>,
     /// The paths of the singleton trees that run on this node, each with a trailing slash.
     singleton_trees: Vec<String>,
     /// `None` after the node has stopped.
@@ -75,13 +79,14 @@ impl State {
         }
     }
 
-    /// Publishes whether a local actor is stopped, if it can be found in the directory.
-    fn announce(&mut self, target: &str) {
-        if let Some(local) = self.locals.get(target)
-            && self.replica.has_entries(target)
-        {
-            self.set_stopped(target, local.actor.is_stopped());
-        }
+    /// Publishes whether a local actor is stopped. Returns `false` if no entry leads to it.
+    fn announce(&mut self, target: &str) -> bool {
+        let local = self.locals.get(target);
+        let Some(local) = local.filter(|_| self.replica.has_entries(target)) else {
+            return false;
+        };
+        self.set_stopped(target, local.actor.is_stopped());
+        true
     }
 
     fn register(&mut self, name: &str, target: &str, path: &str) -> Result<(), GroupError> {
@@ -123,6 +128,7 @@ impl Directory {
             state: Mutex::new(State {
                 replica,
                 locals: HashMap::new(),
+                without_flush: Vec::new(),
                 singleton_trees: Vec::new(),
                 changes: Some(broadcast::Sender::new(CHANGES_KEPT)),
             }),
@@ -168,12 +174,12 @@ impl Directory {
 
     /// Publishes whether a local actor is stopped, and returns what is known about it.
     pub(super) fn announce(&self, target: &str) -> Option<Local> {
-        let local = self.with(|state| {
-            state.announce(target);
+        self.with(|state| {
+            if state.announce(target) {
+                self.wake.notify_one();
+            }
             state.locals.get(target).cloned()
-        });
-        self.wake.notify_one();
-        local
+        })
     }
 
     /// Removes all entries of a local actor that is gone.
