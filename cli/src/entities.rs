@@ -20,7 +20,7 @@ pub struct Query {
 }
 
 /// The former name of [`Query`].
-#[deprecated(since = "0.1.0", note = "renamed to `Query`")]
+#[deprecated(since = "0.1.2", note = "renamed to `Query`")]
 pub type Look = Query;
 
 impl Query {

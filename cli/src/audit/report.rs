@@ -192,7 +192,7 @@ impl Report {
     }
 
     /// The former name of [`to_text`](Self::to_text).
-    #[deprecated(since = "0.1.0", note = "renamed to `to_text`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `to_text`")]
     pub fn in_words(&self) -> String {
         self.to_text()
     }

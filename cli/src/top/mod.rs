@@ -204,25 +204,25 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
 }
 
 /// The former name of [`fetch`].
-#[deprecated(since = "0.1.0", note = "renamed to `fetch`")]
+#[deprecated(since = "0.1.2", note = "renamed to `fetch`")]
 pub fn look(top: &Top) -> Result<Value, TopError> {
     fetch(top)
 }
 
 /// The former name of [`fetch_all`].
-#[deprecated(since = "0.1.0", note = "renamed to `fetch_all`")]
+#[deprecated(since = "0.1.2", note = "renamed to `fetch_all`")]
 pub fn look_at_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
     fetch_all(tops)
 }
 
 /// The former name of [`render`].
-#[deprecated(since = "0.1.0", note = "renamed to `render`")]
+#[deprecated(since = "0.1.2", note = "renamed to `render`")]
 pub fn picture(state: &Value, before: &mut Before) -> String {
     render(state, before)
 }
 
 /// The former name of [`render_all`].
-#[deprecated(since = "0.1.0", note = "renamed to `render_all`")]
+#[deprecated(since = "0.1.2", note = "renamed to `render_all`")]
 pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
     render_all(tops, states)
 }

@@ -73,6 +73,6 @@ pub use plan::{Assignment, Command, Planner, Site, Standing, Wanted};
 
 /// The earlier name of [`Assignment`].
 #[doc(hidden)]
-#[deprecated(since = "0.1.0", note = "renamed to `Assignment`")]
+#[deprecated(since = "0.1.1", note = "renamed to `Assignment`")]
 pub type Place = Assignment;
 pub use upkeep::{cordon, drain, uncordon};

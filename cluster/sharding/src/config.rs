@@ -110,7 +110,7 @@ impl ShardingConfig {
     }
 
     /// The former name of [`delivery_timeout`](Self::delivery_timeout).
-    #[deprecated(since = "0.1.0", note = "renamed to `delivery_timeout`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `delivery_timeout`")]
     #[must_use]
     pub fn patience(self, patience: Duration) -> Self {
         self.delivery_timeout(patience)

@@ -31,7 +31,7 @@ pub struct EntityLocation {
 }
 
 /// The former name of [`EntityLocation`].
-#[deprecated(since = "0.1.0", note = "renamed to `EntityLocation`")]
+#[deprecated(since = "0.1.2", note = "renamed to `EntityLocation`")]
 pub type Whereabouts = EntityLocation;
 
 impl EntityLocation {

@@ -52,7 +52,7 @@ impl VolumesConfig {
     }
 
     /// The former name of [`replicas`](Self::replicas).
-    #[deprecated(since = "0.1.0", note = "renamed to `replicas`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `replicas`")]
     #[must_use]
     pub fn copies(self, copies: usize) -> Self {
         self.replicas(copies)
@@ -91,7 +91,7 @@ impl VolumesConfig {
     }
 
     /// The former name of [`transfer_rate`](Self::transfer_rate).
-    #[deprecated(since = "0.1.0", note = "renamed to `transfer_rate`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `transfer_rate`")]
     #[must_use]
     pub fn rate(self, bytes_per_second: u64) -> Self {
         self.transfer_rate(bytes_per_second)

@@ -173,7 +173,7 @@ impl Operate {
     }
 
     /// The former name of [`mark_started`](Self::mark_started).
-    #[deprecated(since = "0.1.0", note = "renamed to `mark_started`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `mark_started`")]
     pub fn has_started(&self) {
         self.mark_started()
     }

@@ -91,5 +91,5 @@ pub mod internal {
 }
 
 /// The former name of [`HealthReason`].
-#[deprecated(since = "0.1.0", note = "renamed to `HealthReason`")]
+#[deprecated(since = "0.1.2", note = "renamed to `HealthReason`")]
 pub type Why = HealthReason;

@@ -179,11 +179,11 @@ pub use Dispatcher as Placement;
 pub use OverrunLocation as Whereabouts;
 
 /// The old name of [`SystemEvent`].
-#[deprecated(since = "0.1.0", note = "renamed to `SystemEvent`")]
+#[deprecated(since = "0.1.2", note = "renamed to `SystemEvent`")]
 #[doc(hidden)]
 pub type Occurrence = SystemEvent;
 
 /// The old name of [`TreeSnapshot`].
 #[doc(hidden)]
-#[deprecated(since = "0.1.0", note = "renamed to `TreeSnapshot`")]
+#[deprecated(since = "0.1.2", note = "renamed to `TreeSnapshot`")]
 pub type NodeSnapshot = TreeSnapshot;

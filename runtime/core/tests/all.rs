@@ -1,4 +1,5 @@
-//! The integration tests of this crate. They share one binary, because each binary is slow to link.
+//! The integration tests of this crate. They share one binary, because each further binary would
+//! compile the generic code again.
 #![allow(clippy::disallowed_methods, reason = "tests spawn as programs do")]
 #![allow(missing_docs)]
 

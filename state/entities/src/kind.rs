@@ -120,7 +120,7 @@ impl<E: Entity> Kind<E> {
     }
 
     /// The previous name of [`active_max`](Self::active_max).
-    #[deprecated(since = "0.1.0", note = "renamed to `active_max`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `active_max`")]
     pub fn awake_max(self, most: usize) -> Self {
         self.active_max(most)
     }

@@ -102,7 +102,7 @@ pub use reminders::{Reminder, Reminders};
 pub use tell::Tell;
 
 /// The previous name of [`Location`].
-#[deprecated(since = "0.1.0", note = "renamed to `Location`")]
+#[deprecated(since = "0.1.2", note = "renamed to `Location`")]
 pub type Located = Location;
 
 /// The internal API under the names of release 8f7e94e.

@@ -101,7 +101,7 @@ pub use store::{
 };
 
 /// The earlier name of [`FollowerRetention`].
-#[deprecated(since = "0.1.0", note = "renamed to `FollowerRetention`")]
+#[deprecated(since = "0.1.2", note = "renamed to `FollowerRetention`")]
 pub type KeptFor = FollowerRetention;
 
 #[doc(hidden)]

@@ -248,7 +248,7 @@ impl<M: Send + 'static> Workers<M> {
     }
 
     /// The old name of [`register`](Self::register).
-    #[deprecated(since = "0.1.0", note = "renamed to `register`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `register`")]
     #[doc(hidden)]
     #[must_use]
     pub fn show(self) -> Self {

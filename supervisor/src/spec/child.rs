@@ -246,7 +246,7 @@ impl Child {
     }
 
     /// Where an actor or task runs.
-    #[deprecated(since = "0.1.0", note = "renamed to `dispatcher`")]
+    #[deprecated(since = "0.1.1", note = "renamed to `dispatcher`")]
     pub fn placement(self, dispatcher: Dispatcher) -> Self {
         self.dispatcher(dispatcher)
     }

@@ -32,7 +32,7 @@ pub struct ChildContext {
 }
 
 /// The location of a child in its tree, and the observer that it reports to.
-#[deprecated(since = "0.1.0", note = "renamed to `ChildContext`")]
+#[deprecated(since = "0.1.1", note = "renamed to `ChildContext`")]
 pub type ChildPlace = ChildContext;
 
 /// Options that apply only to some kinds of children.

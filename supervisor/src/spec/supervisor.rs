@@ -177,7 +177,7 @@ impl Supervisor {
     }
 
     /// Sets the maximum number of children for [`Tree::start_child`](crate::Tree::start_child).
-    #[deprecated(since = "0.1.0", note = "renamed to `children_max`")]
+    #[deprecated(since = "0.1.1", note = "renamed to `children_max`")]
     pub fn max_children(self, most: usize) -> Self {
         self.children_max(most)
     }

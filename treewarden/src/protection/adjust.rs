@@ -38,7 +38,7 @@ pub fn register_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &
 }
 
 /// The former name of [`register_adjustable`].
-#[deprecated(since = "0.1.0", note = "renamed to `register_adjustable`")]
+#[deprecated(since = "0.1.2", note = "renamed to `register_adjustable`")]
 pub fn show_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &impl Adjust) {
     register_adjustable(system, name, policy);
 }

@@ -71,13 +71,13 @@ fn add(system: &System, watched: Watched) {
 }
 
 /// The former name of [`register`].
-#[deprecated(since = "0.1.0", note = "renamed to `register`")]
+#[deprecated(since = "0.1.2", note = "renamed to `register`")]
 pub fn show(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
     register(system, name, policy);
 }
 
 /// The former name of [`register_call`].
-#[deprecated(since = "0.1.0", note = "renamed to `register_call`")]
+#[deprecated(since = "0.1.2", note = "renamed to `register_call`")]
 pub fn show_call(system: &System, from: impl Into<Arc<str>>, to: impl Into<String>, retry: &Retry) {
     register_call(system, from, to, retry);
 }

@@ -196,7 +196,7 @@ impl Engine {
     }
 
     /// The former name of [`read_stale`](Self::read_stale).
-    #[deprecated(since = "0.1.0", note = "renamed to `read_stale`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `read_stale`")]
     pub fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
         self.read_stale(look)
     }

@@ -88,7 +88,7 @@ impl Timing {
     }
 
     /// The former name of [`holder_ttl`](Self::holder_ttl).
-    #[deprecated(since = "0.1.0", note = "renamed to `holder_ttl`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `holder_ttl`")]
     #[must_use]
     pub fn owner_has(&self, ttl: Duration) -> Duration {
         self.holder_ttl(ttl)
@@ -101,7 +101,7 @@ impl Timing {
     }
 
     /// The former name of [`store_ttl`](Self::store_ttl).
-    #[deprecated(since = "0.1.0", note = "renamed to `store_ttl`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `store_ttl`")]
     #[must_use]
     pub fn store_waits(&self, ttl: Duration) -> Duration {
         self.store_ttl(ttl)

@@ -98,7 +98,7 @@ impl RecoverError {
     }
 
     /// The former name of [`is_usage_error`](Self::is_usage_error).
-    #[deprecated(since = "0.1.0", note = "renamed to `is_usage_error`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `is_usage_error`")]
     pub fn is_of_input(&self) -> bool {
         self.is_usage_error()
     }

@@ -73,7 +73,7 @@ impl Report {
     }
 
     /// The former name of [`is_healthy`](Self::is_healthy).
-    #[deprecated(since = "0.1.0", note = "renamed to `is_healthy`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `is_healthy`")]
     #[must_use]
     pub fn is_well(&self) -> bool {
         self.is_healthy()

@@ -43,9 +43,9 @@ pub use stream::{
 };
 
 /// The old name of [`SecureSessions`].
-#[deprecated(since = "0.1.0", note = "renamed to `SecureSessions`")]
+#[deprecated(since = "0.1.1", note = "renamed to `SecureSessions`")]
 pub type Courier = SecureSessions;
 
 /// The old name of [`SecureStream`].
-#[deprecated(since = "0.1.0", note = "renamed to `SecureStream`")]
+#[deprecated(since = "0.1.1", note = "renamed to `SecureStream`")]
 pub type Line = SecureStream;

@@ -69,7 +69,7 @@ pub use view::{Peer, Unreachable, View};
 pub use self::stability::OnFlapping as Restless;
 
 /// The old name of [`StabilityWindow`].
-#[deprecated(since = "0.1.0", note = "renamed to `StabilityWindow`")]
+#[deprecated(since = "0.1.2", note = "renamed to `StabilityWindow`")]
 #[doc(hidden)]
 pub type Patience = StabilityWindow;
 

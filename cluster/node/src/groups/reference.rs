@@ -57,7 +57,7 @@ impl<M: RemoteMessage> ClusterRef<M> {
     /// # Errors
     ///
     /// See [`RemoteAskError`]. The errors of a local ask are wrapped in [`RemoteAskError::Ask`].
-    #[deprecated(since = "0.1.0", note = "use `request(question).timeout(timeout)`")]
+    #[deprecated(since = "0.1.2", note = "use `request(question).timeout(timeout)`")]
     pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, RemoteAskError>
     where
         T: Send + 'static,

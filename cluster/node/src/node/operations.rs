@@ -73,7 +73,7 @@ impl Node {
 
     /// The old name of [`retire`](Self::retire). *Draining* now means moving work off a node that
     /// stays in the cluster.
-    #[deprecated(since = "0.1.0", note = "renamed to `retire`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `retire`")]
     pub async fn drain(&self, timeout: Duration) -> Drained {
         self.retire(timeout).await
     }

@@ -78,7 +78,7 @@ pub use options::SingletonOptions;
 pub use machine::{Machine, Voter};
 
 /// The old name of [`SingletonElection`].
-#[deprecated(since = "0.1.0", note = "renamed to `SingletonElection`")]
+#[deprecated(since = "0.1.2", note = "renamed to `SingletonElection`")]
 pub type Duty = SingletonElection;
 
 // The old name. It is a re-export, because variants cannot be imported through a deprecated type

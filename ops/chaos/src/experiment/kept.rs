@@ -38,7 +38,7 @@ pub fn register_reports(system: &System, place: impl Into<PathBuf>) {
 }
 
 /// The former name of [`register_reports`].
-#[deprecated(since = "0.1.0", note = "renamed to `register_reports`")]
+#[deprecated(since = "0.1.2", note = "renamed to `register_reports`")]
 pub fn show_reports(system: &System, place: impl Into<PathBuf>) {
     register_reports(system, place);
 }

@@ -139,7 +139,7 @@ impl Evaluator {
     }
 
     /// The former name of [`evaluate`](Self::evaluate).
-    #[deprecated(since = "0.1.0", note = "renamed to `evaluate`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `evaluate`")]
     pub fn judge(&mut self, now: SystemTime) -> Vec<Notice> {
         self.evaluate(now)
     }

@@ -115,7 +115,7 @@ impl Edge {
     }
 
     /// The former name of [`drain_timeout`](Self::drain_timeout).
-    #[deprecated(since = "0.1.0", note = "renamed to `drain_timeout`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `drain_timeout`")]
     #[must_use]
     pub fn patience(self, patience: Duration) -> Self {
         self.drain_timeout(patience)

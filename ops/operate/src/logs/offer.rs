@@ -44,7 +44,7 @@ impl Logs {
     }
 
     /// The former name of [`register`](Self::register).
-    #[deprecated(since = "0.1.0", note = "renamed to `register`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `register`")]
     pub fn show(&self, system: &System) {
         self.register(system)
     }

@@ -84,7 +84,7 @@ impl Requests {
     }
 
     /// The former name of [`record`](Self::record).
-    #[deprecated(since = "0.1.0", note = "renamed to `record`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `record`")]
     pub fn note(&self, outcome: Outcome, took: Duration) {
         self.record(outcome, took)
     }

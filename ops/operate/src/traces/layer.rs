@@ -68,7 +68,7 @@ impl Traces {
     }
 
     /// The former name of [`sample_ratio`](Self::sample_ratio).
-    #[deprecated(since = "0.1.0", note = "renamed to `sample_ratio`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `sample_ratio`")]
     #[must_use]
     pub fn share(self, share: f64) -> Self {
         self.sample_ratio(share)

@@ -79,7 +79,7 @@ impl HostSpec {
     }
 
     /// The old name of [`dispatcher`](Self::dispatcher).
-    #[deprecated(since = "0.1.0", note = "renamed to `dispatcher`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `dispatcher`")]
     #[doc(hidden)]
     pub fn placement(self, dispatcher: Dispatcher) -> Self {
         self.dispatcher(dispatcher)

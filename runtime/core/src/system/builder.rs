@@ -54,7 +54,7 @@ impl SystemBuilder {
     }
 
     /// The old name of [`hung_max`](Self::hung_max).
-    #[deprecated(since = "0.1.0", note = "renamed to `hung_max`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `hung_max`")]
     #[doc(hidden)]
     pub fn max_hung(self, handlers: usize) -> Self {
         self.hung_max(handlers)
@@ -104,7 +104,7 @@ impl SystemBuilder {
     }
 
     /// The old name of [`task_scheduler`](Self::task_scheduler).
-    #[deprecated(since = "0.1.0", note = "renamed to `task_scheduler`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `task_scheduler`")]
     #[doc(hidden)]
     pub fn turnstile(self, scheduler: Arc<dyn TaskScheduler>) -> Self {
         self.task_scheduler(scheduler)

@@ -159,7 +159,7 @@ impl System {
     }
 
     /// The old name of [`has_task_scheduler`](Self::has_task_scheduler).
-    #[deprecated(since = "0.1.0", note = "renamed to `has_task_scheduler`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `has_task_scheduler`")]
     #[doc(hidden)]
     pub fn has_turnstile(&self) -> bool {
         self.has_task_scheduler()

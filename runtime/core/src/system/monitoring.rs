@@ -38,7 +38,7 @@ impl System {
     }
 
     /// The old name of [`emit_event`](Self::emit_event).
-    #[deprecated(since = "0.1.0", note = "renamed to `emit_event`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `emit_event`")]
     #[doc(hidden)]
     pub fn tell_event(&self, describe: impl FnOnce() -> SystemEvent) {
         self.emit_event(describe);

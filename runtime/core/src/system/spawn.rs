@@ -77,7 +77,7 @@ impl SpawnOptions {
     }
 
     /// The old name of [`dispatcher`](Self::dispatcher).
-    #[deprecated(since = "0.1.0", note = "renamed to `dispatcher`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `dispatcher`")]
     #[doc(hidden)]
     pub fn placement(self, dispatcher: Dispatcher) -> Self {
         self.dispatcher(dispatcher)

@@ -137,7 +137,7 @@ impl BreakerConfig {
     }
 
     /// The old name of [`probe_timeout`](Self::probe_timeout).
-    #[deprecated(since = "0.1.0", note = "renamed to `probe_timeout`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `probe_timeout`")]
     #[doc(hidden)]
     #[must_use]
     pub fn probe_patience(self, probe_timeout: Duration) -> Self {

@@ -174,7 +174,7 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     }
 
     /// The previous name of [`with_clock`](Self::with_clock).
-    #[deprecated(since = "0.1.0", note = "renamed to `with_clock`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `with_clock`")]
     pub fn new_by<M>(
         wall_clock: fn() -> SystemTime,
         name: &str,

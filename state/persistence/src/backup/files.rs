@@ -98,7 +98,7 @@ impl StoreFiles {
     /// # Errors
     ///
     /// See [`view`](Self::view).
-    #[deprecated(since = "0.1.0", note = "renamed to `view`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `view`")]
     pub fn look(&mut self) -> Result<StoreView, BackupError> {
         self.view()
     }

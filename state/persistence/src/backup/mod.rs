@@ -59,7 +59,7 @@ use crate::storage::{FileName, Files, Mode, Storage, StorageError};
 use crate::{Hold, Store};
 
 /// The earlier name of [`StoreView`].
-#[deprecated(since = "0.1.0", note = "renamed to `StoreView`")]
+#[deprecated(since = "0.1.2", note = "renamed to `StoreView`")]
 pub type Look = StoreView;
 
 /// This length is small, so that the files of a backup grow as they are written instead of being

@@ -49,13 +49,13 @@ impl NotDelivered {
     }
 
     /// The earlier name of [`permanent`](Self::permanent).
-    #[deprecated(since = "0.1.0", note = "renamed to `permanent`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `permanent`")]
     pub fn for_good(reason: impl fmt::Display) -> Self {
         Self::permanent(reason)
     }
 
     /// The earlier name of [`transient`](Self::transient).
-    #[deprecated(since = "0.1.0", note = "renamed to `transient`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `transient`")]
     pub fn for_now(reason: impl fmt::Display) -> Self {
         Self::transient(reason)
     }

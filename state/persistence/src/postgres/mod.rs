@@ -185,7 +185,7 @@ impl Postgres {
     }
 
     /// Sets the [`retry_timeout`](Self::retry_timeout).
-    #[deprecated(since = "0.1.0", note = "renamed to `retry_timeout`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `retry_timeout`")]
     #[must_use]
     pub fn patience(self, time: Duration) -> Self {
         self.retry_timeout(time)

@@ -50,5 +50,5 @@ pub use self::error::StandbyError;
 pub use self::source::Source;
 
 /// The earlier name of [`StoreReplica`].
-#[deprecated(since = "0.1.0", note = "renamed to `StoreReplica`")]
+#[deprecated(since = "0.1.2", note = "renamed to `StoreReplica`")]
 pub type Copy = StoreReplica;

@@ -67,7 +67,7 @@ impl Store {
     }
 
     /// The earlier name of [`register_metrics`](Self::register_metrics).
-    #[deprecated(since = "0.1.0", note = "renamed to `register_metrics`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `register_metrics`")]
     pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
         self.register_metrics(system, name);
     }

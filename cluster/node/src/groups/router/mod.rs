@@ -193,7 +193,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     /// # Errors
     ///
     /// See [`GroupAskError`].
-    #[deprecated(since = "0.1.0", note = "use `request(question).timeout(timeout)`")]
+    #[deprecated(since = "0.1.2", note = "use `request(question).timeout(timeout)`")]
     pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, GroupAskError>
     where
         T: Send + 'static,
@@ -209,7 +209,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     ///
     /// See [`GroupAskError`].
     #[deprecated(
-        since = "0.1.0",
+        since = "0.1.2",
         note = "use `request_by(key, question).timeout(timeout)`"
     )]
     pub async fn ask_by<K, T, F>(
@@ -227,7 +227,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     }
 
     /// Like [`request_all`](Self::request_all), with a timeout that starts now.
-    #[deprecated(since = "0.1.0", note = "use `request_all(question).timeout(timeout)`")]
+    #[deprecated(since = "0.1.2", note = "use `request_all(question).timeout(timeout)`")]
     pub fn gather<T, F>(&self, timeout: Duration, question: F) -> GroupGather<'_, M, T, F>
     where
         T: Send + 'static,

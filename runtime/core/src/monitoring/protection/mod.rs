@@ -100,7 +100,7 @@ impl ProtectionSnapshot {
     }
 
     /// The old name of [`metric`](Self::metric).
-    #[deprecated(since = "0.1.0", note = "renamed to `metric`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `metric`")]
     #[doc(hidden)]
     pub fn figure(self, name: &'static str, value: MetricValue) -> Self {
         self.metric(name, value)

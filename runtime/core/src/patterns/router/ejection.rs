@@ -67,7 +67,7 @@ impl Ejection {
     }
 
     /// The old name of [`share_max`](Self::share_max).
-    #[deprecated(since = "0.1.0", note = "renamed to `share_max`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `share_max`")]
     #[doc(hidden)]
     #[must_use]
     pub fn at_most(self, share: f64) -> Self {

@@ -23,7 +23,7 @@ impl<M: Send + 'static> Router<M> {
     }
 
     /// The old name of [`register_metrics`](Self::register_metrics).
-    #[deprecated(since = "0.1.0", note = "renamed to `register_metrics`")]
+    #[deprecated(since = "0.1.2", note = "renamed to `register_metrics`")]
     #[doc(hidden)]
     pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
         self.register_metrics(system, name);
