@@ -3,6 +3,7 @@
 
 mod actor;
 mod classify;
+mod examples;
 mod exclusive;
 mod extreme_settings;
 mod layers;

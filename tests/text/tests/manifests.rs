@@ -143,6 +143,7 @@ fn demonstrations_build_only_what_they_use() {
     let test_only = ["simulation", "skewed-clocks", "etcd", "wordcount"];
     for (package, unused) in [
         ("hello", "treewarden-operate"),
+        ("basics", "treewarden-cluster"),
         ("service", "treewarden-persistence"),
         ("chat", "treewarden-app"),
         ("chat", "treewarden-consensus"),

@@ -315,7 +315,8 @@ fn roll_call(node: &Arc<Node>) -> Child {
     };
     let config = SingletonConfig::default();
     singleton::child("roll-call", node.clone(), config, move |_term| {
-        Supervisor::one_for_one("roll-call").child(Child::future("list", list.clone()))
+        let list = Child::spawned("list", list.clone()).shutdown(Shutdown::BrutalKill);
+        Supervisor::one_for_one("roll-call").child(list)
     })
 }
 
