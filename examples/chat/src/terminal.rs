@@ -1,17 +1,19 @@
 //! The user interface of the chat: the launcher, the typed lines, and notices about the cluster.
 
-use std::{env, io, process, sync::Arc, thread};
+use std::{io, sync::Arc, thread};
 
 use tokio::sync::{Mutex, mpsc};
 use treewarden::cluster::{Node, groups::Change, membership::Event};
 use treewarden::prelude::*;
-use treewarden_dev::LocalCluster;
 
 use crate::{CounterClient, say};
 
 /// Returns at once in a node. The process that the user has started instead runs three copies of
 /// this program, as `treewarden dev --input` would, and exits when the user quits.
+#[cfg(unix)]
 pub(crate) async fn launch_three_nodes_unless_this_is_one() {
+    use std::{env, process};
+
     if env::var_os("TREEWARDEN__NODE_FILE").is_some() {
         return;
     }
@@ -22,8 +24,15 @@ pub(crate) async fn launch_three_nodes_unless_this_is_one() {
     process::exit(0);
 }
 
+/// The launcher controls its nodes with signals, so on other platforms this process is the only node.
+#[cfg(not(unix))]
+pub(crate) async fn launch_three_nodes_unless_this_is_one() {
+    println!("* starting three nodes needs Linux or macOS, so this process runs one; type a line");
+}
+
+#[cfg(unix)]
 async fn launch() -> Result<(), Failure> {
-    let cluster = LocalCluster::new(env::current_exe()?)
+    let cluster = treewarden_dev::LocalCluster::new(std::env::current_exe()?)
         .dir(".treewarden/chat")
         .input(true);
     Ok(tokio::task::spawn_blocking(|| cluster.run()).await??)
@@ -31,11 +40,13 @@ async fn launch() -> Result<(), Failure> {
 
 /// Returns the children that read this node's input, and print what it learns about the cluster.
 pub(crate) fn child(node: &Arc<Node>, counter: CounterClient) -> Supervisor {
-    let notices = Child::future("notices", {
+    let notices = Child::spawned("notices", {
         let node = node.clone();
         move || print_notices(node.clone())
-    });
+    })
+    .shutdown(Shutdown::BrutalKill);
 
+    // This loop is a `task`, because it must learn of the shutdown and finish its current line.
     let node = node.clone();
     let lines = Arc::new(Mutex::new(read_lines()));
     let input = Child::task("input", move |cx| {
@@ -77,6 +88,15 @@ async fn say_lines(
     }
 }
 
+/// Any node can get the counter, so the notice names the key that shows a failover.
+fn print_counter_notice(node: &str) {
+    // The launcher names its nodes `n1` to `n9`, after their keys.
+    match node.strip_prefix('n').map(str::parse::<u8>) {
+        Some(Ok(key)) => println!("* the counter now runs on this node; press {key} to kill it"),
+        _ => println!("* the counter now runs on this node"),
+    }
+}
+
 async fn print_notices(node: Arc<Node>) {
     let mut events = node.events();
     let mut changes = node.groups().changes();
@@ -94,7 +114,7 @@ async fn print_notices(node: Arc<Node>) {
                     println!("* {} has joined", member.node.name);
                 }
                 Change::Name { holder: Some(holder), .. } if holder.node == node.id() => {
-                    println!("* the counter now runs on this node");
+                    print_counter_notice(holder.node.name.as_str());
                 }
                 _ => {}
             },

@@ -118,12 +118,15 @@ fn one_command_starts_a_chat_that_outlives_the_counters_node() {
     chat.type_in("\thello\n");
     chat.wait_for("#1 <n2> hello", 3);
 
-    let is_holder = |node: &u8| chat.count(&format!("n{node}  | * the counter now runs")) > 0;
+    // The user presses the key that the notice names.
+    let notice = |key| format!("n{key}  | * the counter now runs on this node; press {key} to");
+    let is_holder = |key: &u8| chat.count(&notice(*key)) > 0;
     let holder = (1..=3).find(is_holder).unwrap().to_string();
     chat.type_in(&holder);
     chat.wait_for("is unreachable", 1);
     chat.type_in("still here\n");
     chat.wait_for("> still here", 2);
+    chat.wait_for("the counter now runs", 2);
     chat.wait_for(&format!("* n{holder} is down"), 2);
 
     chat.type_in(&holder);
