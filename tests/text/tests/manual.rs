@@ -95,6 +95,7 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
         root().join("CONTRIBUTING.md"),
         root().join("CHANGELOG.md"),
         root().join("benches/README.md"),
+        root().join("examples/README.md"),
         root().join("tests/app/README.md"),
         root().join("tests/released/README.md"),
         root().join("tests/released/FORMATS.md"),
@@ -156,7 +157,9 @@ fn rust_blocks(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
 fn every_excerpt_in_the_book_matches_its_source_file() {
     let mut excerpts = 0;
     let mut stale = Vec::new();
-    for page in markdown_files(&root().join("docs")) {
+    let mut pages = markdown_files(&root().join("docs"));
+    pages.push(root().join("README.md"));
+    for page in pages {
         for (marker, _, code) in rust_blocks(&read(&page)) {
             let Some(file) = marker.strip_prefix("<!-- from: ") else {
                 continue;
