@@ -1,6 +1,6 @@
 //! The user interface of the chat: the launcher, the typed lines, and notices about the cluster.
 
-use std::{io, sync::Arc, thread};
+use std::{io, pin::pin, sync::Arc, thread};
 
 use tokio::sync::{Mutex, mpsc};
 use treewarden::cluster::{Node, groups::Change, membership::Event};
@@ -40,17 +40,16 @@ async fn launch() -> Result<(), Failure> {
 
 /// Returns the children that read this node's input, and print what it learns about the cluster.
 pub(crate) fn child(node: &Arc<Node>, counter: CounterClient) -> Supervisor {
-    let notices = Child::spawned("notices", {
+    let notices = Child::spawned_with_token("notices", {
         let node = node.clone();
-        move || print_notices(node.clone())
-    })
-    .shutdown(Shutdown::BrutalKill);
+        move |token| print_notices(token.cancelled_owned(), node.clone())
+    });
 
-    // This loop is a `task`, because it must learn of the shutdown and finish its current line.
     let node = node.clone();
     let lines = Arc::new(Mutex::new(read_lines()));
-    let input = Child::task("input", move |cx| {
-        say_lines(cx, node.clone(), counter.clone(), lines.clone())
+    let input = Child::spawned_with_token("input", move |token| {
+        let stop = token.cancelled_owned();
+        say_lines(stop, node.clone(), counter.clone(), lines.clone())
     });
 
     Supervisor::one_for_one("terminal")
@@ -69,18 +68,18 @@ fn read_lines() -> mpsc::Receiver<String> {
 }
 
 async fn say_lines(
-    cx: TaskContext,
+    stop: impl Future<Output = ()>,
     node: Arc<Node>,
     counter: CounterClient,
     lines: Arc<Mutex<mpsc::Receiver<String>>>,
-) -> Result<(), Failure> {
+) {
+    let mut stop = pin!(stop);
     let mut lines = lines.lock().await;
-    cx.ready();
 
     loop {
         let text = tokio::select! {
             Some(text) = lines.recv() => text,
-            () = cx.cancelled() => return Ok(()),
+            () = &mut stop => return,
         };
         if let Err(error) = say(&node, &counter, &text).await {
             println!("* failed to send {text:?}: {error}");
@@ -97,7 +96,8 @@ fn print_counter_notice(node: &str) {
     }
 }
 
-async fn print_notices(node: Arc<Node>) {
+async fn print_notices(stop: impl Future<Output = ()>, node: Arc<Node>) {
+    let mut stop = pin!(stop);
     let mut events = node.events();
     let mut changes = node.groups().changes();
     loop {
@@ -118,7 +118,7 @@ async fn print_notices(node: Arc<Node>) {
                 }
                 _ => {}
             },
-            else => return,
+            () = &mut stop => return,
         }
     }
 }
