@@ -1,6 +1,9 @@
 //! Four nodes in two zones keep an actor running on two of them, while one node dies and another leaves.
 //!
 //! Run `cargo run -p treewarden-examples --example placement`. Here the nodes share a process, but each could run in its own.
+//!
+//! The greeter's message is written by hand. `#[treewarden::actor(remote = "..")]` generates it together with a
+//! client, as in the example `chat`.
 
 use std::{sync::Arc, time::Duration};
 

@@ -4,6 +4,9 @@
 //! It prints the command that starts a second node in another terminal. The two greet
 //! each other, and each prints what it sees of the other. Then stop one with Ctrl-C, or with `kill -9`, and watch the
 //! other. `-- --help` lists the options.
+//!
+//! This example addresses one particular node, so it exposes its actor and writes its message by
+//! hand. Most programs use a generated client instead, as the example `chat` does.
 
 use std::{env, process::ExitCode};
 

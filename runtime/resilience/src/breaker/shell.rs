@@ -50,6 +50,9 @@ impl Breaker {
 }
 
 /// The error of a call through a circuit breaker.
+///
+/// To protect a call to another service, prefer a `Dependency`, which includes a breaker and fails
+/// with a `NoAnswer`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallError<E> {
     /// The call was not made.
