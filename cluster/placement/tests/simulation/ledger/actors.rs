@@ -113,7 +113,7 @@ impl Clerk {
         self.site
             .book
             .change(id, |entry| entry.end = Some(End::Abandoned));
-        let may_wait = id % 2 == 0;
+        let may_wait = id.is_multiple_of(2);
         if let Some(returned) = self.site.tell(route, forwarded, may_wait).await {
             self.answer(returned);
         }
