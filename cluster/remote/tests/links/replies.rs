@@ -43,7 +43,8 @@ async fn reply_of_a_cancelled_tell_can_be_sent_refused_or_dropped() {
     // The link cannot open before this task yields, so the channel runs out of credit.
     while r.try_tell(Msg::Note(0)).is_ok() {}
 
-    let ends: [(fn(Reply<u64>), _); 3] = [
+    type End = fn(Reply<u64>);
+    let ends: [(End, _); 3] = [
         (|reply| reply.send(7), Ok(7)),
         (|reply| reply.refuse(AskError::Shed), Err(AskError::Shed)),
         (drop, Err(AskError::NoReply)),
