@@ -15,6 +15,7 @@ use tokio::{
     task::JoinSet,
     time::{Instant, timeout},
 };
+use treewarden_base::task::reporting;
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
 use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, TaskContext, Tree};
@@ -246,7 +247,7 @@ impl Actor for HostActor {
         let books = self.books.clone();
         let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
-        self.orders.spawn(async move {
+        self.orders.spawn(reporting(async move {
             let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
             match order {
                 Order::Start { start, reply } => {
@@ -283,7 +284,7 @@ impl Actor for HostActor {
                     });
                 }
             }
-        });
+        }));
         Ok(())
     }
 }
