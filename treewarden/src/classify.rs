@@ -18,10 +18,12 @@
 
 use std::error::Error;
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 #[cfg(feature = "cluster")]
 use treewarden_cluster::remote::RemoteAskError;
+use treewarden_resilience::dependency::{NoAnswer, Reason};
 use treewarden_resilience::retry::{Class, Failed};
 use treewarden_runtime::{AskError, RoutedAskError};
 
@@ -72,8 +74,9 @@ pub fn remote_ask(error: &RemoteAskError) -> Failed {
 
 /// Classifies any error, such as that of an HTTP client, by the first known error in its chain.
 ///
-/// It knows the errors of asks, gRPC statuses and a refused connection. After any other error, the
-/// request may have been handled.
+/// It knows the errors of asks, gRPC statuses and a refused connection, and the [`NoAnswer`] of a
+/// `DependencyLayer` or of a call with one of those errors. After any other error, the request may
+/// have been handled. Classify a `NoAnswer` with an error type of your own by its `maybe_handled`.
 #[must_use]
 pub fn error(error: &(dyn Error + 'static)) -> Failed {
     std::iter::successors(Some(error), |error| (*error).source())
@@ -82,6 +85,9 @@ pub fn error(error: &(dyn Error + 'static)) -> Failed {
 }
 
 fn known_error(error: &(dyn Error + 'static)) -> Option<Failed> {
+    if let Some(failed) = known_no_answer(error) {
+        return Some(failed);
+    }
     #[cfg(feature = "tonic")]
     if let Some(status) = error.downcast_ref() {
         return Some(grpc(status));
@@ -98,6 +104,32 @@ fn known_error(error: &(dyn Error + 'static)) -> Option<Failed> {
     }
     let kind = error.downcast_ref::<io::Error>()?.kind();
     (kind == io::ErrorKind::ConnectionRefused).then_some(Class::NotHandled.into())
+}
+
+/// A downcast needs the exact type, so this tries each error type that has a classifier.
+fn known_no_answer(error: &(dyn Error + 'static)) -> Option<Failed> {
+    let failed = no_answer::<Arc<dyn Error + Send + Sync>>(error)
+        .or_else(|| no_answer::<AskError>(error))
+        .or_else(|| no_answer::<RoutedAskError>(error))
+        .or_else(|| no_answer::<io::Error>(error));
+    #[cfg(feature = "tonic")]
+    let failed = failed.or_else(|| no_answer::<tonic::Status>(error));
+    #[cfg(feature = "cluster")]
+    let failed = failed.or_else(|| no_answer::<RemoteAskError>(error));
+    failed
+}
+
+/// Classifies a call by all its attempts, whereas its source describes only the last one.
+fn no_answer<E: Error + 'static>(failure: &(dyn Error + 'static)) -> Option<Failed> {
+    let failure = failure.downcast_ref::<NoAnswer<E>>()?;
+    let class = match failure.source().map(|last| error(last).class) {
+        Some(Class::Permanent) => Class::Permanent,
+        _ if failure.maybe_handled => Class::MaybeHandled,
+        _ => Class::NotHandled,
+    };
+    let is_overload = matches!(failure.reason, Reason::Throttled | Reason::BulkheadFull);
+    let retry_after = failure.retry_after.or(is_overload.then_some(UNNAMED_DELAY));
+    Some(Failed { class, retry_after })
 }
 
 /// Classifies an HTTP response, or returns `None` if its status is not an error.

@@ -365,3 +365,79 @@ async fn limiter_keeps_room_for_critical_requests_and_learns_of_overload() {
     assert_eq!(rejected.count(), 20);
     assert!(limiter.in_flight() == 0 && limiter.limit() < 10);
 }
+
+#[tokio::test(start_paused = true)]
+async fn deadline_that_the_upstream_reports_does_not_open_the_breaker() {
+    let dependency = dependency();
+    let upstream = Handler(|request: Request<()>| async move {
+        let timeout = request.headers()["grpc-timeout"].to_str().unwrap();
+        sleep(timeout.trim_end_matches('m').parse::<u32>().unwrap() * MILLI).await;
+        response(504)
+    });
+    let client = DependencyLayer::streaming_http(dependency.clone()).layer(upstream);
+    for _ in 0..40 {
+        let deadline = Instant::now() + Duration::from_micros(10_900);
+        let impatient = MessageContext::new().with_deadline(deadline);
+        let _ = impatient.scope(send(client.clone(), request(&[]))).await;
+    }
+    assert_eq!(dependency.breaker().state(), State::Closed);
+}
+
+#[tokio::test(start_paused = true)]
+async fn ask_that_expires_at_a_short_deadline_does_not_open_the_breaker() {
+    let dependency = dependency();
+    for _ in 0..40 {
+        let deadline = Instant::now() + 10 * MILLI;
+        let expire = |_| async move {
+            tokio::time::sleep_until(deadline).await;
+            Err::<(), _>(AskError::Expired)
+        };
+        let call = dependency.run(Idempotency::No, treewarden::classify::ask, expire);
+        let impatient = MessageContext::new().with_deadline(deadline);
+        assert!(!impatient.scope(call).await.unwrap_err().maybe_handled);
+    }
+    assert_eq!(dependency.breaker().state(), State::Closed);
+}
+
+#[tokio::test(start_paused = true)]
+async fn refused_retry_does_not_hide_an_attempt_that_may_have_had_an_effect() {
+    let attempts = Arc::new(AtomicU32::new(0));
+    let upstream = Handler(move |_| {
+        let is_first = attempts.fetch_add(1, Ordering::Relaxed) == 0;
+        async move {
+            if is_first {
+                pending::<()>().await;
+            }
+            response(429)
+        }
+    });
+    let client = DependencyLayer::http(dependency()).layer(upstream);
+    let rejection = match send(client, request(&[])).await {
+        Ok(response) => Rejection::of_upstream(&response).unwrap(),
+        Err(failure) => failure.into(),
+    };
+    assert_eq!(summary(&rejection.into_response()), "502");
+}
+
+#[tokio::test(start_paused = true)]
+async fn error_of_a_nested_dependency_keeps_its_class() {
+    use treewarden::classify;
+
+    let dependency = dependency();
+    let errors = |attempt: treewarden::resilience::retry::Attempt| async move {
+        Err::<(), _>(match attempt.number {
+            1 => AskError::Timeout,
+            _ => AskError::Dead,
+        })
+    };
+    let doubtful = dependency.run(Idempotency::Natural, classify::ask, errors);
+    let doubtful = doubtful.await.unwrap_err();
+    assert_eq!(classify::error(&doubtful).class, Class::MaybeHandled);
+
+    dependency.breaker().force_open(Instant::now().into_std());
+    let rejected = dependency.run(Idempotency::Natural, classify::ask, errors);
+    let rejected = rejected.await.unwrap_err();
+    assert_eq!(classify::error(&rejected).class, Class::NotHandled);
+    let of_client = rejected.with_error(None::<treewarden::layers::protocol::ClientError>);
+    assert_eq!(classify::error(&of_client).class, Class::NotHandled);
+}

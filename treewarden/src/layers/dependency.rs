@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use tower_layer::Layer;
 use tower_service::Service;
 use treewarden_resilience::dependency::Dependency;
-use treewarden_resilience::retry::{Attempt, Failed, Idempotency};
+use treewarden_resilience::retry::{Attempt, Class, Failed, Idempotency};
 use treewarden_runtime::MessageContext;
 
 use super::BoxFuture;
@@ -24,6 +24,9 @@ use crate::classify;
 /// If the last attempt has a response, the layer returns it, even with an error status. Otherwise
 /// it returns an error, which tells whether the request may have been handled. The errors of the
 /// client are classified by [`classify::error`].
+///
+/// A response that says that nothing was done, such as a 429, is replaced by an error if an earlier
+/// attempt may have had an effect.
 #[derive(Clone, Debug)]
 pub struct DependencyLayer<P> {
     dependency: Dependency,
@@ -163,6 +166,12 @@ where
                 Err(failure) => failure,
             };
             match failure.error.take() {
+                // The response says that nothing was done, which is true only of the last attempt.
+                Some(Fault::Response(_, last))
+                    if failure.maybe_handled && last.class == Class::NotHandled =>
+                {
+                    Err(protocol.error(failure.with_error(None)))
+                }
                 Some(Fault::Response(response, _)) => Ok(response),
                 Some(Fault::Error(error)) => Err(protocol.error(failure.with_error(Some(error)))),
                 None => Err(protocol.error(failure.with_error(None))),

@@ -166,8 +166,8 @@ impl<'a> Call<'a> {
         self.maybe_handled |= failed.class == Class::MaybeHandled;
 
         // A client that was given the attempt's time can report the timeout itself.
-        let is_out_of_time =
-            returned.is_none() || (failed == Class::MaybeHandled.into() && now >= admitted.until);
+        let may_be_timeout = failed.class != Class::Permanent && failed.retry_after.is_none();
+        let is_out_of_time = returned.is_none() || (may_be_timeout && now >= admitted.until);
         let time_given = admitted.attempt.time_left;
         let reason = match (is_out_of_time, time_given < policies.timeout) {
             (false, _) => Reason::Failed,

@@ -132,10 +132,12 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
         let left = deadline.saturating_duration_since(Instant::now());
         let given = text(headers, &GRPC_TIMEOUT).and_then(grpc_timeout);
         let left = given.map_or(left, |given| given.min(left));
-        let timeout = match left.as_millis() {
+        // The time is rounded up. Otherwise the receiver would give up just before the deadline, and
+        // its response would look like a failure of its own.
+        let timeout = match left.as_nanos().div_ceil(1_000_000) {
             // Send at least 1 ms, because some receivers treat 0 as invalid.
             ms if ms <= GRPC_NUMBER_MAX => format!("{}m", ms.max(1)),
-            ms => format!("{}S", (ms / 1000).min(GRPC_NUMBER_MAX)),
+            ms => format!("{}S", ms.div_ceil(1000).min(GRPC_NUMBER_MAX)),
         };
         insert(headers, GRPC_TIMEOUT, &timeout);
     }
