@@ -212,3 +212,27 @@ async fn setting_of_an_actor_is_logged_for_any_other_kind() {
         }
     }
 }
+
+#[tokio::test]
+async fn connections_run_on_the_dispatcher_of_their_server() {
+    let mut side = tokio::runtime::Builder::new_multi_thread();
+    let side = side.worker_threads(1).thread_name("side").enable_all();
+    let side = side.build().unwrap();
+    let system = System::builder("test").dispatcher("side", side.handle().clone());
+
+    let (sender, mut threads) = mpsc::unbounded_channel();
+    let (clients, backlog) = mpsc::channel(1);
+    let server = Child::server("server", backlog, move |(), _| {
+        Witness(sender.clone()).report();
+        ready(())
+    });
+    let server = server.dispatcher(Dispatcher::Dispatcher("side".into()));
+    let app = Supervisor::one_for_one("app").child(server);
+    let tree = app.start(&system.build()).await.unwrap();
+    clients.send(()).await.unwrap();
+    let thread = soon(threads.recv()).await;
+
+    tree.shutdown().await;
+    side.shutdown_background();
+    assert_eq!(thread.as_deref(), Some("side"));
+}

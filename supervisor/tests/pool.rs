@@ -419,3 +419,44 @@ async fn workers_are_stopped_together_when_the_tree_ends() {
         assert_eq!(report.is_clean(), is_clean, "{report}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn resize_replaces_temporary_workers_that_are_gone() {
+    for size in [1, 3, 4] {
+        let make = puppets(&Log::default());
+        let temporary = treewarden_supervisor::Restart::Temporary;
+        let pool = pool_of(3, move |number| make(number).restart(temporary));
+        let (_tree, workers) = start(&system(), &pool).await;
+        workers.all()[0].kill();
+        workers.all()[2].kill();
+        settle().await;
+        assert_eq!(workers.count(), 1);
+
+        workers.resize(size).await.unwrap();
+        assert_eq!((workers.count(), workers.router().count()), (size, size));
+        for worker in workers.all() {
+            worker.ask(Order::Count).await.unwrap();
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn every_handle_follows_a_resize() {
+    let pool = pool(&Log::default(), 2);
+    let (tree, workers) = start(&system(), &pool).await;
+    let (sender, mut given) = tokio::sync::mpsc::unbounded_channel();
+    let user = Child::using(pool.clone()).future("user", move |used: Workers<Order>| {
+        sender.send(used).unwrap();
+        std::future::pending()
+    });
+    tree.start_child(user).await.unwrap();
+    let used = given.recv().await.unwrap();
+
+    for (resizer, size) in [(&workers, 1), (&workers, 8), (&used, 3)] {
+        resizer.resize(size).await.unwrap();
+        assert_eq!(used.all(), workers.all());
+        for handle in [&used, &workers] {
+            assert_eq!((handle.count(), handle.router().count()), (size, size));
+        }
+    }
+}

@@ -46,6 +46,10 @@ impl Puppet {
                 lines.send("blocking".to_owned())?;
                 std::thread::sleep(Duration::from_millis(300));
             }
+            "sleep" => {
+                tokio::time::sleep(Duration::from_millis(500)).await;
+                lines.send(msg)?;
+            }
             "hang" => {
                 lines.send("hanging".to_owned())?;
                 std::future::pending::<()>().await;
@@ -266,4 +270,17 @@ async fn failure_of_a_second_linked_actor_restarts_the_child() {
     );
     assert!(world.last_exit().unwrap().to_string().contains("no luck"));
     assert!(world.tree.shutdown().await.is_clean());
+}
+
+#[tokio::test(start_paused = true)]
+async fn recycled_actor_handles_its_queue_first() {
+    let recycle = treewarden_supervisor::Recycle::new().age(Duration::from_secs(2));
+    let mut world = World::with(|child| child.recycle(recycle)).await;
+    let first = world.newest.lock().unwrap().clone().unwrap();
+    for _ in 0..10 {
+        first.cast("sleep".to_owned()).unwrap();
+    }
+    for expected in ["sleep"; 10].into_iter().chain(["stopped", "started"]) {
+        assert_eq!(world.lines.recv().await.unwrap(), expected);
+    }
 }

@@ -5,9 +5,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::common::{Log, Order, actor, next, puppet, settle, system};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
-use treewarden_supervisor::{Child, Due, Pool, Recycle, Report, Restart, Supervisor, Tree};
+use treewarden_supervisor::{
+    AutoShutdown, Backoff, Child, Due, Pool, Recycle, Report, Restart, Supervisor, Tree,
+};
+use treewarden_testkit::LogCapture;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -188,4 +191,149 @@ async fn failure_during_recycling_counts_as_a_failure() {
     );
     settle().await;
     assert_eq!(tree.wait().await.kind(), "escalated");
+}
+
+/// An actor whose start and cleanup each take 200 ms.
+struct Slow;
+
+enum Step {
+    Ping(Reply<()>),
+    Sleep(Duration),
+    SleepAndStop(Duration),
+    /// Starts a task that sleeps for this long, and then asks the actor.
+    CallBack(Duration, Reply<()>),
+}
+
+impl Actor for Slow {
+    type Msg = Step;
+    type Error = Failure;
+
+    async fn handle(&mut self, step: Step, cx: &mut Context<Self>) -> Result<(), Failure> {
+        match step {
+            Step::Ping(reply) => reply.send(()),
+            Step::Sleep(time) => sleep(time).await,
+            Step::SleepAndStop(time) => {
+                sleep(time).await;
+                cx.stop();
+            }
+            Step::CallBack(time, reply) => {
+                let myself = cx.myself();
+                let task = async move {
+                    sleep(time).await;
+                    reply.send(myself.ask(Step::Ping).await.expect("it replies"));
+                };
+                cx.spawn(task).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn stopped(&mut self, _: &treewarden_runtime::ExitReason, _: &mut Context<Self>) {
+        sleep(SECOND / 5).await;
+    }
+}
+
+fn slow(id: &'static str) -> Child {
+    let child = Child::actor(id, |_| async {
+        sleep(SECOND / 5).await;
+        Ok(Slow)
+    });
+    child.recycle(Recycle::new().age(SECOND))
+}
+
+#[tokio::test(start_paused = true)]
+async fn long_task_defers_the_recycling_of_its_actor_and_of_no_other() {
+    let logs = LogCapture::start(tracing::Level::WARN);
+    let app = Supervisor::one_for_one("app").child(slow("a"));
+    let tree = start(app.child(slow("b"))).await;
+    let a: ActorRef<Step> = tree.actor("a").unwrap();
+    let b: ActorRef<Step> = tree.actor("b").unwrap();
+
+    let called_back = a.ask(|reply| Step::CallBack(100 * SECOND, reply));
+    let meanwhile = async {
+        sleep(50 * SECOND).await;
+        assert_eq!(a.ask(Step::Ping).timeout(SECOND / 100).await, Ok(()));
+        assert_eq!(a.incarnation(), 1);
+        assert!(b.incarnation() > 10, "{}", b.incarnation());
+    };
+    let (called_back, ()) = tokio::join!(called_back.timeout(101 * SECOND), meanwhile);
+    assert_eq!(called_back, Ok(()));
+
+    sleep(SECOND).await;
+    assert_eq!(a.incarnation(), 2);
+    assert_eq!(tree.inspect().children[0].restarts, 0);
+    assert!(format!("{:?}", logs.lines()).contains("recycling is deferred"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_whose_short_tasks_overlap_is_recycled() {
+    let handled = Arc::<AtomicU64>::default();
+    let busy = Child::actor("busy", move |_| {
+        let handled = handled.clone();
+        async { Ok(Busy { handled }) }
+    });
+    let busy = busy.recycle(Recycle::new().age(SECOND));
+    let tree = start(Supervisor::one_for_one("app").child(busy)).await;
+    let busy: ActorRef<Msg> = tree.actor("busy").unwrap();
+    for _ in 0..100 {
+        let asked = busy.ask(|reply| Msg::Work(SECOND, reply));
+        let _ = asked.timeout(SECOND / 10).await;
+    }
+    assert!(busy.incarnation() > 3, "{}", busy.incarnation());
+}
+
+#[tokio::test(start_paused = true)]
+async fn stop_or_drain_takes_precedence_over_recycling() {
+    type End = fn(&ActorRef<Step>);
+    let ends: [(&str, End); 2] = [("stop", ActorRef::stop), ("drain", ActorRef::drain)];
+    let job = async || {
+        let job = slow("job").restart(Restart::Transient).significant(true);
+        let app = Supervisor::one_for_one("app").auto_shutdown(AutoShutdown::AnySignificant);
+        let tree = start(app.child(job)).await;
+        let job: ActorRef<Step> = tree.actor("job").unwrap();
+        (tree, job)
+    };
+
+    let (tree, own) = job().await;
+    assert!(own.try_tell(Step::SleepAndStop(2 * SECOND)).is_ok());
+    assert!(timeout(10 * SECOND, tree.wait()).await.is_ok());
+
+    // The request arrives during the handler, the cleanup, and the next start.
+    for after_ms in [1500, 2100, 2300] {
+        for (name, end) in ends {
+            let (tree, job) = job().await;
+            assert!(job.try_tell(Step::Sleep(2 * SECOND)).is_ok());
+            assert!(job.try_tell(Step::Sleep(SECOND / 2)).is_ok());
+            sleep(Duration::from_millis(after_ms)).await;
+            end(&job);
+            let ended = timeout(10 * SECOND, tree.wait()).await;
+            assert!(ended.is_ok(), "{name} after {after_ms} ms");
+            let lost = tree.system().dead_letters().total();
+            assert_eq!(
+                lost,
+                u64::from(name == "stop"),
+                "{name} after {after_ms} ms"
+            );
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn pool_answers_while_its_only_available_worker_is_recycled() {
+    let pool = Pool::new("pool", 2, |_| {
+        slow("worker").backoff(Backoff::constant(30 * SECOND))
+    });
+    let tree = start(Supervisor::one_for_one("app").child(pool.child())).await;
+    let workers = pool.find::<Step>(&tree).unwrap();
+    workers.all()[0].kill();
+    settle().await;
+    // The asks overlap, so that some are sent while the next incarnation starts.
+    let mut asks = tokio::task::JoinSet::new();
+    for _ in 0..100 {
+        let router = workers.router().clone();
+        asks.spawn(async move { router.ask(Step::Ping).timeout(SECOND).await });
+        sleep(SECOND / 20).await;
+    }
+    assert_eq!(asks.join_all().await, [Ok(()); 100]);
+    assert!(workers.all()[1].incarnation() > 2);
 }

@@ -40,6 +40,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 use treewarden_base::backoff::grown;
+use treewarden_runtime::plumbing::noting_drains;
 use treewarden_runtime::{AskError, Criticality, MessageContext};
 
 /// The timeout of the first attempt of [`insist`].
@@ -52,6 +53,9 @@ const PAUSE_FIRST: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The limit on crashes, because a request that keeps crashing its actor would stop the tree.
 const CRASHES_MAX: u32 = 3;
+/// The limit on dropped replies. It is higher, because a reply is also dropped if the actor forwards
+/// it to an overloaded one.
+const DROPPED_REPLIES_MAX: u32 = 10;
 
 /// Runs `work` to completion in a separate task, even if this future is dropped.
 ///
@@ -80,13 +84,18 @@ where
 ///
 /// Returns the errors that a retry cannot overcome: [`AskError::Dead`], [`AskError::SelfAsk`],
 /// [`AskError::TooLarge`], [`AskError::TooMany`] and [`AskError::NotEncoded`]. Returns
-/// [`AskError::CrashedWhileHandling`] after the third crash.
+/// [`AskError::CrashedWhileHandling`] after the third crash, and [`AskError::NoReply`] after the
+/// tenth dropped reply.
+///
+/// A supervised actor of this process that is draining may be restarted, so its `Dead` is retried
+/// until it has stopped permanently. The `Dead` of an actor on another node is final.
 pub async fn insist<T, A>(ask: impl Fn() -> A) -> Result<T, AskError>
 where
     A: IntoFuture<Output = Result<T, AskError>>,
 {
     let mut attempt: u32 = 1;
     let mut crashes = 0;
+    let mut dropped_replies = 0;
     loop {
         // With a fixed timeout, an actor with a backlog would start every request just before its
         // deadline. No reply would be in time, and the retries would keep the backlog forever.
@@ -94,15 +103,20 @@ where
         let context = MessageContext::inherited().unwrap_or_default();
         let context = context.with_criticality(Criticality::Critical);
         let context = context.with_deadline(Instant::now() + timeout);
-        let answer = context.scope(async { ask().await }).await;
+        let asked = noting_drains(context.scope(async { ask().await })).await;
+        let answer = asked.output;
 
         crashes += u32::from(matches!(answer, Err(AskError::CrashedWhileHandling)));
+        dropped_replies += u32::from(matches!(answer, Err(AskError::NoReply)));
         match answer {
+            Err(AskError::Dead) if asked.may_restart => {}
             Ok(_) | Err(AskError::Dead | AskError::SelfAsk) => return answer,
             Err(AskError::TooLarge { .. } | AskError::TooMany { .. } | AskError::NotEncoded) => {
                 return answer;
             }
-            Err(_) if crashes == CRASHES_MAX => return answer,
+            Err(_) if crashes == CRASHES_MAX || dropped_replies == DROPPED_REPLIES_MAX => {
+                return answer;
+            }
             Err(_) => {}
         }
 

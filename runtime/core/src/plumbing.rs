@@ -11,6 +11,7 @@
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
 //! | [`HeldRoots`] | cluster nodes that outlive the trees of a program |
 //! | [`Intake`] | remote senders that a drain waits for |
+//! | [`noting_drains`] | retries that outlast the drain of an actor |
 //! | [`routing`] | routers whose targets are not local actors |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
 //! | [`spans`] | subscriber layers that assign span IDs, and code that creates spans |
@@ -21,6 +22,7 @@ pub use crate::{
     actor::{
         blocking::{block_on, is_async_context},
         cell::poll_budget::YieldNow,
+        drain_refusal::{Noted, noting_drains},
         host, injection,
         intake::Intake,
         monitor::{MonitorFeed, MonitorRequest},

@@ -775,3 +775,39 @@ async fn the_only_worker_with_room_is_found_among_thousands() {
         ));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn impatient_request_does_not_eject_a_worker() {
+    for (time_left, ejects) in [(Duration::ZERO, false), (MILLI, false), (SECOND, true)] {
+        let router = Router::builder(Routing::RoundRobin).eject(Ejection::after(1));
+        let pool = Pool::of(2, router.build()).await;
+        let request = treewarden_runtime::MessageContext::new();
+        let request = request.with_deadline(Instant::now() + time_left);
+        let asked = request.scope(async { pool.router.ask(Msg::Never).await });
+        assert!(asked.await.is_err());
+        let is_ejected = pool.router.workers().iter().any(|load| load.is_ejected);
+        assert_eq!(is_ejected, ejects, "{time_left:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn failing_worker_is_used_if_no_other_is_available() {
+    for is_removed in [true, false] {
+        let router = Router::builder(Routing::RoundRobin).eject(Ejection::after(1));
+        let pool = Pool::of(2, router.build()).await;
+        pool.router.report(&pool.workers[0], false);
+        assert_eq!(who(&pool.router).await, Ok(1));
+        if is_removed {
+            pool.router.remove(&pool.workers[1]);
+        } else {
+            pool.workers[1].kill();
+        }
+        settle().await;
+
+        assert_eq!(who(&pool.router).await, Ok(0));
+        assert!(pool.router.try_tell_by("key", Msg::Count).is_ok());
+        assert_eq!(pool.router.broadcast(Msg::Count).await.told, 1);
+        let gathered = pool.router.gather(Msg::Who).first().await;
+        assert_eq!(gathered.unwrap().answers, [0]);
+    }
+}

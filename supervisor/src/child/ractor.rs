@@ -12,6 +12,7 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -46,13 +47,18 @@ impl RactorKind {
     pub(super) fn new(child: ChildContext, factory: Arc<Mutex<RactorFactory>>) -> Self {
         RactorKind {
             terms: Terms {
-                drain: child.options.drain,
+                drain: Arc::default(),
                 descendants_max: DESCENDANTS_MAX,
             },
             child,
             factory,
             commands: CommandSender::default(),
         }
+    }
+
+    fn stop_with(&self, drain: bool) {
+        self.terms.drain.store(drain, Ordering::SeqCst);
+        self.commands.send(ChildCommand::Stop);
     }
 }
 
@@ -76,7 +82,7 @@ impl ChildKind for RactorKind {
         };
         let commands = self.commands.renew();
         let factory = self.factory.clone();
-        let terms = self.terms;
+        let terms = self.terms.clone();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
@@ -87,7 +93,12 @@ impl ChildKind for RactorKind {
     }
 
     fn stop(&mut self) {
-        self.commands.send(ChildCommand::Stop);
+        self.stop_with(self.child.options.drain);
+    }
+
+    fn renew(&mut self) {
+        // The mailbox ends with the incarnation, so the next one cannot take over its queue.
+        self.stop_with(true);
     }
 
     fn release(&mut self) {
@@ -101,10 +112,10 @@ impl ChildKind for RactorKind {
 }
 
 /// What an incarnation takes from the child's specification.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 struct Terms {
-    /// Whether a stop lets the actor handle its queued messages first.
-    drain: bool,
+    /// Whether the latest stop lets the actor handle its queued messages first.
+    drain: Arc<AtomicBool>,
     /// How long the actors below it may take to end after it.
     descendants_max: Duration,
 }
@@ -136,7 +147,7 @@ async fn run(
                 news,
                 descendants: &mut descendants,
             };
-            running.supervise(commands, terms.drain).await
+            running.supervise(commands, &terms.drain).await
         }
         Err(reason) => reason,
     };
@@ -190,7 +201,7 @@ impl Running<'_> {
     async fn supervise(
         mut self,
         mut commands: watch::Receiver<ChildCommand>,
-        drain: bool,
+        drain: &AtomicBool,
     ) -> ExitReason {
         let mut last_command = ChildCommand::Run;
         let mut reason = None;
@@ -204,6 +215,7 @@ impl Running<'_> {
                 command = next_command(&mut commands, last_command) => {
                     last_command = command;
                     self.descendants.add_below(&self.actor);
+                    let drain = drain.load(Ordering::SeqCst);
                     match command {
                         ChildCommand::Kill => self.actor.kill(),
                         ChildCommand::Stop if drain && self.actor.drain().is_ok() => {}

@@ -88,6 +88,10 @@ pub(crate) struct SupervisorCell {
     pub(crate) token_guards: Mutex<Vec<Box<dyn Send>>>,
     /// A copy of the setting, which descendants read without locking the core.
     pub(crate) abandons_hung: AtomicBool,
+    /// The handles of this pool or these partitions, all of which follow a resize.
+    pub(crate) pool_handles: Mutex<Vec<Weak<dyn std::any::Any + Send + Sync>>>,
+    /// Serializes those resizes.
+    pub(crate) resize_turn: tokio::sync::Mutex<()>,
 }
 
 impl SupervisorCell {
@@ -143,6 +147,8 @@ impl SupervisorCell {
             grace: Mutex::default(),
             parent_has_failure: AtomicBool::new(false),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
+            pool_handles: Mutex::default(),
+            resize_turn: tokio::sync::Mutex::default(),
         });
 
         // The children need the cell. If one cannot be built, the addresses of the others are

@@ -7,7 +7,8 @@
 //!
 //! **Only one child is renewed at a time.** The next one is asked only after the previous one is
 //! running again, and the ages have jitter. All but one of a pool's workers therefore stay
-//! available.
+//! available. An actor whose tasks are slow defers its renewal and keeps handling messages, so it
+//! passes its turn on.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -58,6 +59,8 @@ pub(super) struct Renewals {
     watched: BTreeMap<ChildKey, Watched>,
     /// The child and incarnation that were last asked to exit for renewal.
     latest: Option<(ChildKey, u64)>,
+    /// The incarnations that were asked earlier, and exit when their tasks have ended.
+    deferred: BTreeMap<ChildKey, u64>,
 }
 
 #[derive(Debug)]
@@ -118,6 +121,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Cancels the renewal checks of a child.
     pub(super) fn forget_renewal(&mut self, key: ChildKey) {
+        self.renewals.deferred.remove(&key);
         if let Some(Watched { timer, .. }) = self.renewals.watched.remove(&key) {
             self.command(Command::CancelTimer { timer });
         }
@@ -153,6 +157,13 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         }
 
+        // The child has been asked, and the measurement finds out whether it defers its renewal.
+        if self.renewals.latest == Some((key, generation)) {
+            let child = key;
+            self.command(Command::Measure { child, generation });
+            return self.look_again(key, now);
+        }
+
         // The child is about to stop anyway, and its queue would have no next incarnation.
         if self.stop_cause().is_some() {
             self.renewals.watched.remove(&key);
@@ -163,7 +174,7 @@ impl<H, R: Reason> Machine<H, R> {
         if let Some(due) = is_due
             && self.is_turn_free()
         {
-            return self.renew_child(key, due);
+            self.renew_child(key, due);
         }
         if is_due.is_none() {
             let child = key;
@@ -238,7 +249,6 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else { return };
         let id = child.spec.id.clone();
         let generation = child.generation;
-        self.renewals.watched.remove(&key);
         self.renewals.latest = Some((key, generation));
         self.report(
             key,
@@ -254,16 +264,30 @@ impl<H, R: Reason> Machine<H, R> {
         self.command(Command::Renew { child, generation });
     }
 
+    /// Passes the turn on, because this incarnation keeps running until its tasks have ended.
+    pub(crate) fn defer_renewal(&mut self, key: ChildKey, generation: u64) {
+        if self.renewals.latest == Some((key, generation)) {
+            self.forget_renewal(key);
+            self.renewals.latest = None;
+            self.renewals.deferred.insert(key, generation);
+        }
+    }
+
+    fn is_asked_to_renew(&self, key: ChildKey, generation: u64) -> bool {
+        self.renewals.latest == Some((key, generation))
+            || self.renewals.deferred.get(&key) == Some(&generation)
+    }
+
     /// Returns whether this incarnation exited because of a renewal.
     pub(super) fn is_renewed(&self, key: ChildKey, generation: u64, class: ExitClass) -> bool {
         // Any other class means that the child failed, or happened to finish at the same time.
-        class == ExitClass::Shutdown && self.renewals.latest == Some((key, generation))
+        class == ExitClass::Shutdown && self.is_asked_to_renew(key, generation)
     }
 
     /// Notes an exit that no restart follows, in case it was for a renewal.
     pub(super) fn cancel_renewal(&mut self, key: ChildKey) {
         let generation = self.children.get(key).map(|child| child.generation);
-        if generation.is_some_and(|generation| self.renewals.latest == Some((key, generation))) {
+        if generation.is_some_and(|generation| self.is_asked_to_renew(key, generation)) {
             self.command_drain(DrainCommand::CancelRenewal { child: key });
         }
     }

@@ -17,6 +17,7 @@ pub(crate) mod partition;
 mod resize;
 mod shown;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -29,7 +30,7 @@ use treewarden_runtime::{
 };
 
 use self::autoscale::Scaler;
-use self::partition::{PartitionSupervisor, actors_by_number};
+use self::partition::PartitionSupervisor;
 use self::resize::{Members, Resizer};
 use crate::error::CallError;
 use crate::machine::AdminError;
@@ -150,8 +151,8 @@ impl Pool {
     }
 
     /// Returns a handle to the running workers, with a new router. `parent` is the supervisor to
-    /// which you added [`child`](Self::child). To resize, use only clones of one handle, because a
-    /// handle does not see resizes made through another.
+    /// which you added [`child`](Self::child). Every handle follows the resizes that are made
+    /// through another.
     ///
     /// # Errors
     ///
@@ -169,19 +170,19 @@ impl Pool {
         &self,
         tree: Tree,
     ) -> Result<Workers<M>, LookupError> {
-        let workers = actors_by_number(&tree)?;
-        let router = self.router.build();
-        for worker in &workers {
-            router.add(worker.clone());
-        }
-        Ok(Workers {
-            inner: Arc::new(Inner {
-                resizer: Resizer::new(tree, self.plan.clone()),
+        let inner = resize::new_handle(&tree, |workers: Vec<ActorRef<M>>| {
+            let router = self.router.build();
+            for worker in &workers {
+                router.add(worker.clone());
+            }
+            Inner {
+                resizer: Resizer::new(tree.clone(), self.plan.clone()),
                 drain_max: self.drain_max,
                 router,
                 workers: Mutex::new(workers),
-            }),
-        })
+            }
+        })?;
+        Ok(Workers { inner })
     }
 }
 
@@ -205,10 +206,12 @@ impl<M: Send + 'static> Workers<M> {
         &self.inner.router
     }
 
-    /// Returns the number of workers, excluding those that are draining.
+    /// Returns the number of workers, excluding those that are draining, and temporary ones that
+    /// have exited.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.inner.count()
+        let workers = self.inner.workers.locked();
+        workers.iter().filter(|worker| !worker.is_gone()).count()
     }
 
     /// All workers, by number.
@@ -222,6 +225,7 @@ impl<M: Send + 'static> Workers<M> {
     /// - **Growing**: new workers are started, then added to the router.
     /// - **Shrinking**: the last workers leave the router, answer their asks, handle their queues,
     ///   and stop. See [`Pool::drain_for`].
+    /// - **In any case**, temporary workers that have exited are replaced.
     ///
     /// A restart of the supervisor itself uses the new number. A resize waits for the previous one,
     /// and resolves when the removed workers have exited. Dropping the future does not cancel it.
@@ -326,26 +330,48 @@ impl<M: Send + 'static> Members for Inner<M> {
         self.workers.locked().len()
     }
 
-    fn push(&self, worker: ActorRef<M>) {
-        self.workers.locked().push(worker.clone());
+    fn gone(&self) -> Vec<usize> {
+        resize::gone(&self.workers.locked())
+    }
+
+    fn set(&self, number: usize, worker: ActorRef<M>) {
+        let mut workers = self.workers.locked();
+        if number == workers.len() {
+            workers.push(worker.clone());
+        } else if let Some(place) = workers.get_mut(number).filter(|known| **known != worker) {
+            self.router
+                .remove(&std::mem::replace(place, worker.clone()));
+        } else {
+            return;
+        }
         self.router.add(worker);
     }
 
-    async fn truncate(&self, size: usize) {
-        let surplus = self.workers.locked().split_off(size);
-        let leaving = surplus
-            .iter()
-            .filter_map(|worker| self.router.remove(worker));
-        let leaving: Vec<_> = leaving.collect();
-        join_all(leaving.iter().map(|worker| drain(worker, self.drain_max))).await;
+    async fn truncate(handles: &[Arc<Self>], size: usize) {
+        // A worker leaves each handle's router, and may have to answer the asks of all of them.
+        let mut by_worker = BTreeMap::<_, Vec<_>>::new();
+        for handle in handles {
+            let mut workers = handle.workers.locked();
+            let kept = size.min(workers.len());
+            for (place, worker) in workers.drain(kept..).enumerate() {
+                let leaving = handle.router.remove(&worker);
+                by_worker.entry(place).or_default().extend(leaving);
+            }
+        }
+
+        let time_max = handles.iter().map(|handle| handle.drain_max).max();
+        let time_max = time_max.unwrap_or_default();
+        join_all(by_worker.values().map(|leaving| drain(leaving, time_max))).await;
     }
 }
 
-/// Waits until a worker that has left the router has finished its work, or until the timeout.
-async fn drain<M: Send + 'static>(leaving: &Leaving<M>, time_max: Duration) {
-    let worker = leaving.worker();
+/// Waits until a worker that has left the routers has finished its work, or until the timeout.
+async fn drain<M: Send + 'static>(leaving: &[Leaving<M>], time_max: Duration) {
+    let Some(worker) = leaving.first().map(Leaving::worker) else {
+        return;
+    };
     // A reply may be sent outside the handler, so the worker must keep running until then.
-    let answered = timeout(time_max, leaving.answered()).await;
+    let answered = timeout(time_max, join_all(leaving.iter().map(Leaving::answered))).await;
     let drained = timeout(time_max, handle_what_is_queued(worker)).await;
     if answered.is_err() || drained.is_err() {
         tracing::warn!(path = %worker.path(), "did not finish its pending work in time; it is stopped");

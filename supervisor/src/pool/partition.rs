@@ -119,8 +119,7 @@ impl PartitionSupervisor {
     }
 
     /// Returns a handle to the running partitions. `parent` is the supervisor to which you added
-    /// [`child`](Self::child). To resize, use only clones of one handle, because a handle does not
-    /// see resizes made through another.
+    /// [`child`](Self::child). Every handle follows the resizes that are made through another.
     ///
     /// # Errors
     ///
@@ -134,13 +133,11 @@ impl PartitionSupervisor {
         &self,
         tree: Tree,
     ) -> Result<Partitions<M>, LookupError> {
-        let partitions = actors_by_number(&tree)?;
-        Ok(Partitions {
-            inner: Arc::new(Inner {
-                resizer: Resizer::new(tree, self.clone()),
-                partitions: RwLock::new(partitions),
-            }),
-        })
+        let inner = resize::new_handle(&tree, |partitions| Inner {
+            resizer: Resizer::new(tree.clone(), self.clone()),
+            partitions: RwLock::new(partitions),
+        })?;
+        Ok(Partitions { inner })
     }
 }
 
@@ -248,12 +245,23 @@ impl<M: Send + 'static> Members for Inner<M> {
         self.read().len()
     }
 
-    fn push(&self, partition: ActorRef<M>) {
-        self.write().push(partition);
+    fn gone(&self) -> Vec<usize> {
+        resize::gone(&self.read())
     }
 
-    async fn truncate(&self, size: usize) {
-        self.write().truncate(size);
+    fn set(&self, number: usize, partition: ActorRef<M>) {
+        let mut partitions = self.write();
+        if number == partitions.len() {
+            partitions.push(partition);
+        } else if let Some(place) = partitions.get_mut(number) {
+            *place = partition;
+        }
+    }
+
+    async fn truncate(handles: &[Arc<Self>], size: usize) {
+        for handle in handles {
+            handle.write().truncate(size);
+        }
     }
 }
 

@@ -2,14 +2,16 @@
 //!
 //! The supervisor can restart between any two steps, and then runs the children of its
 //! specification. Each change of that specification is therefore one call, and the members of the
-//! handle follow it: after any error, they are again the children of the specification.
+//! handle follow it: after any error, they are again the children of the specification. Each step is
+//! applied to all handles of the supervisor.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
+use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
-use treewarden_runtime::{ActorRef, ExitReason, Panic};
+use treewarden_runtime::{ActorRef, ExitReason, LookupError, Panic};
 
-use super::partition::PartitionSupervisor;
+use super::partition::{PartitionSupervisor, actors_by_number};
 use crate::error::CallError;
 use crate::machine::{AdminError, Restart};
 use crate::spec::Supervisor;
@@ -23,17 +25,42 @@ pub(super) trait Members: Send + Sync + 'static {
 
     fn count(&self) -> usize;
 
-    fn push(&self, member: ActorRef<Self::Msg>);
+    /// Returns the numbers of the members that their supervisor has removed.
+    fn gone(&self) -> Vec<usize>;
 
-    /// Removes all but the first `size` members, and resolves when those may be stopped.
-    fn truncate(&self, size: usize) -> impl Future<Output = ()> + Send;
+    /// Replaces the member with this number, or adds it as the last one.
+    fn set(&self, number: usize, member: ActorRef<Self::Msg>);
+
+    /// Removes all but the first `size` members of each handle, and resolves when those may be
+    /// stopped.
+    fn truncate(handles: &[Arc<Self>], size: usize) -> impl Future<Output = ()> + Send;
 }
 
 pub(super) struct Resizer {
     pub(super) tree: Tree,
     plan: PartitionSupervisor,
-    /// Serializes resizes.
-    turn: tokio::sync::Mutex<()>,
+}
+
+/// Returns the numbers of the members that are gone.
+pub(super) fn gone<M>(members: &[ActorRef<M>]) -> Vec<usize> {
+    let numbers = 0..members.len();
+    numbers
+        .filter(|number| members[*number].is_gone())
+        .collect()
+}
+
+/// Creates a handle from the current children of `tree`. It follows every later resize.
+pub(super) fn new_handle<T: Members>(
+    tree: &Tree,
+    build: impl FnOnce(Vec<ActorRef<T::Msg>>) -> T,
+) -> Result<Arc<T>, LookupError> {
+    // With the lock, the handle cannot miss a step of a resize that is in progress.
+    let mut handles = tree.cell.pool_handles.locked();
+    let handle = Arc::new(build(actors_by_number(tree)?));
+    handles.retain(|other| other.strong_count() > 0);
+    let weak: Weak<T> = Arc::downgrade(&handle);
+    handles.push(weak);
+    Ok(handle)
 }
 
 /// Resizes in a task on the supervisor's runtime, so that neither a dropped future nor the end of
@@ -43,7 +70,7 @@ pub(super) async fn resize(members: &Arc<impl Members>, size: usize) -> Result<(
     let members = members.clone();
     let resizing = task::spawn_on(runtime, async move {
         let resizer = members.resizer();
-        let _turn = resizer.turn.lock().await;
+        let _turn = resizer.tree.cell.resize_turn.lock().await;
         let size = size.max(1);
         if size < members.count() {
             resizer.shrink(&*members, size).await
@@ -65,34 +92,57 @@ pub(super) async fn resize(members: &Arc<impl Members>, size: usize) -> Result<(
 
 impl Resizer {
     pub(super) fn new(tree: Tree, plan: PartitionSupervisor) -> Self {
-        Resizer {
-            tree,
-            plan,
-            turn: tokio::sync::Mutex::default(),
-        }
+        Resizer { tree, plan }
     }
 
-    async fn shrink(&self, members: &impl Members, size: usize) -> Result<(), CallError> {
+    fn handles<T: Members>(&self) -> Vec<Arc<T>> {
+        let all = self.tree.cell.pool_handles.locked().clone();
+        let live = all.iter().filter_map(Weak::upgrade);
+        live.filter_map(|handle| handle.downcast().ok()).collect()
+    }
+
+    /// Makes a child a member of all handles.
+    fn admit<T: Members>(&self, number: usize) -> Result<(), CallError> {
+        let member = self.actor(number)?;
+        for handle in self.handles::<T>() {
+            handle.set(number, member.clone());
+        }
+        Ok(())
+    }
+
+    /// Replaces the temporary children among the first `size` that have exited. The change of the
+    /// specification has added them again.
+    async fn replace_gone<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+        for number in members.gone().into_iter().filter(|number| *number < size) {
+            self.start(number).await?;
+            self.admit::<T>(number)?;
+        }
+        Ok(())
+    }
+
+    async fn shrink<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
         let before = members.count();
         self.tree.change(self.shrunk(size, before)).await?;
-        members.truncate(size).await;
-        self.remove(size, before).await
+        let replaced = self.replace_gone(members, size).await;
+        T::truncate(&self.handles(), size).await;
+        self.remove(size, before).await.and(replaced)
     }
 
-    async fn grow(&self, members: &impl Members, size: usize) -> Result<(), CallError> {
+    async fn grow<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
         // This adds the new children without starting them.
         self.tree.change(self.plan.of_size(size)).await?;
+        let replaced = self.replace_gone(members, size).await;
 
         for number in members.count()..size {
             match self.start(number).await {
-                Ok(()) => members.push(self.actor(number)?),
+                Ok(()) => self.admit::<T>(number)?,
                 Err(error) => {
                     self.roll_back(members, size).await;
                     return Err(error);
                 }
             }
         }
-        Ok(())
+        replaced
     }
 
     async fn start(&self, number: usize) -> Result<(), CallError> {
@@ -104,17 +154,17 @@ impl Resizer {
     }
 
     /// Removes the children that have not become members. The caller returns its own error.
-    async fn roll_back(&self, members: &impl Members, size: usize) {
+    async fn roll_back<T: Members>(&self, members: &T, size: usize) {
         let started = members.count();
         if self.tree.change(self.shrunk(started, size)).await.is_ok() {
             let _ = self.remove(started, size).await;
+            // A handle that was created during the resize has all the children.
+            T::truncate(&self.handles(), started).await;
             return;
         }
 
         // The supervisor is exiting, and its next incarnation starts all of them.
-        for member in (started..size).map_while(|number| self.actor(number).ok()) {
-            members.push(member);
-        }
+        let _ = (started..size).try_for_each(|number| self.admit::<T>(number));
     }
 
     /// Stops and deletes the surplus children. After an error, the supervisor's exit does that.

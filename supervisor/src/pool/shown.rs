@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use treewarden_base::plural::counted;
-use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use super::{Inner, Workers};
@@ -17,7 +16,7 @@ pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
     pool.router.register_metrics(system, path.clone());
     let pool = Arc::downgrade(pool);
     system.actions().add(move || {
-        let now = pool.upgrade()?.workers.locked().len();
+        let now = Workers { inner: pool.upgrade()? }.count();
         let pool = pool.clone();
         let resize = move |order: ActionOrder| {
             let pool = pool.clone();

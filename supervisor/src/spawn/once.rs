@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use tokio::runtime::Handle;
 use tokio::time::{Instant, Sleep, sleep_until};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
@@ -200,7 +201,8 @@ pub(super) fn spawn(
     let mut core = cell.core.locked();
     note_source(cell, &mut core);
     let setting = (!core.is_full()).then(Setting::default);
-    start(cell, core, name, future, setting, spawned_at)
+    let runtime = &cell.work_runtime;
+    start(cell, core, runtime, name, future, setting, spawned_at)
 }
 
 /// Starts a one-shot future, and unlocks the core. Without a `setting`, it rejects the future.
@@ -208,6 +210,7 @@ pub(super) fn spawn(
 pub(super) fn start(
     cell: &Arc<SupervisorCell>,
     mut core: Guard<'_, Core>,
+    runtime: &Handle,
     name: Cow<'static, str>,
     future: TaskFuture,
     setting: Option<Setting>,
@@ -245,8 +248,7 @@ pub(super) fn start(
         spawned_at,
         timer: None,
     };
-    cell.system
-        .spawn_named_task(&cell.work_runtime, &shared.name, task);
+    cell.system.spawn_named_task(runtime, &shared.name, task);
     shared
 }
 

@@ -9,9 +9,11 @@ use std::task::Poll;
 use std::time::Duration;
 
 use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::Dispatcher;
 
 use super::kind::{Recipe, SpawnedKind, Stops};
 use super::once::{self, Setting};
@@ -19,7 +21,7 @@ use super::{Outcome, Spawned};
 use crate::child::{TaskContext, TaskFuture};
 use crate::driver::SupervisorCell;
 use crate::driver::core::Core;
-use crate::spec::Child;
+use crate::spec::{Child, warn_of_ignored};
 use crate::tree::Tree;
 
 /// The delay after a failed accept. It does not grow, because file descriptors are available again
@@ -121,7 +123,7 @@ impl Tree {
         Fut: Future<Output: Outcome> + Send + 'static,
     {
         let name = name.into();
-        let recipe = Server::new(&name, listener, handler).recipe(self.cell.myself.clone());
+        let recipe = Server::new(&name, listener, handler).recipe(self.cell.myself.clone(), None);
         self.spawn_task(name, recipe).intake()
     }
 }
@@ -132,7 +134,8 @@ impl Child {
     /// [`Tree::serve`].
     ///
     /// The listener stays open while the child or its supervisors restart.
-    /// [`shutdown`](Self::shutdown) sets the time of the connections.
+    /// [`shutdown`](Self::shutdown) sets the time of the connections, and a named
+    /// [`dispatcher`](Self::dispatcher) runs them.
     #[track_caller]
     pub fn server<L, F, Fut>(id: impl Into<Arc<str>>, listener: L, handler: F) -> Self
     where
@@ -143,7 +146,17 @@ impl Child {
         let id = id.into();
         let server = Server::new(&id, listener, handler);
         let child = Self::placed(id, move |context, site| {
-            let recipe = server.clone().recipe(site.supervisor());
+            let runtime = match &context.options.dispatcher {
+                // An unknown name fails the start of the accept loop.
+                named @ Dispatcher::Dispatcher(_) => context.system.runtime(named).ok(),
+                Dispatcher::OwnThread => {
+                    let reason = "its connections outlive that thread; use a named dispatcher";
+                    warn_of_ignored(&context.path, "Dispatcher::OwnThread", reason);
+                    None
+                }
+                _ => None,
+            };
+            let recipe = server.clone().recipe(site.supervisor(), runtime);
             Ok(SpawnedKind::build(
                 context,
                 site,
@@ -185,17 +198,28 @@ impl<L: Listener> Server<L> {
         })
     }
 
-    fn recipe(self: Arc<Self>, supervisor: Weak<SupervisorCell>) -> Recipe {
+    /// Without a `runtime`, the connections run on that of the supervisor's one-shot futures.
+    fn recipe(
+        self: Arc<Self>,
+        supervisor: Weak<SupervisorCell>,
+        runtime: Option<Handle>,
+    ) -> Recipe {
         Recipe::new(Stops::ByToken, move |cx| {
-            self.clone().run(cx, supervisor.clone())
+            self.clone().run(cx, supervisor.clone(), runtime.clone())
         })
     }
 
     /// Accepts connections until the child is stopped or the listener has no more.
-    async fn run(self: Arc<Self>, cx: TaskContext, supervisor: Weak<SupervisorCell>) {
+    async fn run(
+        self: Arc<Self>,
+        cx: TaskContext,
+        supervisor: Weak<SupervisorCell>,
+        runtime: Option<Handle>,
+    ) {
         let Some(cell) = supervisor.upgrade() else {
             return;
         };
+        let runtime = runtime.as_ref().unwrap_or(&cell.work_runtime);
         let mut listener = self.listener.lock().await;
 
         loop {
@@ -215,7 +239,7 @@ impl<L: Listener> Server<L> {
                 let handler = handler;
                 (handler.locked())(connection, stop)
             };
-            self.start_connection(&cx, &cell, Box::pin(async move { begin().await }))
+            self.start_connection(&cx, &cell, runtime, Box::pin(async move { begin().await }))
                 .await;
         }
     }
@@ -226,6 +250,7 @@ impl<L: Listener> Server<L> {
         &self,
         cx: &TaskContext,
         cell: &Arc<SupervisorCell>,
+        runtime: &Handle,
         future: TaskFuture,
     ) {
         loop {
@@ -234,7 +259,15 @@ impl<L: Listener> Server<L> {
                 if !core.is_full() || cx.is_cancelled() {
                     let setting = setting_of(&core, cell, cx.path()).unwrap_or_default();
                     let name = self.connection_name.clone().into();
-                    once::start(cell, core, name, future, Some(setting), self.created_at);
+                    once::start(
+                        cell,
+                        core,
+                        runtime,
+                        name,
+                        future,
+                        Some(setting),
+                        self.created_at,
+                    );
                     return;
                 }
             }

@@ -187,13 +187,17 @@ impl Child {
     /// Restarts a healthy child periodically: at a given age, after a number of messages, or when
     /// it uses too much memory. By default, a child is never recycled.
     ///
-    /// - **Nothing is lost.** An actor finishes its current message, waits for its
+    /// - **No message is lost.** An actor finishes its current message, waits for its
     ///   [tasks](treewarden_runtime::Context::pipe), and exits. Queued and stashed messages are
-    ///   kept for the next incarnation. A task is [notified](crate::TaskContext::cancelled) and has
-    ///   no deadline. A plain future is dropped at its next await, so do not recycle one that must
-    ///   finish its work.
-    /// - **A supervisor recycles one child at a time**, and the ages vary by up to 10%. All but one
-    ///   of a pool's workers therefore stay available.
+    ///   kept for the next incarnation. A ractor actor refuses new messages and handles its queue.
+    /// - **A slow task defers the recycling of its actor.** After three seconds, the actor logs a
+    ///   warning and handles messages again. It exits as soon as none of its tasks runs.
+    /// - **A future starts again from its beginning.** A task is
+    ///   [notified](crate::TaskContext::cancelled) and has no deadline. A plain or spawned future
+    ///   is dropped, so a job that takes longer than its age restarts forever and never finishes.
+    /// - **A supervisor recycles one child at a time**, apart from deferred ones, and the ages vary
+    ///   by up to 10%. If a pool has no other available worker, messages wait for the recycled one.
+    /// - An actor's `stop` or `drain` takes precedence, and its restart type then applies.
     /// - Recycling does not count as a restart, or toward any limit.
     pub fn recycle(mut self, recycle: Recycle) -> Self {
         self.spec.extras_mut().recycle = Some(recycle);

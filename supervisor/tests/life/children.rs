@@ -144,6 +144,8 @@ pub(super) enum Job {
     Exit(Exit),
     Work(Duration, Reply<()>),
     Note,
+    /// Starts a task that asks this actor after a while.
+    CallBack,
 }
 
 impl Actor for Incarnation {
@@ -157,6 +159,14 @@ impl Actor for Incarnation {
             Job::Work(time, reply) => {
                 sleep(time).await;
                 reply.send(());
+            }
+            Job::CallBack => {
+                let myself = cx.myself();
+                let task = async move {
+                    sleep(2 * super::SECOND).await;
+                    let _ = myself.ask(|reply| Job::Work(Duration::ZERO, reply)).await;
+                };
+                cx.spawn(task).await;
             }
             Job::Note => drop(self.probe.notes_handled.fetch_add(1, SeqCst)),
         }

@@ -115,8 +115,13 @@ async fn live(random: &mut Random) -> Result<(), Fault> {
         if scaler.is_some() {
             world.note(|facts| facts.of(POOL).resizes.push(None));
         }
+        // The store may be recycled while a task of its own still needs it.
+        let store = world.tree.actor(STORE).unwrap();
+        let _ = store.try_tell(children::Job::CallBack);
         finish(operate(random, &world)).await?;
         settle(&world, &mut events).await?;
+        let replies = children::work(&store).await;
+        require(replies, "a running actor replies", STORE)?;
         let has_ended = scaler.as_ref().is_some_and(JoinHandle::is_finished);
         require(!has_ended, "an autoscaler runs as long as its tree", POOL)?;
     }

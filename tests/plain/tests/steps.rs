@@ -147,3 +147,26 @@ async fn ask_above_the_weight_limit_is_too_large_and_not_retried() {
         Err(too_large)
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn insist_waits_for_the_end_of_a_drain() {
+    for (restart, expected) in [
+        (Restart::Permanent, Ok(Criticality::Critical)),
+        (Restart::Transient, Err(AskError::Dead)),
+    ] {
+        let clerk = Child::actor("clerk", |_| async { Ok(Clerk) }).restart(restart);
+        let tree = Supervisor::one_for_one("office").child(clerk);
+        let tree = tree.start(&System::new("test")).await.unwrap();
+        let clerk: ActorRef<Msg> = tree.actor("clerk").unwrap();
+        clerk.tell(Msg::Rest).await.unwrap();
+        clerk.drain();
+        assert_eq!(steps::insist(|| clerk.ask(Msg::Settle)).await, expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn insist_gives_up_on_a_reply_that_is_always_dropped() {
+    let insisted = steps::insist(|| std::future::ready(Err::<(), _>(AskError::NoReply)));
+    let insisted = timeout(Duration::from_secs(10), insisted).await;
+    assert_eq!(insisted, Ok(Err(AskError::NoReply)));
+}

@@ -259,7 +259,10 @@ fn wait_for_room<M: Send + 'static>(
 /// Drops a request that its mailbox has rejected, and returns the error of its ask.
 fn refused<M>(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> AskError {
     match Stop::split(rejected) {
-        (Stop::Closed, envelope) => unsent(envelope, AskError::Dead),
+        (Stop::Closed, envelope) => {
+            super::drain_refusal::note(&cell.core);
+            unsent(envelope, AskError::Dead)
+        }
         (Stop::TooHeavy, envelope) => unsent(envelope, cell.too_heavy()),
         (Stop::Full | Stop::Refused | Stop::Dropped, envelope) => {
             unsent(envelope, AskError::Refused)

@@ -169,8 +169,16 @@ impl HostHandle {
 
     /// Requests an orderly stop before a planned restart. The next incarnation receives all
     /// unhandled messages, including stashed messages and task results.
+    ///
+    /// The actor exits when none of its tasks runs. Any other stop or drain takes precedence.
     pub fn renew(&self) {
         self.target.renew();
+    }
+
+    /// Returns whether the actor handles messages again after [`renew`](Self::renew), because its
+    /// tasks are slow.
+    pub fn is_renewal_deferred(&self) -> bool {
+        self.target.is_renewal_deferred()
     }
 
     /// Kills the incarnation at its next await point, even during its start or cleanup.
@@ -263,6 +271,7 @@ pub(crate) trait Hosted: Send + Sync {
     fn start(&self);
     fn stop(&self, drain: bool);
     fn renew(&self);
+    fn is_renewal_deferred(&self) -> bool;
     fn kill(&self);
     fn inject(&self, is_on: bool);
     fn mark(&self, state: AddressState);
@@ -295,6 +304,10 @@ impl<M: Send + 'static> Cell<M> {
 impl<M: Send + 'static> Hosted for Cell<M> {
     fn start(&self) {
         self.core.request_start();
+        // The drain has outlasted a renewal, whose restart has opened the mailbox.
+        if self.core.is_draining() && !self.core.is_drain_held() {
+            self.queue.close();
+        }
         self.have_commands_read();
     }
 
@@ -308,7 +321,11 @@ impl<M: Send + 'static> Hosted for Cell<M> {
     }
 
     fn renew(&self) {
-        self.command(command::SHUTDOWN | command::RENEW);
+        self.command(command::RENEW);
+    }
+
+    fn is_renewal_deferred(&self) -> bool {
+        self.core.is_renewal_deferred()
     }
 
     fn kill(&self) {
@@ -334,6 +351,7 @@ impl<M: Send + 'static> Hosted for Cell<M> {
                 true
             }
             AddressState::Stopped => {
+                self.core.take_commands(command::RENEWED);
                 self.queue.close();
                 false
             }

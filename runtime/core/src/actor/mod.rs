@@ -20,6 +20,7 @@ pub(crate) mod blocking;
 pub(crate) mod cell;
 pub(crate) mod context;
 pub(crate) mod deadlock;
+pub(crate) mod drain_refusal;
 pub(crate) mod failure_handle;
 pub(crate) mod guest;
 #[doc(hidden)]

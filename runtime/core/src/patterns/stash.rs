@@ -301,7 +301,7 @@ impl<M: Send + 'static> Cell<M> {
             return;
         }
         // A renewal must lose no messages, including task results.
-        let is_renewed = reason.is_orderly() && self.core.is_renewing();
+        let is_renewed = reason.is_orderly() && self.core.is_renewed();
         let is_kept = self.with_stash(|stashed| {
             // Messages that were stashed again are older than those not yet replayed.
             let mut all = std::mem::take(&mut stashed.waiting);

@@ -160,10 +160,15 @@ impl Core {
         self.confirm_start_of_spawned(child, generation);
     }
 
-    fn measure(&self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
+    fn measure(&mut self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
         let Some(measured) = self.machine.child(child) else {
             return;
         };
+        let host = measured.handle().kind.host();
+        if host.is_some_and(|host| host.is_renewal_deferred()) {
+            return self.machine.defer_renewal(child, generation);
+        }
+
         let extras = measured.spec().extras.as_ref();
         let recycle = extras.and_then(|extras| extras.recycle.as_ref());
         let kind = &measured.handle().kind;

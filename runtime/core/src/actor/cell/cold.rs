@@ -198,6 +198,10 @@ impl Core {
         self.cold().and_then(|cold| cold.observer.clone())
     }
 
+    pub(crate) fn is_supervised(&self) -> bool {
+        self.observer().is_some()
+    }
+
     /// Returns whether a shutdown may leave this address behind.
     pub(crate) fn may_be_abandoned(&self) -> bool {
         self.observer()

@@ -44,8 +44,13 @@ pub(super) const FAIL: u32 = 1 << 13;
 
 /// Consult the injector about each message. The bit survives restarts until it is cleared.
 pub(crate) const INJECT: u32 = 1 << 14;
-/// With `SHUTDOWN`: pass all unhandled messages to the next incarnation, including stashed ones.
+/// Stop with `Shutdown` once no task runs, for a [renewal](super::renewal). Every other request to
+/// stop takes precedence.
 pub(crate) const RENEW: u32 = 1 << 15;
+/// A flag for `RENEW`: the tasks are slow, so the actor handles messages until they have ended.
+pub(crate) const DEFERRED: u32 = 1 << 20;
+/// A flag: the message loop has ended for `RENEW`, and the next incarnation has not started yet.
+pub(crate) const RENEWED: u32 = 1 << 21;
 
 /// Poll the running code once, so that its [pending waits](crate::actor::deadlock) are registered.
 pub(crate) const PROBE: u32 = 1 << 16;
@@ -64,7 +69,8 @@ pub(crate) const HELD: u32 = 1 << 19;
 const ATTENDS: u32 = 1 << 12;
 
 /// The commands that apply to one incarnation and end with it.
-pub(super) const OF_AN_INCARNATION: u32 = STOP | SHUTDOWN | DRAIN | HELD | KILL | FAIL | RENEW;
+pub(super) const OF_AN_INCARNATION: u32 =
+    STOP | SHUTDOWN | DRAIN | HELD | KILL | FAIL | RENEW | DEFERRED;
 
 impl Core {
     /// Returns the pending requests.
@@ -74,11 +80,21 @@ impl Core {
     }
 
     pub(crate) fn is_stopping(&self) -> bool {
-        self.commands() & (STOP | SHUTDOWN | KILL) != 0 || self.is_to_fail()
+        let commands = self.commands();
+        let renews_now = commands & (RENEW | DEFERRED) == RENEW;
+        commands & (STOP | SHUTDOWN | KILL) != 0 || renews_now || self.is_to_fail()
     }
 
     pub(crate) fn is_renewing(&self) -> bool {
         self.commands() & RENEW != 0
+    }
+
+    pub(crate) fn is_renewal_deferred(&self) -> bool {
+        self.commands() & DEFERRED != 0
+    }
+
+    pub(crate) fn is_renewed(&self) -> bool {
+        self.commands() & RENEWED != 0
     }
 
     pub(crate) fn is_draining(&self) -> bool {
@@ -104,8 +120,13 @@ impl Core {
 
     /// Requests a start, and clears the requests that were meant for the previous incarnation.
     pub(crate) fn request_start(&self) {
-        self.commands
-            .fetch_and(!OF_AN_INCARNATION, Ordering::SeqCst);
+        // A stop or a drain that came too late for a renewed incarnation applies to the next one.
+        let is_renewal = self.commands() & (RENEWED | SHUTDOWN | KILL) == RENEWED;
+        self.take_commands(if is_renewal {
+            OF_AN_INCARNATION & !(STOP | DRAIN | HELD)
+        } else {
+            OF_AN_INCARNATION | RENEWED
+        });
         self.send_command(START);
     }
 

@@ -66,6 +66,7 @@ mod handling;
 mod injected;
 mod park;
 pub(crate) mod poll_budget;
+mod renewal;
 mod run;
 mod serve;
 mod serve_guard;

@@ -11,6 +11,7 @@ use super::{
     injected,
     park::{Parked, Suspend},
     poll_budget::{PollBudget, YieldNow},
+    renewal,
     serve_guard::ServeGuard,
 };
 use crate::{
@@ -70,6 +71,13 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     instance.cx.settle_message();
                     instance.cx.in_handler = None;
                     Parked::No
+                }
+                Next::Pause => {
+                    serving.cell.core.end_handling();
+                    serving.consumer.publish();
+                    Box::pin(renewal::pause(&serving.cell.core)).await;
+                    budget = budget.next();
+                    continue;
                 }
 
                 // Discarding takes time as well, so it counts.
@@ -137,6 +145,8 @@ enum Next {
     Inject,
     /// Do nothing, because a message was discarded instead of handled.
     PassOver,
+    /// Wait for the tasks before a renewal.
+    Pause,
     Park,
     End,
 }
@@ -152,8 +162,12 @@ fn take_next<A: Actor, W: Watch>(
     let cell = serving.cell;
     let commands = cell.core.commands();
     // `DRAIN` is not in this mask, because it only matters once the queue is empty.
-    const RARE: u32 =
-        command::STOP | command::SHUTDOWN | command::REPLAY | command::FAIL | command::INJECT;
+    const RARE: u32 = command::STOP
+        | command::SHUTDOWN
+        | command::REPLAY
+        | command::FAIL
+        | command::INJECT
+        | command::RENEW;
     if commands & RARE != 0
         && let Some(next) = next_by_command(cell, commands)
     {
@@ -215,8 +229,15 @@ fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<N
         }
         core.take_commands(command::FAIL); // meant for an earlier incarnation
     }
+    let renews = commands & (command::RENEW | command::DRAIN) == command::RENEW;
     if commands & (command::STOP | command::SHUTDOWN) != 0 && commands & command::DRAIN == 0 {
         Some(Next::End)
+    } else if renews && core.running_tasks().is_none() {
+        // The flag is set here, because a drain that arrives from now on has not been performed.
+        core.send_command(command::RENEWED);
+        Some(Next::End)
+    } else if renews && commands & command::DEFERRED == 0 {
+        Some(Next::Pause)
     } else if commands & command::REPLAY != 0 && !cell.is_turn_of_mailbox() {
         Some(Next::Replay)
     } else if commands & command::INJECT != 0 {
@@ -333,7 +354,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     fn requested_exit(&self) -> ExitReason {
         if let Some(failure) = self.cell.core.take_failure() {
             ExitReason::Failed(failure)
-        } else if self.cell.core.commands() & command::SHUTDOWN != 0 {
+        } else if self.cell.core.commands() & (command::SHUTDOWN | command::RENEWED) != 0 {
             ExitReason::Shutdown
         } else {
             ExitReason::Normal

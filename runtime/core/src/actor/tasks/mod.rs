@@ -239,7 +239,7 @@ impl<A: Actor> Context<A> {
     }
 }
 
-/// A guard that a task holds. Dropping it wakes a draining run loop, which waits for the last task.
+/// A guard that a task holds. Dropping it wakes a run loop that waits for the last task.
 struct Running<M: Send + 'static> {
     entered: Option<Arc<Entered>>,
     cell: Arc<Cell<M>>,
@@ -248,7 +248,7 @@ struct Running<M: Send + 'static> {
 impl<M: Send + 'static> Drop for Running<M> {
     fn drop(&mut self) {
         drop(self.entered.take());
-        if self.cell.core.is_draining() {
+        if self.cell.core.is_draining() || self.cell.core.is_renewing() {
             self.cell.queue.signal().wake();
         }
     }

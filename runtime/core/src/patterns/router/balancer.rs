@@ -18,9 +18,12 @@ use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use super::{
     ejection::{Ejection, Evidence},
     policy::{Candidates, Draw, PeakEwma, Routing, choose},
-    target::{Measured, Outcome, Target},
+    target::{AskTerms, Measured, Outcome, Target},
 };
 use crate::base::hash::mix;
+
+/// The time that a request's deadline must leave a target, for a timeout to count against it.
+const FAIR_TIME_MIN: Duration = Duration::from_millis(100);
 
 /// A snapshot of a router's targets.
 pub type Targets<T> = Arc<[T]>;
@@ -41,6 +44,40 @@ pub trait Routes: Send + Sync {
     fn ask_error(error: Option<<Self::Target as Target>::AskError>) -> Self::AskError;
     /// Called when a target has been ejected for repeated failures, so that the router can log it.
     fn ejected(&self, target: &Self::Target);
+}
+
+/// The targets that a router uses. It moves to the next tier only if no target is in the one before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tier {
+    /// The targets that are available and not ejected.
+    Eligible,
+    /// Also those that are being recycled.
+    Recycled,
+    /// Also those that are ejected for their failures.
+    Failing,
+}
+
+impl Tier {
+    /// Returns the first tier that has a target, or else the last one.
+    pub(super) fn of<T: Target>(targets: &[T]) -> Self {
+        let has_target = |tier: &Self| targets.iter().any(|target| tier.admits(target));
+        let first = [Self::Eligible, Self::Recycled]
+            .into_iter()
+            .find(has_target);
+        first.unwrap_or(Self::Failing)
+    }
+
+    #[inline]
+    pub(super) fn admits<T: Target>(self, target: &T) -> bool {
+        // A recycled target may have started in between, so its availability is read second.
+        let takes_messages =
+            (self != Self::Eligible && target.is_recycled()) || target.is_available();
+        takes_messages
+            && match self {
+                Self::Eligible | Self::Recycled => !target.measured().is_ejected(),
+                Self::Failing => !target.measured().is_ejected_by_hand(),
+            }
+    }
 }
 
 /// Selects among the targets of one router, and ejects those that fail.
@@ -101,7 +138,20 @@ impl Balancer {
 
     /// Returns whether the target is available and not ejected.
     pub fn is_eligible<T: Target>(&self, target: &T) -> bool {
-        target.is_available() && !target.measured().is_ejected()
+        Tier::Eligible.admits(target)
+    }
+
+    /// Returns the deadline of an ask, if that is too near to say anything about its target.
+    pub(super) fn impatient_deadline(&self, terms: &AskTerms) -> Option<Instant> {
+        self.ejection?;
+        let of_request = match &terms.context {
+            Some(context) => context.deadline(),
+            None => treewarden_base::deadline::current().map(Instant::from_std),
+        };
+        let deadline = terms.deadline.into_iter().chain(of_request).min()?;
+        let time_left = deadline.saturating_duration_since(Instant::now());
+        let is_short = Some(deadline) == of_request && time_left < FAIR_TIME_MIN;
+        (is_short || time_left.is_zero()).then_some(deadline)
     }
 
     /// Returns the decay time of latency estimates, if latencies are measured.
@@ -129,6 +179,7 @@ impl Balancer {
         let mut candidates = TargetCandidates {
             targets,
             is_excepted,
+            tier: Tier::Eligible,
             near_alone: self.stays_near && key.is_none(),
             decay: self.decay(),
             now: OnceCell::new(),
@@ -139,7 +190,10 @@ impl Balancer {
             }
             candidates.near_alone = false;
         }
-        choose(self.routing, draw, &candidates)
+        choose(self.routing, draw, &candidates).or_else(|| {
+            candidates.tier = Tier::of(targets);
+            choose(self.routing, draw, &candidates)
+        })
     }
 }
 
@@ -206,6 +260,7 @@ pub(super) fn load(in_flight: usize, queued: usize, is_handling: bool) -> usize 
 struct TargetCandidates<'a, T, E> {
     targets: &'a [T],
     is_excepted: E,
+    tier: Tier,
     near_alone: bool,
     decay: Option<Duration>,
     /// Read lazily, at most once.
@@ -220,8 +275,7 @@ impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> 
     fn is_eligible(&self, index: usize) -> bool {
         let target = &self.targets[index];
         (!self.near_alone || target.is_near())
-            && target.is_available()
-            && !target.measured().is_ejected()
+            && self.tier.admits(target)
             && !(self.is_excepted)(index)
     }
 

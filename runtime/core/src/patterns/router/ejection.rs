@@ -16,6 +16,12 @@ use treewarden_base::backoff;
 /// dropped reply, or a failure that is [reported](super::Router::report). An ask that is refused,
 /// shed or expired does not count: that is overload, and fewer workers would make it worse.
 ///
+/// An impatient caller cannot eject a worker. An ask does not count if its deadline had already
+/// passed, or if the deadline of its request gave the worker less than 100 ms. To eject a worker for
+/// a shorter time, give the ask a [timeout](super::RoutedAsk::timeout) of its own.
+///
+/// If all available workers are ejected for their failures, the router uses them nevertheless.
+///
 /// ```
 /// use std::time::Duration;
 /// use treewarden_runtime::Ejection;
@@ -122,6 +128,7 @@ struct Out {
     since: Instant,
     /// `None` if the ejection lasts until the worker is readmitted.
     until: Option<Instant>,
+    is_manual: bool,
 }
 
 impl Health {
@@ -132,6 +139,10 @@ impl Health {
             Some(Out { until, .. }) => until.is_none_or(|until| now < until),
             None => false,
         }
+    }
+
+    pub(super) fn is_ejected_by_hand(&self, now: Instant) -> bool {
+        self.is_ejected(now) && self.out.is_some_and(|out| out.is_manual)
     }
 
     /// Returns whether no failures or ejections are recorded.
@@ -146,6 +157,7 @@ impl Health {
         self.out = Some(Out {
             since: now,
             until: length.and_then(|length| now.checked_add(length)),
+            is_manual: true,
         });
     }
 
@@ -230,7 +242,7 @@ impl Health {
 
     /// Resets the length of ejections once the worker has been back for as long as the last one.
     fn forget_old_ejection(&mut self, now: Instant) {
-        let has_recovered = self.out.is_none_or(|Out { since, until }| {
+        let has_recovered = self.out.is_none_or(|Out { since, until, .. }| {
             until.is_none_or(|until| now.duration_since(until) >= until.duration_since(since))
         });
         if has_recovered {
@@ -253,6 +265,7 @@ impl Health {
         self.out = Some(Out {
             since: now,
             until: now.checked_add(ejection.length(self.times)),
+            is_manual: false,
         });
         true
     }

@@ -15,7 +15,7 @@ use treewarden_base::plural::counted;
 
 use super::{
     Router,
-    balancer::Routes,
+    balancer::{Routes, Tier},
     error::RoutedAskError,
     send::ask_target,
     target::{AskTerms, Target},
@@ -191,8 +191,9 @@ where
         let mut gathered = Gathered::default();
         let question = &self.question;
         let mut asked = Vec::new();
+        let tier = Tier::of(&targets);
         for target in targets.iter() {
-            if self.router.balancer().is_eligible(target) && !target.is_current() {
+            if tier.admits(target) && !target.is_current() {
                 let asking = ask_target(self.router, target, self.terms.clone(), question);
                 asked.push((target.name(), asking));
             } else {

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::{
     Router,
-    balancer::{Routes, note},
+    balancer::{Routes, Tier, note},
     gather::{Gathered, Need, TooFew, collect},
     target::{AskTerms, InFlight, Outcome, Refusal, Target},
 };
@@ -135,6 +135,7 @@ pub(super) fn queue<R: Routes>(
                 passed_over.contains(&index) || is_unreachable(index)
             })
         } else {
+            let tier = Tier::of(targets);
             scan_offsets.find_map(|offset| {
                 // The scan starts at the policy's last choice, so that senders do not all overflow
                 // to the first target.
@@ -142,7 +143,7 @@ pub(super) fn queue<R: Routes>(
                 let target = &targets[index];
                 let is_its_round = rounds == 1 || target.is_near() == (offset < targets.len());
                 let is_next = is_its_round
-                    && balancer.is_eligible(target)
+                    && tier.admits(target)
                     && !passed_over[..CHOICES].contains(&index)
                     && !is_unreachable(index);
                 is_next.then_some(index)
@@ -223,9 +224,11 @@ where
     F: FnOnce(Reply<T>) -> MessageOf<R> + Send + Unpin,
 {
     let mut in_flight = InFlight::new(target.measured(), router.balancer().decay());
+    let impatient_deadline = router.balancer().impatient_deadline(&terms);
     let answer = target.ask(terms, question).await;
     in_flight.outcome = match &answer {
         Ok(_) => Outcome::Answered,
+        Err(_) if impatient_deadline.is_some_and(|at| at <= Instant::now()) => Outcome::Dropped,
         Err(error) => R::Target::outcome(error),
     };
     note(router, target, in_flight.outcome);
@@ -243,8 +246,9 @@ where
     let targets = router.targets();
     let mut counts = Broadcast::default();
     let mut full = Vec::new();
+    let tier = Tier::of(&targets);
     for target in targets.iter() {
-        if router.balancer().is_eligible(target) {
+        if tier.admits(target) {
             match target.try_tell(message.clone()) {
                 Ok(()) => counts.told += 1,
                 Err(Refusal::Full(unsent)) => full.push(((), target.tell(unsent))),

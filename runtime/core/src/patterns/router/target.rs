@@ -37,6 +37,11 @@ pub trait Target: Send + Sync {
     /// Returns whether the target accepts messages, as far as is known locally. The router handles
     /// ejections separately.
     fn is_available(&self) -> bool;
+    /// Returns whether the target is unavailable only for a planned restart, which keeps its
+    /// messages.
+    fn is_recycled(&self) -> bool {
+        false
+    }
     /// Whether it is the actor that is being polled on this thread: it cannot ask itself.
     fn is_current(&self) -> bool;
     /// Whether it is preferred by routers that [stay near](super::Balancer::stay_near).
@@ -121,7 +126,7 @@ pub enum Outcome {
     /// The failure does not reflect the target's health: it was caused by overload, an orderly
     /// stop, or a request that no target could accept.
     NotToBlame,
-    /// The asker dropped the ask before it ended.
+    /// The asker dropped the ask before it ended, or gave the target too little time.
     Dropped,
 }
 
@@ -170,6 +175,10 @@ impl Measured {
     /// Returns whether the target is ejected.
     pub fn is_ejected(&self) -> bool {
         self.has_history() && self.health.locked().is_ejected(Instant::now())
+    }
+
+    pub(super) fn is_ejected_by_hand(&self) -> bool {
+        self.has_history() && self.health.locked().is_ejected_by_hand(Instant::now())
     }
 
     /// Returns the expected reply time in nanoseconds, if it is known.

@@ -6,6 +6,7 @@ use super::target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target};
 use crate::{
     actor::reference::{ActorRef, AddressState},
     base::hash::hash_of,
+    failure::exit::ExitReason,
     message::{
         error::{AskError, TellError},
         reply::Reply,
@@ -67,6 +68,14 @@ impl<M: Send + 'static> Target for Worker<M> {
             AddressState::Stopped | AddressState::Gone => false,
         };
         serves && !self.reference.cell.queue.is_closed()
+    }
+
+    fn is_recycled(&self) -> bool {
+        let cell = &self.reference.cell;
+        // After any other exit, the cleanup or the next start has failed.
+        cell.core.is_renewed()
+            && matches!(cell.core.last_exit(), Some(ExitReason::Shutdown))
+            && !cell.queue.is_closed()
     }
 
     fn is_current(&self) -> bool {
