@@ -128,13 +128,13 @@ mod tests {
     fn sheds_only_after_target_is_exceeded_for_an_interval() {
         let begin = Instant::now();
         let mut codel = Codel::new(TARGET, INTERVAL);
-        assert_eq!(shed_at(&mut codel, begin, 0..100, 2 * TARGET), []);
+        assert_eq!(shed_at(&mut codel, begin, 0..100, 2 * TARGET), [0_u64; 0]);
         assert_eq!(
             shed_at(&mut codel, begin, 100..101, TARGET / 2),
             [],
             "one that was fast enough"
         );
-        assert_eq!(shed_at(&mut codel, begin, 101..201, 2 * TARGET), []);
+        assert_eq!(shed_at(&mut codel, begin, 101..201, 2 * TARGET), [0_u64; 0]);
         assert_eq!(shed_at(&mut codel, begin, 201..202, 2 * TARGET), [201]);
     }
 
@@ -153,7 +153,10 @@ mod tests {
         let mut codel = Codel::new(TARGET, INTERVAL);
         let before = shed_at(&mut codel, begin, 0..2000, 2 * TARGET).len() as u32;
         assert_eq!(codel.count, before);
-        assert_eq!(shed_at(&mut codel, begin, 2000..2010, Duration::ZERO), []);
+        assert_eq!(
+            shed_at(&mut codel, begin, 2000..2010, Duration::ZERO),
+            [0_u64; 0]
+        );
         let again = shed_at(&mut codel, begin, 2010..2200, 2 * TARGET);
         assert_eq!(again[0], 2110);
         assert_eq!(

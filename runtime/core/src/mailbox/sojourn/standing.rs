@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn burst_cleared_within_the_interval_is_not_congestion() {
         let burst = (0..300).map(|ms| (ms, Some(if ms % 90 == 89 { 4 } else { 50 })));
-        assert_eq!(stands_at(burst), []);
+        assert_eq!(stands_at(burst), [0_u64; 0]);
     }
 
     #[test]
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn one_check_detects_congestion_after_a_slow_handler() {
-        assert_eq!(stands_at([(0, Some(104))]), []);
+        assert_eq!(stands_at([(0, Some(104))]), [0_u64; 0]);
         assert_eq!(stands_at([(0, Some(105)), (1, Some(50))]), [0, 1]);
     }
 }
