@@ -1,4 +1,6 @@
 //! Unchanged ractor actors and a ractor `Factory` in a supervision tree, beside a Treewarden actor.
+//! Two of them panic on purpose, which also prints their reports to standard error. In your own
+//! program, import from `treewarden::prelude`, with the feature `ractor`.
 //!
 //! ```text
 //! $ cargo run -p treewarden-supervisor --features ractor --example ractor

@@ -19,9 +19,9 @@
 //! | supervise an actor | [`Child::actor`](supervisor::Child::actor) in a [`Supervisor`](supervisor::Supervisor), as [below](#a-supervised-actor) | |
 //! | supervise a loop or another future | [`Tree::spawn`](supervisor::Tree::spawn), in place of `tokio::spawn` | |
 //! | serve TCP or Unix connections | [`Tree::serve`](supervisor/struct.Tree.html#method.serve) | `server` |
-//! | call an actor on another node | the client that `#[treewarden::actor(remote = "..")]` generates, as in [`cluster`](cluster/index.html) | `cluster-file`, `macros` |
+//! | call an actor on another node | the client that `#[treewarden::actor(remote = "..")]` generates, as in [`cluster`](cluster/index.html) | `cluster`, `macros` |
 //! | protect a call to an outside service | [`Dependency`](resilience::dependency::Dependency), which combines a timeout, a circuit breaker, retries and limits | |
-//! | keep one actor for each key, such as a user | [`#[treewarden::entity]`](attr.entity.html) in an app, as [below](#a-durable-service) | `app` |
+//! | keep one actor for each key, such as a user, and store its state | [`#[treewarden::entity]`](attr.entity.html) in an app, as [below](#a-durable-service) | `app` |
 //!
 //! These tasks usually come next:
 //!
