@@ -291,3 +291,39 @@ async fn versions_with_an_added_method_and_optional_argument_work_together() {
     assert_eq!(new_to_old.total(Some(1)).await, Ok(0));
     assert_eq!(old_to_new.total().await, Ok(99));
 }
+
+#[derive(Serialize, Deserialize, treewarden_macros::RemoteMessage)]
+#[remote(name = "test/lists", crate = facade)]
+enum Lists {
+    WithDefault {
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        items: Vec<u8>,
+    },
+    WithoutDefault {
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        items: Vec<u8>,
+    },
+}
+
+#[tokio::test]
+async fn omitted_field_without_a_default_is_returned_after_good_messages() {
+    let node = start("a", &[]).await;
+    let lists = node.remote::<Lists>(&node.id(), "lists");
+
+    lists
+        .tell(Lists::WithDefault { items: vec![] })
+        .await
+        .unwrap();
+    lists
+        .tell(Lists::WithoutDefault { items: vec![1] })
+        .await
+        .unwrap();
+    let error = lists
+        .tell(Lists::WithoutDefault { items: vec![] })
+        .await
+        .unwrap_err();
+    assert!(
+        error.to_string().contains("missing field `items`"),
+        "{error}"
+    );
+}

@@ -11,6 +11,7 @@ use std::{
     future::{Future, IntoFuture},
     hash::{Hash, Hasher},
     marker::PhantomData,
+    mem::ManuallyDrop,
     pin::Pin,
     sync::{Arc, OnceLock},
     task::{Context, Poll, Waker},
@@ -204,7 +205,7 @@ impl<M: RemoteMessage> RemoteRef<M> {
         let otherwise = |message, outgoing| self.send(message, outgoing);
         RemoteTell {
             target: &self.target,
-            stage: self.target.encode_plain(message, Stage::sent, otherwise),
+            stage: ManuallyDrop::new(self.target.encode_plain(message, Stage::sent, otherwise)),
         }
     }
 
@@ -214,7 +215,7 @@ impl<M: RemoteMessage> RemoteRef<M> {
         let outgoing = self.target.encode(&message, Some(context), None);
         RemoteTell {
             target: &self.target,
-            stage: self.send(message, outgoing),
+            stage: ManuallyDrop::new(self.send(message, outgoing)),
         }
     }
 
@@ -409,7 +410,8 @@ impl<M> fmt::Debug for RemoteRef<M> {
 #[must_use = "a full remote mailbox makes the sender wait: await it"]
 pub struct RemoteTell<'a, M> {
     target: &'a Target,
-    stage: Stage<M>,
+    /// It is dropped manually, so that dropping a completed tell costs only a check.
+    stage: ManuallyDrop<Stage<M>>,
 }
 
 /// The state of a tell. It is kept small, because most tells are sent before the first poll.
@@ -451,8 +453,14 @@ impl<M> RemoteTell<'_, M> {
         self.take_back()
     }
 
+    #[cold]
+    #[inline(never)]
+    fn give_up(&mut self) {
+        drop(self.take_back());
+    }
+
     fn take_back(&mut self) -> Option<M> {
-        match std::mem::replace(&mut self.stage, Stage::Taken) {
+        match std::mem::replace(&mut *self.stage, Stage::Taken) {
             Stage::Failed(error) => Some(error.into_message()),
             Stage::Waiting(waiting) => {
                 let (message, ticket) = *waiting;
@@ -474,13 +482,13 @@ impl<M> RemoteTell<'_, M> {
 
     #[cold]
     fn poll_slow(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), RemoteTellError<M>>> {
-        let stage = std::mem::replace(&mut self.stage, Stage::Taken);
+        let stage = std::mem::replace(&mut *self.stage, Stage::Taken);
         if let Stage::TurnIsOver | Stage::Failed(_) = stage {
             match coop::poll_proceed(cx) {
                 Poll::Ready(turn) => turn.made_progress(),
                 // A sender that never waits must yield sometimes, above all to the link's writer.
                 Poll::Pending => {
-                    self.stage = stage;
+                    *self.stage = stage;
                     return Poll::Pending;
                 }
             }
@@ -495,7 +503,7 @@ impl<M> RemoteTell<'_, M> {
                 }
                 Poll::Ready(Err(unsent)) => Poll::Ready(Err(tell_error(unsent, waiting.0))),
                 Poll::Pending => {
-                    self.stage = Stage::Waiting(waiting);
+                    *self.stage = Stage::Waiting(waiting);
                     Poll::Pending
                 }
             },
@@ -511,10 +519,10 @@ impl<M> Future for RemoteTell<'_, M> {
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        match self.stage {
+        match *self.stage {
             Stage::Sent => {
                 // There is nothing to drop.
-                std::mem::forget(std::mem::replace(&mut self.stage, Stage::Taken));
+                std::mem::forget(std::mem::replace(&mut *self.stage, Stage::Taken));
                 Poll::Ready(Ok(()))
             }
             _ => self.poll_slow(cx),
@@ -525,15 +533,15 @@ impl<M> Future for RemoteTell<'_, M> {
 impl<M> Drop for RemoteTell<'_, M> {
     #[inline]
     fn drop(&mut self) {
-        if let Stage::Waiting(_) = self.stage {
-            drop(self.take_back());
+        if let Stage::Failed(_) | Stage::Waiting(_) = *self.stage {
+            self.give_up();
         }
     }
 }
 
 impl<M> fmt::Debug for RemoteTell<'_, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.stage {
+        match &*self.stage {
             Stage::Sent | Stage::TurnIsOver => f.write_str("RemoteTell(Ok(()))"),
             Stage::Failed(error) => write!(f, "RemoteTell(Err({error:?}))"),
             Stage::Waiting(_) => f.write_str("RemoteTell(waiting)"),
@@ -665,7 +673,7 @@ where
             Ok(Some(ticket)) => {
                 let sending = RemoteTell {
                     target,
-                    stage: Stage::waiting(message, ticket),
+                    stage: ManuallyDrop::new(Stage::waiting(message, ticket)),
                 };
                 match by(self.deadline, sending).await {
                     Some(Ok(())) => {}

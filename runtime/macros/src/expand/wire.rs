@@ -58,7 +58,8 @@ pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
             }
 
             #[derive(__serde::Deserialize)]
-            #[serde(crate = "__serde")]
+            // The decoder knows this name.
+            #[serde(crate = "__serde", rename = "$methods")]
             enum __Owned {
                 #owned
             }

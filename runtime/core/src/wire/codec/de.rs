@@ -14,6 +14,10 @@ use super::{
 
 type Name = &'static str;
 
+/// The name of the enums that `#[actor]` generates. All their variants have named fields, so they can
+/// take the format's own path, which is faster.
+const METHODS: Name = "$methods";
+
 /// Forwards methods whose visitor gets no nested value.
 macro_rules! forward_leaves {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
@@ -110,7 +114,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         visitor: V,
     ) -> Result<V::Value, D::Error> {
         let depth = self.depth;
-        if const { named::is_possible::<D::Error>() } {
+        if const { named::is_possible::<D::Error>() } && name != METHODS {
             self.inner.deserialize_map(EitherForm { visitor, depth })
         } else {
             self.inner

@@ -22,8 +22,7 @@ use std::{cell::Cell, fmt};
 use postcard::ser_flavors::{AllocVec, Flavor};
 use serde::{Deserialize, Serialize};
 
-use self::proven::{Key, PROVEN, Proven};
-use crate::base::hash::mix;
+use self::proven::Key;
 
 /// The deepest nesting that is encoded or decoded.
 pub const DEPTH_MAX: usize = 512;
@@ -86,7 +85,7 @@ impl std::error::Error for Error {}
 
 /// Encodes `value` into a new buffer.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
-    encode(value, AllocVec::new(), None)
+    encode(value, AllocVec::new(), Purpose::Other)
 }
 
 /// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
@@ -95,17 +94,17 @@ pub fn to_flavor<T: Serialize + ?Sized, F: Flavor>(
     value: &T,
     output: F,
 ) -> Result<F::Output, Error> {
-    encode(value, output, Some(&PROVEN.get())).inspect_err(|_| trial::skip())
+    encode(value, output, Purpose::Message).inspect_err(|_| trial::skip())
 }
 
 #[inline]
 fn encode<T: Serialize + ?Sized, F: Flavor>(
     value: &T,
     output: F,
-    proven: Option<&Proven>,
+    purpose: Purpose,
 ) -> Result<F::Output, Error> {
     let guard = Guard {
-        proven,
+        purpose,
         ..Guard::default()
     };
     postcard::serialize_with_flavor(&guard.root().limit(value), output)
@@ -131,9 +130,18 @@ pub fn take_from_bytes<'de, T: Deserialize<'de>>(
     }
 }
 
+/// What a value is encoded for.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Purpose {
+    /// Its caller runs a [`trial`] if it needs one.
+    Message,
+    #[default]
+    Other,
+}
+
 /// The state that all levels of one value share.
 #[derive(Default)]
-struct Guard<'p> {
+struct Guard {
     /// The stack address at the first checked level.
     stack_start: Cell<usize>,
     /// Postcard's errors carry no message, so the cause is recorded here.
@@ -145,16 +153,15 @@ struct Guard<'p> {
     /// The level of the content of the `Some` that is being encoded. A flag in [`Depth`] would enlarge
     /// each stack frame, and so lower the nesting that an unoptimized build accepts.
     some_level: Cell<Option<usize>>,
-    /// The types that need no [`trial`], or `None` if the caller runs none.
-    proven: Option<&'p Proven>,
-    /// The type that is being encoded, until it has written its first part.
+    purpose: Purpose,
+    /// The innermost type or variant that is being encoded.
     current_type: Cell<Key>,
     /// A hash of the types of the value's parts, and of the names of its structs and fields. It is a
     /// sum, because a hash map has no fixed order.
     shape: Cell<u64>,
 }
 
-impl Guard<'_> {
+impl Guard {
     #[inline]
     fn root(&self) -> Depth<'_> {
         Depth {
@@ -174,29 +181,28 @@ impl Guard<'_> {
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_variant(&self, index: u32) {
-        self.look_up(self.current_type.get().variant(index));
+        let key = self.current_type.get().variant(index);
+        self.current_type.set(key);
+        self.look_up(key);
     }
 
     /// Adds a part to the shape. Only MessagePack can decode a part as another type.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_part<E>(&self, name: &'static str) {
-        // The hash reads only a few bytes, so that it is cheap where the name is not a constant.
+        // The hash reads only two bytes, so that it is cheap where the name is not a constant.
         if const { named::is_possible::<E>() }
-            && let bytes @ [first, .., last] | bytes @ [first @ last] = name.as_bytes()
+            && let [first, .., last] | [first @ last] = *name.as_bytes()
         {
-            let hash =
-                u32::from_le_bytes([*first, bytes[bytes.len() / 2], *last, bytes.len() as u8]);
+            let word = u64::from(first) << 16 | u64::from(last) << 8 | name.len() as u64;
             self.shape
-                .set(self.shape.get().wrapping_add(mix(hash.into())));
+                .set(self.shape.get().wrapping_add(word.wrapping_mul(word)));
         }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn look_up(&self, key: Key) {
-        if let Some(proven) = self.proven
-            && !proven.has_first(key)
-        {
-            trial::note_unproven(proven, key);
+        if self.purpose == Purpose::Message && !key.is_in_first_slot() {
+            trial::note_unproven(key);
         }
     }
 
@@ -228,7 +234,7 @@ impl Guard<'_> {
 /// The position of a value inside the outermost value.
 #[derive(Clone, Copy)]
 struct Depth<'g> {
-    guard: &'g Guard<'g>,
+    guard: &'g Guard,
     level: usize,
 }
 

@@ -9,11 +9,7 @@ use std::{cell::Cell, fmt::Display, io::Write};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use treewarden_base::local::LocalExt;
 
-use super::{
-    Error, Guard,
-    proven::{PROVEN, Proven},
-    trial,
-};
+use super::{Error, Guard, Purpose, trial};
 use crate::{
     message::{error::AskError, scope},
     wire::Site,
@@ -27,13 +23,13 @@ thread_local! {
 /// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
 #[inline]
 pub fn to_writer<T: Serialize + ?Sized>(value: &T, output: impl Write) -> Result<(), Error> {
-    encode(value, output, Some(&PROVEN.get())).inspect_err(|_| trial::skip())
+    encode(value, output, Purpose::Message).inspect_err(|_| trial::skip())
 }
 
 /// Encodes `value` into a new buffer.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
-    encode(value, &mut bytes, None)?;
+    encode(value, &mut bytes, Purpose::Other)?;
     Ok(bytes)
 }
 
@@ -58,10 +54,10 @@ pub fn to_tried_vec<T: Serialize + DeserializeOwned + 'static>(
 fn encode<T: Serialize + ?Sized>(
     value: &T,
     output: impl Write,
-    proven: Option<&Proven>,
+    purpose: Purpose,
 ) -> Result<(), Error> {
     let _in_use = InUse::begin();
-    let guard = Guard { proven, ..guard() };
+    let guard = Guard { purpose, ..guard() };
     let mut serializer = rmp_serde::Serializer::new(output)
         .with_struct_map()
         .with_human_readable();
@@ -99,7 +95,7 @@ pub(in crate::wire) const fn is_possible<E>() -> bool {
 }
 
 #[inline]
-fn guard<'p>() -> Guard<'p> {
+fn guard() -> Guard {
     Guard {
         is_named: true,
         ..Guard::default()

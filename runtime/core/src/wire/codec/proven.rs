@@ -4,20 +4,18 @@
 //! variant as it meets them. A type inside an `Option` or a collection is therefore found with the
 //! first message that contains it.
 
-use std::{
-    any::type_name,
-    sync::atomic::{AtomicUsize, Ordering},
-};
+use std::{any::type_name, cell::Cell};
 
-use treewarden_base::env::PerProcess;
-
-/// The capacity of the table. A type that finds no slot only needs a trial for each of its values.
-const SLOTS: usize = 4096;
+/// The capacity of the table. A key that is evicted from it only needs another trial.
+const SLOTS: usize = 1024;
 /// The number of consecutive slots in which a key can be.
 const PROBES: usize = 16;
 
-pub(super) static PROVEN: PerProcess<Proven> =
-    PerProcess::new(|| Proven([const { AtomicUsize::new(0) }; SLOTS]));
+thread_local! {
+    /// A hash set of keys with open addressing. Each thread has its own, which needs no
+    /// synchronization and costs each thread one trial for each type.
+    static PROVEN: [Cell<usize>; SLOTS] = const { [const { Cell::new(0) }; SLOTS] };
+}
 
 /// Identifies a type or one of its variants, in one encoding. It is never zero.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -33,46 +31,47 @@ impl Key {
         (name.len() > "&str".len()).then(|| Self(name.as_ptr().addr() + usize::from(is_named)))
     }
 
-    /// Returns the key of a field that `skip_serializing_if` has omitted, which needs a default.
-    pub(super) fn of_omitted(field: &'static str) -> Self {
-        Self(field.as_ptr().addr())
+    /// Returns the key of this struct or variant without a field that `skip_serializing_if` has
+    /// omitted. That field needs a default.
+    pub(super) fn without(self, field: &'static str) -> Self {
+        self.variant(field.as_ptr().addr() as u32 | 1 << 31)
     }
 
     #[inline(always)]
     pub(super) fn variant(self, index: u32) -> Self {
         // The odd factor spreads the variants of one type over all keys.
-        let offset = (index as usize + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15_u64 as usize);
+        let offset = (index as usize)
+            .wrapping_add(1)
+            .wrapping_mul(0x9E37_79B9_7F4A_7C15_u64 as usize);
         Self(self.0.wrapping_add(offset) | 1 << (usize::BITS - 1))
     }
-}
 
-/// A hash set of keys with open addressing. Keys are never removed.
-pub(super) struct Proven([AtomicUsize; SLOTS]);
-
-impl Proven {
-    /// Returns whether the key is in its first slot, where nearly all keys are.
+    /// Returns whether the key is in its first slot, where nearly all proven keys are.
     #[inline(always)]
-    pub(super) fn has_first(&self, key: Key) -> bool {
-        self.0[key.0 % SLOTS].load(Ordering::Relaxed) == key.0
+    pub(super) fn is_in_first_slot(self) -> bool {
+        PROVEN.try_with(|slots| slots[self.0 % SLOTS].get()) == Ok(self.0)
     }
 
-    pub(super) fn contains(&self, key: Key) -> bool {
-        let stored = self.slots(key).map(|slot| slot.load(Ordering::Relaxed));
-        stored
-            .take_while(|stored| *stored != 0)
-            .any(|stored| stored == key.0)
-    }
-
-    pub(super) fn insert(&self, key: Key) {
-        for slot in self.slots(key) {
-            let exchanged = slot.compare_exchange(0, key.0, Ordering::Relaxed, Ordering::Relaxed);
-            if exchanged.is_ok() || exchanged == Err(key.0) {
-                return;
+    /// Returns whether the key is proven. If so, it moves to its first slot for the next lookup.
+    pub(super) fn is_proven(self) -> bool {
+        PROVEN.with(|slots| {
+            let slot = self.slot(slots);
+            let is_proven = slot.get() == self.0;
+            if is_proven {
+                slot.swap(&slots[self.0 % SLOTS]);
             }
-        }
+            is_proven
+        })
     }
 
-    fn slots(&self, key: Key) -> impl Iterator<Item = &AtomicUsize> {
-        (0..PROBES).map(move |probe| &self.0[key.0.wrapping_add(probe) % SLOTS])
+    pub(super) fn prove(self) {
+        PROVEN.with(|slots| self.slot(slots).set(self.0));
+    }
+
+    /// Returns the slot that has this key, or else a free one, or else the first one.
+    fn slot(self, slots: &[Cell<usize>; SLOTS]) -> &Cell<usize> {
+        let mut probed = (0..PROBES).map(|probe| &slots[self.0.wrapping_add(probe) % SLOTS]);
+        let found = probed.find(|slot| slot.get() == self.0 || slot.get() == 0);
+        found.unwrap_or(&slots[self.0 % SLOTS])
     }
 }

@@ -7,20 +7,24 @@ use serde::ser::{
     SerializeTuple, SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
-use super::{Limited, proven::Key};
+use super::Limited;
 
 impl<T: Serialize + ?Sized> Serialize for Limited<'_, &T> {
     #[inline]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.depth.guard.note_type::<T>();
-        self.inner.serialize(self.depth.limit(serializer))
+        let guard = self.depth.guard;
+        let outer = guard.current_type.get();
+        guard.note_type::<T>();
+        let written = self.inner.serialize(self.depth.limit(serializer));
+        guard.current_type.set(outer);
+        written
     }
 }
 
 /// Forwards methods that write no nested value.
 macro_rules! forward_leaves {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
-        #[inline]
+        #[cfg_attr(not(debug_assertions), inline(always))]
         fn $method(self, $($argument: $type),*) -> Result<S::Ok, S::Error> {
             self.note_part(stringify!($($type)*));
             self.inner.$method($($argument),*)
@@ -33,9 +37,8 @@ macro_rules! forward_containers {
     ($($method:ident($($argument:ident: $type:ty),*) -> $container:ident $(named $name:ident)? $(for $index:ident)?;)*) => {$(
         type $container = Limited<'g, S::$container>;
 
-        #[inline]
+        #[cfg_attr(not(debug_assertions), inline(always))]
         fn $method(self, $($argument: $type),*) -> Result<Self::$container, S::Error> {
-            self.note_part(stringify!($container));
             $(self.note_part($name);)?
             $(self.depth.guard.note_variant($index);)?
             let depth = self.depth.enter(S::Error::custom)?;
@@ -193,7 +196,8 @@ macro_rules! containers {
                     /// Postcard identifies fields by their position, so it cannot omit one.
                     fn skip_field(&mut self, $key: Name) -> Result<(), C::Error> {
                         if self.depth.guard.is_named {
-                            self.depth.guard.look_up(Key::of_omitted($key));
+                            let guard = self.depth.guard;
+                            guard.look_up(guard.current_type.get().without($key));
                             return self.inner.skip_field($key);
                         }
                         self.depth.guard.skipped_field.set(Some($key));

@@ -18,7 +18,7 @@ use std::{
 
 use treewarden_base::{local::LocalExt, sync::MutexExt};
 
-use super::proven::{Key, PROVEN, Proven};
+use super::proven::Key;
 use crate::wire::{self, Import, ReplySource, Site};
 
 thread_local! {
@@ -55,9 +55,10 @@ pub(super) fn note_shape(shape: u64) {
 }
 
 /// Records that the encoder has met a type or a variant that is not in its first slot.
+#[cold]
 #[inline(never)]
-pub(super) fn note_unproven(proven: &Proven, key: Key) {
-    if proven.contains(key) {
+pub(super) fn note_unproven(key: Key) {
+    if key.is_proven() {
         return;
     }
     // The list is gone while the thread exits, and the trial then proves nothing.
@@ -95,11 +96,17 @@ pub enum Failed {
 impl std::fmt::Display for Failed {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Undecodable { cause, .. } => write!(
+            Self::Undecodable {
+                cause,
+                accepts_any: false,
+            } => write!(f, "its type cannot decode it: {cause}"),
+            Self::Undecodable {
+                cause,
+                accepts_any: true,
+            } => write!(
                 f,
-                "its type cannot decode it: {cause}. Inside `tag`, `untagged` or `flatten`, use a \
-                 string for a 128-bit integer, and an enum for an optional unit struct. Use a \
-                 string or a `Value` for a `RawValue`"
+                "its type cannot decode it: {cause}; `tag`, `untagged` and `flatten` support neither \
+                 128-bit integers nor optional unit structs"
             ),
             Self::Changed => f.write_str(
                 "it would arrive as another value, as if an earlier variant of an untagged enum \
@@ -137,8 +144,7 @@ pub fn run(
         let reencode = decoded.map_err(|cause| Failed::Undecodable { cause, accepts_any })?;
 
         if !accepts_any {
-            let proven = PROVEN.get();
-            unproven.into_iter().for_each(|key| proven.insert(key));
+            unproven.into_iter().for_each(Key::prove);
         } else if replies.has_repeats() {
             return Err(Failed::RepeatedReply);
         } else if wire::ship(|_| 0, reencode) && SHAPE.load() != shape {
