@@ -41,6 +41,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::backoff::grown;
 use treewarden_runtime::plumbing::noting_drains;
+use treewarden_runtime::plumbing::on_behalf_of_caller;
 use treewarden_runtime::{AskError, Criticality, MessageContext};
 
 /// The timeout of the first attempt of [`insist`].
@@ -70,7 +71,7 @@ where
     T: Send + 'static,
 {
     let context = MessageContext::inherited().unwrap_or_default();
-    let work = tokio::spawn(context.scope(work));
+    let work = tokio::spawn(on_behalf_of_caller(context.scope(work)));
     work.await.map_err(|_| AskError::CrashedWhileHandling)
 }
 

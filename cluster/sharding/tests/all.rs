@@ -7,6 +7,7 @@ mod deletion;
 mod durable;
 mod failures;
 mod floods;
+mod forwarding;
 mod health;
 mod input;
 mod lab;

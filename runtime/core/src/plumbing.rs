@@ -61,9 +61,14 @@ pub mod routing {
     };
 }
 
+pub use crate::actor::deadlock::on_behalf_of_caller;
+
 /// Lightweight actors whose handlers are polled inside an ordinary actor's handler. Each of their
 /// handlers gets the same runtime support as an ordinary handler.
 pub mod guest {
     pub use crate::actor::cell::detached::DetachedAddress;
-    pub use crate::actor::guest::{Guest, Travelling, current, discard, refuse, reject};
+    pub use crate::actor::guest::{
+        Guest, Travelling, current, discard, is_outside_its_request, pass_on, refuse, reject,
+        try_pass_on,
+    };
 }

@@ -23,6 +23,8 @@ enum Msg {
     Flood(ActorRef<Msg>, usize),
     /// Like `Flood`, with a task for each message.
     FloodFromTasks(ActorRef<Msg>, usize),
+    /// Like `Flood`, with blocking work for each message.
+    FloodFromThreads(ActorRef<Msg>, usize),
     Ask(ActorRef<Msg>),
     /// Asks the given actor for a job, which first sends back this many messages.
     Order(ActorRef<Msg>, usize),
@@ -74,6 +76,15 @@ impl Actor for Talker {
                 for _ in 0..count {
                     let to = to.clone();
                     cx.spawn(async move { to.tell(Msg::Note).await.unwrap() })
+                        .await;
+                }
+            }
+            Msg::FloodFromThreads(to, count) => {
+                cx.set_tasks_max(1);
+                for _ in 0..count {
+                    let to = to.clone();
+                    let tell = move || to.blocking_tell(Msg::Note, 30 * SECOND).unwrap();
+                    cx.pipe_blocking(tell, |()| Msg::Sleep(Duration::ZERO))
                         .await;
                 }
             }
@@ -233,6 +244,62 @@ async fn cycle_through_the_tasks_of_actors_continues() {
 
     assert_eq!(notes_soon(&a).await, 1000);
     assert_eq!(notes_soon(&b).await, 1000);
+}
+
+// Paused time does not advance while blocking work runs.
+#[tokio::test]
+async fn cycle_through_blocking_work_continues() {
+    let scene = Scene::new();
+    let a = scene.talker("a");
+    let b = scene.talker("b");
+    a.tell(Msg::FloodFromThreads(b.clone(), 10)).await.unwrap();
+    b.tell(Msg::Flood(a.clone(), 10)).await.unwrap();
+
+    let answer = a.ask(Msg::Count).timeout(20 * SECOND).await;
+    assert!(answer.is_ok(), "{answer:?}");
+}
+
+/// Finds ten further pages on each page above depth 0.
+struct Crawler(WorkQueue<u32>);
+
+impl Actor for Crawler {
+    type Msg = Work<u32>;
+    type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        self.0.pull(cx, |page| page);
+        Ok(())
+    }
+
+    async fn handle(&mut self, page: Work<u32>, cx: &mut Context<Self>) -> Result<(), Failure> {
+        // The first page outlasts the sweeps that follow the start of its worker.
+        if *page == 3 {
+            tokio::time::sleep(60 * SECOND).await;
+        }
+        if let Some(depth) = page.checked_sub(1) {
+            for _ in 0..10 {
+                self.0.push(depth).await?;
+            }
+        }
+        page.done();
+        self.0.pull(cx, |page| page);
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn workers_can_push_to_their_own_full_queue() {
+    for workers in [1, 4] {
+        let system = System::new("test");
+        let queue = WorkQueue::new(2);
+        let _crawlers: Vec<_> = (0..workers)
+            .map(|_| system.spawn(Crawler(queue.clone())))
+            .collect();
+        queue.push(3).await.unwrap();
+
+        tokio::time::sleep(80 * SECOND).await;
+        assert_eq!(queue.counts().done, 1111, "{workers} workers");
+    }
 }
 
 #[tokio::test(start_paused = true)]

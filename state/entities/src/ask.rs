@@ -201,7 +201,7 @@ where
                 }
                 polled
             }
-            Route::Later(later) => later.poll(cx),
+            Route::Later(later) => later.poll(&this.guard, cx),
         };
         // The caller may keep the finished future, so the wait and the latency measurement end here
         // and not when the future is dropped.
@@ -279,9 +279,9 @@ where
     T: Send + 'static,
     F: FnOnce(Reply<T>) -> HostMessage<K, M>,
 {
-    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError>> {
+    fn poll(&mut self, guard: &ReplyGuard, cx: &mut Context<'_>) -> Poll<Result<T, AskError>> {
         if let Some(question) = self.question.take() {
-            self.begin(question);
+            self.begin(question, guard.clone());
         }
         let asking = self.asking.as_mut();
         asking
@@ -292,7 +292,7 @@ where
 
     /// Builds the request, and sets `asking` to a future that sends it and waits for the reply.
     /// This runs at the first poll, so the inherited context is that of the polling handler.
-    fn begin(&mut self, question: F) {
+    fn begin(&mut self, question: F, guard: ReplyGuard) {
         // Only an ask without its own context inherits one. The earlier deadline applies.
         let context = self.context.take().or_else(MessageContext::inherited);
         let of_context = context.as_ref().and_then(MessageContext::deadline);
@@ -305,9 +305,9 @@ where
         };
 
         let (reply_sender, mut answer) = oneshot::channel();
-        let reply = Reply::from_fn(move |result| {
+        let reply = Reply::from_fn(move |result: Result<T, AskError>| {
             // The caller may have dropped the ask.
-            let _ = reply_sender.send(result);
+            let _ = reply_sender.send(result.map_err(|error| guard.truthful(error)));
         });
         let envelope = question(reply).into_envelope(Travelling::from(context));
 

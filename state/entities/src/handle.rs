@@ -10,6 +10,7 @@ use std::sync::{Arc, OnceLock};
 
 use treewarden_base::lease::Token;
 use treewarden_base::random;
+use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{ActorRef, MessageContext, Reply, System, TellError};
 
 use crate::ask::Ask;
@@ -506,11 +507,9 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         let Some(host) = self.shared_host(hash).host.get() else {
             return Err(TellError::Stopped(envelope.message));
         };
+        let is_request = envelope.is_request();
         let (command, context) = HostMessage::posted(hash, envelope);
-        let told = match context {
-            Some(context) => host.tell_with(command, context).await,
-            None => host.tell(command).await,
-        };
+        let told = guest::pass_on(host, command, context, is_request).await;
         self.check_straggler(hash);
         told.map_err(|error| error.map(HostMessage::into_message))
     }
@@ -544,11 +543,9 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         let Some(host) = shared_host.host.get() else {
             return Err(TellError::Stopped(envelope.message));
         };
+        let is_request = envelope.is_request();
         let (command, context) = HostMessage::posted(hash, envelope);
-        let told = match context {
-            Some(context) => host.try_tell_with(command, context),
-            None => host.try_tell(command),
-        };
+        let told = guest::try_pass_on(host, command, context, is_request);
         self.check_straggler(hash);
         told.map_err(|error| error.map(HostMessage::into_message))
     }

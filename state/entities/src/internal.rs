@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
-use treewarden_runtime::plumbing::guest::Travelling;
+use treewarden_runtime::plumbing::guest::{self, Travelling};
 use treewarden_runtime::{MessageContext, TellError};
 
 use crate::gate::Closed;
@@ -65,6 +65,11 @@ impl<K, M> Envelope<K, M> {
     pub fn guarded(mut self, guard: ReplyGuard) -> Self {
         self.guard = guard;
         self
+    }
+
+    /// Returns whether this is the request of an ask. Only those have an armed guard.
+    pub(crate) fn is_request(&self) -> bool {
+        self.travelling.is_request || self.guard.is_armed()
     }
 
     /// Returns whether this is a reminder, and if so withdraws it unless its handler has started.
@@ -303,11 +308,10 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
         let Some(host) = inner.direct(hash) else {
             return Err(NotTaken::NotHere(envelope));
         };
+        let is_request = envelope.is_request();
         let (command, _) = HostMessage::posted(hash, envelope);
-        let told = match context {
-            Some(context) => host.try_tell_with(command, context.once_more()),
-            None => host.try_tell(command),
-        };
+        let context = context.map(MessageContext::once_more);
+        let told = guest::try_pass_on(host, command, context, is_request);
         inner.check_straggler(hash);
         let back = |command: HostMessage<K, M>| command.into_envelope(Travelling::default());
         told.map_err(|error| match error {

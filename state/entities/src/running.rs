@@ -191,6 +191,7 @@ impl<M: Send + 'static> Running<M> {
         // The receipt moves with the message, and reports when the actor has handled it.
         let actor = &self.actor;
         let travelling = mem::take(&mut cx.travelling);
+        let is_request = travelling.is_request;
         let can_move = cx.entities.inner.remote.is_some();
 
         // An actor that has stopped itself is dormant. This restarts it, and must be called after
@@ -202,10 +203,7 @@ impl<M: Send + 'static> Running<M> {
             let activity = &self.activity;
             activity.tell_and_wait(actor, msg, travelling, queued).await
         } else {
-            let told = match travelling.into_context() {
-                Some(context) => actor.tell_with(msg, context).await,
-                None => actor.tell(msg).await,
-            };
+            let told = guest::pass_on(actor, msg, travelling.into_context(), is_request).await;
             told.map(|()| queued())
         };
 
@@ -228,7 +226,9 @@ impl<M: Send + 'static> Running<M> {
                     Phase::Over(ExitReason::Normal) => {
                         let path = || cx.path();
                         let reason = DeadLetterReason::Stopped;
-                        guest::discard(cx.system(), path, msg, Travelling::default(), reason);
+                        let mut travelling = Travelling::default();
+                        travelling.is_request = is_request;
+                        guest::discard(cx.system(), path, msg, travelling, reason);
                         cx.stop();
                         Ok(())
                     }

@@ -16,6 +16,7 @@ use std::sync::{Arc, OnceLock};
 use futures_util::future::BoxFuture;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
+use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{AskError, MessageContext};
 
 /// Receives whether a session was [confirmed](Session::when_confirmed).
@@ -117,6 +118,17 @@ impl ReplyGuard {
         })
     }
 
+    /// Returns the error for a reply that is being failed. It is not safe to retry if the entity has
+    /// received the request, and has forwarded the reply in a message that is now discarded.
+    pub(crate) fn truthful(&self, error: AskError) -> AskError {
+        let was_received = self.0.as_ref().is_some_and(|bound| bound.get().is_some());
+        if was_received && guest::is_outside_its_request() {
+            error.after_forwarding()
+        } else {
+            error
+        }
+    }
+
     /// Like [`release`](Self::release), but first waits for a renewal if that is necessary.
     pub fn release_to<T: Send + 'static>(
         &self,
@@ -124,7 +136,7 @@ impl ReplyGuard {
         send: impl FnOnce(Result<T, AskError>) + Send + 'static,
     ) {
         let Some((session, start)) = self.unconfirmed().filter(|_| reply.is_ok()) else {
-            return send(self.release(reply));
+            return send(self.release(reply.map_err(|error| self.truthful(error))));
         };
         let then = move |is_confirmed| {
             send(if is_confirmed {

@@ -85,6 +85,7 @@ impl Activity {
         // The actor gets a copy of the context with a new receipt. That receipt owns the original
         // context, and reports the outcome to it.
         let context = travelling.get().map(MessageContext::once_more);
+        let is_request = travelling.is_request;
         let ticket = Ticket::of(travelling.get());
         // Nothing is sent on this channel. Dropping the sender completes `settled`.
         let (on_settled, settled) = oneshot::channel::<()>();
@@ -107,7 +108,7 @@ impl Activity {
         // message is sent, because `notify_waiters` reaches only the futures that exist.
         let returned = pin!(self.returned.notified());
         let context = context.unwrap_or_default().with_receipt(receipt);
-        actor.tell_with(message, context).await?;
+        guest::pass_on(actor, message, Some(context), is_request).await?;
         queued();
 
         select(settled, returned).await;

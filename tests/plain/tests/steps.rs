@@ -170,3 +170,37 @@ async fn insist_gives_up_on_a_reply_that_is_always_dropped() {
     let insisted = timeout(Duration::from_secs(10), insisted).await;
     assert_eq!(insisted, Ok(Err(AskError::NoReply)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn finished_work_can_fill_the_mailbox_of_its_waiting_caller() {
+    use treewarden::prelude::*;
+
+    struct Caller;
+
+    impl Actor for Caller {
+        type Msg = Option<Reply<()>>;
+        type Error = Failure;
+
+        async fn handle(
+            &mut self,
+            start: Self::Msg,
+            cx: &mut Context<Self>,
+        ) -> Result<(), Failure> {
+            if let Some(reply) = start {
+                let myself = cx.myself();
+                let notes = (0..2000).map(|_| None);
+                let work = async move { myself.tell_all(notes).await.is_ok() };
+                assert!(treewarden::steps::finish(work).await?);
+                reply.send(());
+            }
+            Ok(())
+        }
+    }
+
+    let caller = System::new("test").spawn(Caller);
+    let answer = caller
+        .ask(Some)
+        .timeout(std::time::Duration::from_secs(5))
+        .await;
+    assert_eq!(answer, Ok(()));
+}

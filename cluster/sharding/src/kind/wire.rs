@@ -138,7 +138,7 @@ where
                 key,
                 message,
                 shape,
-                ..
+                guard,
             } => {
                 let head = match (*seen, *shape) {
                     (seen, None) => HeadRef::Envelope { seen, key },
@@ -147,7 +147,12 @@ where
                 // Internal tasks encode messages too, and must survive a panic in user code.
                 let encoded = catch_unwind(AssertUnwindSafe(|| {
                     out.postcard(&head)?;
-                    message.encode(out)
+                    // Only the request of an ask has an armed guard.
+                    if guard.is_armed() {
+                        wire::as_request(|| message.encode(out))
+                    } else {
+                        message.encode(out)
+                    }
                 }));
                 encoded.unwrap_or_else(|_| Err(CodecError::Failed("its encoder panicked".into())))
             }

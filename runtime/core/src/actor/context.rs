@@ -26,6 +26,8 @@ pub struct Context<A: Actor> {
     pub(crate) cell: Arc<Cell<A::Msg>>,
     /// The context of the current message.
     pub(crate) message: Option<Arc<MessageContext>>,
+    /// Whether the current message is the request of an ask, so that a host can pass it on as such.
+    pub(crate) is_request: bool,
     /// The label of the message that is being handled.
     pub(crate) in_handler: Option<&'static str>,
 }
@@ -35,6 +37,7 @@ impl<A: Actor> Context<A> {
         Self {
             cell,
             message: None,
+            is_request: false,
             in_handler: None,
         }
     }
@@ -64,6 +67,7 @@ impl<A: Actor> Context<A> {
         Context {
             cell: self.cell.clone(),
             message: self.message.clone(),
+            is_request: self.is_request,
             in_handler: None,
         }
     }

@@ -22,32 +22,46 @@ use std::{
 use tokio::time::Instant;
 
 use crate::{
-    actor::{Actor, context::Context},
+    actor::{Actor, context::Context, reference::ActorRef, tell::Tell},
     base::{criticality::Criticality, dead_letter_reason::DeadLetterReason},
     failure::{exit::Panic, panics},
-    message::{dead_letter::DeadLetter, envelope::MessageContext, error::AskError, scope},
+    message::{
+        dead_letter::DeadLetter,
+        envelope::{Envelope, MessageContext},
+        error::{AskError, TellError},
+        scope,
+    },
     system::System,
 };
 
 /// The context of a message that has not been handled yet. Dropping it settles its receipt as
 /// unhandled.
 #[derive(Default)]
-pub struct Travelling(pub(crate) Option<Arc<MessageContext>>);
+pub struct Travelling {
+    pub(crate) context: Option<Arc<MessageContext>>,
+    /// Whether the message is the request of an ask. A host that passes a request on to its guest
+    /// has not handled it, so the ask can still fail with an error that is safe to retry.
+    pub is_request: bool,
+}
 
 impl Travelling {
     /// Takes the context of the message that `host` is handling.
     #[inline]
     pub fn take<A: Actor>(host: &mut Context<A>) -> Self {
-        match &host.message {
-            None => Self(None),
-            Some(_) => Self(host.message.take().map(MessageContext::put_aside)),
+        let context = match &host.message {
+            None => None,
+            Some(_) => host.message.take().map(MessageContext::put_aside),
+        };
+        Self {
+            context,
+            is_request: host.is_request,
         }
     }
 
     /// The context, if there is one.
     #[inline]
     pub fn get(&self) -> Option<&MessageContext> {
-        self.0.as_deref()
+        self.context.as_deref()
     }
 
     /// Returns whether a receipt waits for the message to be handled.
@@ -66,27 +80,30 @@ impl Travelling {
     /// Settles the receipt as handled.
     #[inline]
     pub fn handled(self) {
-        if let Some(context) = self.0 {
+        if let Some(context) = self.context {
             context.settle(true);
         }
     }
 
     /// Returns the context, including the receipt, for forwarding the message.
     pub fn into_context(self) -> Option<MessageContext> {
-        self.0
+        self.context
             .map(|context| Arc::unwrap_or_clone(context.put_aside()))
     }
 }
 
 impl From<Option<MessageContext>> for Travelling {
     fn from(context: Option<MessageContext>) -> Self {
-        Self(context.map(Arc::new))
+        Self {
+            context: context.map(Arc::new),
+            is_request: false,
+        }
     }
 }
 
 impl fmt::Debug for Travelling {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
+        self.context.fmt(f)
     }
 }
 
@@ -102,7 +119,7 @@ impl Guest {
     /// are even. With 0, the code runs as if it were outside any actor.
     #[inline]
     pub fn new(id: usize, travelling: &Travelling) -> Self {
-        let inherited = travelling.0.as_ref();
+        let inherited = travelling.context.as_ref();
         Self {
             id,
             inherited: inherited.map(MessageContext::inherited_context),
@@ -197,6 +214,46 @@ pub fn reject<T>(error: AskError, remains: T) {
     scope::settle_unanswered(error);
 }
 
+/// Returns whether this thread is failing a reply that is in another message than its request. The
+/// function of such a reply must not pass on a safe error if a handler has seen that request.
+pub fn is_outside_its_request() -> bool {
+    scope::is_outside_its_request()
+}
+
+/// Queues a message at the actor of a guest or at another host. A request stays a request.
+pub fn pass_on<M: Send + 'static>(
+    actor: &ActorRef<M>,
+    message: M,
+    context: Option<MessageContext>,
+    is_request: bool,
+) -> Tell<'_, M> {
+    Tell::new(&actor.cell, envelope(message, context, is_request))
+}
+
+/// Like [`pass_on`], without waiting.
+///
+/// # Errors
+///
+/// Fails like [`ActorRef::try_tell`].
+#[inline]
+pub fn try_pass_on<M: Send + 'static>(
+    actor: &ActorRef<M>,
+    message: M,
+    context: Option<MessageContext>,
+    is_request: bool,
+) -> Result<(), TellError<M>> {
+    actor.try_send(envelope(message, context, is_request))
+}
+
+#[inline]
+fn envelope<M>(message: M, context: Option<MessageContext>, is_request: bool) -> Envelope<M> {
+    match context {
+        context if is_request => Envelope::request(message, context),
+        Some(context) => Envelope::with(message, context),
+        None => Envelope::bare(message),
+    }
+}
+
 /// Drops a message that cannot be sent. The replies in it get `error`.
 #[cold]
 pub fn refuse<M>(error: AskError, message: M) {
@@ -224,9 +281,9 @@ pub fn discard<M>(
     };
     system.dead_letters().record(reason, criticality, describe);
 
-    // The ask of a guest has a callback as its reply, so any ask in here has been forwarded.
     let error = reason.told_to_asker();
-    let drop_message = || scope::discarding_message(error, scope::Carrier::Other, || drop(message));
+    let carrier = scope::Carrier::of(travelling.is_request);
+    let drop_message = || scope::discarding_message(error, carrier, || drop(message));
     if let Err(payload) = catch_unwind(AssertUnwindSafe(drop_message)) {
         let panic = panics::describe(payload);
         tracing::error!(%panic, "the drop of a discarded message panicked");
@@ -286,19 +343,23 @@ mod tests {
 
     #[tokio::test]
     async fn a_discarded_message_is_counted_and_its_asker_learns_why() {
-        let system = System::new("test");
-        let fate = fate_of(|asked| {
-            let reply = Reply::<()>::from_fn(|answer| asked.refuse(answer.unwrap_err()));
-            let reason = DeadLetterReason::Expired;
-            discard(
-                &system,
-                || "/x".into(),
-                reply,
-                Travelling::default(),
-                reason,
-            );
-        });
-        assert_eq!(fate, Some(Err(AskError::Expired)));
-        assert_eq!(system.dead_letters().count(DeadLetterReason::Expired), 1);
+        for (is_request, error) in [(true, AskError::Expired), (false, AskError::NoReply)] {
+            let system = System::new("test");
+            let fate = fate_of(|reply| {
+                let travelling = Travelling {
+                    context: None,
+                    is_request,
+                };
+                discard(
+                    &system,
+                    || "/x".into(),
+                    reply,
+                    travelling,
+                    DeadLetterReason::Expired,
+                );
+            });
+            assert_eq!(fate, Some(Err(error)));
+            assert_eq!(system.dead_letters().count(DeadLetterReason::Expired), 1);
+        }
     }
 }

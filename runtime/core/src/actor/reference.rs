@@ -208,7 +208,7 @@ impl<M: Send + 'static> ActorRef<M> {
     }
 
     #[inline(always)]
-    fn try_send(&self, envelope: Envelope<M>) -> Result<(), TellError<M>> {
+    pub(super) fn try_send(&self, envelope: Envelope<M>) -> Result<(), TellError<M>> {
         match self.cell.push(envelope) {
             Ok(()) => Ok(()),
             Err(rejected) => Err(self.cell.tell_error(rejected)),

@@ -90,6 +90,7 @@ pub use sojourn::{Shedding, Standing};
 
 pub(crate) use config::Accessors;
 pub(crate) use message_header::MessageHeader;
+pub(crate) use policy::OVERDRAFT_MAX;
 pub(crate) use prefetch::{prefetch, prefetch_all, prefetch_all_to_write};
 pub(crate) use queue::{Consumer, Joined, Pushed, Queue, Rejected, Stop};
 pub(crate) use signal::take_has_woken;

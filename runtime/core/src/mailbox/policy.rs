@@ -78,7 +78,7 @@ pub struct MailboxLoad {
 
 /// How many messages a mailbox accepts beyond its capacity to end a deadlock. A cycle that only
 /// passes requests and results needs about one for each client that waits for it.
-const OVERDRAFT_MAX: usize = 16_384;
+pub(crate) const OVERDRAFT_MAX: usize = 16_384;
 
 impl MailboxLoad {
     /// Returns whether the mailbox has some overdraft left. A weighed mailbox has none once it holds

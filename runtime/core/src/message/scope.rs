@@ -31,6 +31,8 @@ thread_local! {
     static DISCARDED_WITH: Cell<Option<AskError>> = const { Cell::new(None) };
     /// The replies of asks in the message that is being discarded, if one is.
     static DISCARDED_ASKS: RefCell<Option<Vec<UnansweredReply>>> = const { RefCell::new(None) };
+    /// Whether the replies that are being failed are in another message than their request.
+    static IS_OUTSIDE_REQUEST: Cell<bool> = const { Cell::new(false) };
     /// Whether there are unanswered replies, or deferred functions.
     static IS_UNSETTLED: Cell<bool> = const { Cell::new(false) };
     static UNANSWERED: RefCell<Vec<UnansweredReply>> = const { RefCell::new(Vec::new()) };
@@ -189,14 +191,17 @@ pub(crate) fn begin_probe(probe: Probe) {
     defer(|_| PROBE.store(Probe::No));
 }
 
-/// Calls `poll`, which polls a task of an actor and does not panic.
-pub(crate) fn in_task<R>(task: Waiter, probe: Probe, poll: impl FnOnce() -> R) -> R {
-    TASK.store(Some(task));
-    PROBE.store(probe);
-    let polled = poll();
-    TASK.store(None);
-    PROBE.store(Probe::No);
-    polled
+/// Calls `run`, whose waits count as those of `task`.
+pub(crate) fn in_task<R>(task: Waiter, probe: Probe, run: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Waiter>, Probe);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            TASK.store(self.0);
+            PROBE.store(self.1);
+        }
+    }
+    let _restore = Restore(TASK.swap(Some(task)), PROBE.swap(probe));
+    run()
 }
 
 pub(crate) fn probe() -> Probe {
@@ -340,6 +345,32 @@ pub(crate) enum Carrier {
     Other,
 }
 
+impl Carrier {
+    pub(crate) fn of(is_request: bool) -> Self {
+        if is_request {
+            Self::Request
+        } else {
+            Self::Other
+        }
+    }
+
+    /// Runs `fail`, which fails the replies of a message of this kind.
+    pub(crate) fn failing<R>(self, fail: impl FnOnce() -> R) -> R {
+        struct Restore(bool);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                IS_OUTSIDE_REQUEST.store(self.0);
+            }
+        }
+        let _restore = Restore(IS_OUTSIDE_REQUEST.swap(self == Self::Other));
+        fail()
+    }
+}
+
+pub(crate) fn is_outside_its_request() -> bool {
+    IS_OUTSIDE_REQUEST.load()
+}
+
 /// Like [`discarding`], for the drop of one message. An ask gets an error that is safe to retry only
 /// if the message is its own request.
 ///
@@ -375,7 +406,7 @@ pub(crate) fn discarding_message(error: AskError, carrier: Carrier, discard: imp
         error,
         carrier,
     };
-    discarding(error, discard);
+    carrier.failing(|| discarding(error, discard));
 }
 
 /// Fails an ask. This may call a user function, whose panic must not end the run loop.

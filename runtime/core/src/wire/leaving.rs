@@ -17,6 +17,7 @@ use crate::{
     message::{
         error::AskError,
         reply::{Reply, is_of_ask},
+        scope::Carrier,
     },
 };
 
@@ -28,7 +29,11 @@ type Loan<T> = Arc<Mutex<Option<Reply<T>>>>;
 /// The link's hold on a reply. If the last hold is dropped unused, the ask fails as usual.
 pub(super) enum Leaving<T: Send + 'static> {
     Moved(Reply<T>),
-    Lent { loan: Loan<T>, is_of_ask: bool },
+    Lent {
+        loan: Loan<T>,
+        is_of_ask: bool,
+        carrier: Carrier,
+    },
 }
 
 impl<T: Send + 'static> Leaving<T> {
@@ -39,7 +44,7 @@ impl<T: Send + 'static> Leaving<T> {
     }
 
     /// Borrows the reply from a message that may be returned to its sender.
-    pub(super) fn borrow(reply: &Reply<T>) -> Self {
+    pub(super) fn borrow(reply: &Reply<T>, carrier: Carrier) -> Self {
         // Otherwise each attempt to send a returned message would add a stand-in to a chain.
         let mut right = reply.right.take();
         if let Some(original) = right.with_callback(|callback| callback.reclaim()).flatten() {
@@ -53,7 +58,11 @@ impl<T: Send + 'static> Leaving<T> {
             is_of_ask,
         };
         reply.right.put(Right::calling(Box::new(stand_in)));
-        Self::Lent { loan, is_of_ask }
+        Self::Lent {
+            loan,
+            is_of_ask,
+            carrier,
+        }
     }
 
     /// Completes the ask with what the other node has sent, or with the link's error.
@@ -61,10 +70,14 @@ impl<T: Send + 'static> Leaving<T> {
         match self {
             Self::Moved(reply) => settle(Some(reply), outcome),
             // The reply of an ask gets into a tell only through a handler.
-            Self::Lent { loan, is_of_ask } if is_of_ask => {
+            Self::Lent {
+                loan,
+                is_of_ask: true,
+                carrier: Carrier::Other,
+            } => {
                 settle(take(&loan), outcome.map_err(AskError::after_forwarding));
             }
-            Self::Lent { loan, .. } => settle(take(&loan), outcome),
+            Self::Lent { loan, carrier, .. } => carrier.failing(|| settle(take(&loan), outcome)),
         }
     }
 }

@@ -27,7 +27,7 @@ use treewarden_base::local::LocalExt;
 
 pub use self::site::{EnteredSite, Site};
 use self::{codec::named, leaving::Leaving};
-use crate::message::{error::AskError, reply::Reply};
+use crate::message::{error::AskError, reply::Reply, scope::Carrier};
 
 /// Receives the encoded reply or the ask's error on the asking node.
 pub type ReplySink = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
@@ -58,6 +58,8 @@ thread_local! {
     /// The exporter for replies that this thread is serializing. It has no destructor, because
     /// every outgoing message sets it.
     static EXPORT: Cell<Option<Export>> = const { Cell::new(None) };
+    /// Whether this thread is inside [`as_request`].
+    static IS_REQUEST: Cell<bool> = const { Cell::new(false) };
     /// The importer for replies that this thread is deserializing.
     static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
     /// Applied to the replies that this thread is deserializing.
@@ -99,6 +101,21 @@ pub fn without_return<R>(encode: impl FnOnce() -> R) -> R {
         }
     }
     let _restore = Restore(IS_FINAL.swap(true));
+    encode()
+}
+
+/// Runs `encode` for the request of an ask that no handler has seen. Although it is sent as a tell,
+/// its reply does not count as forwarded.
+#[inline]
+pub fn as_request<R>(encode: impl FnOnce() -> R) -> R {
+    struct Restore(bool);
+    impl Drop for Restore {
+        #[inline]
+        fn drop(&mut self) {
+            IS_REQUEST.store(self.0);
+        }
+    }
+    let _restore = Restore(IS_REQUEST.swap(true));
     encode()
 }
 
@@ -186,7 +203,7 @@ impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
         let reply = if IS_FINAL.load() {
             Leaving::take(self)
         } else {
-            Leaving::borrow(self)
+            Leaving::borrow(self, Carrier::of(IS_REQUEST.load()))
         };
         let number = export(Box::new(move |bytes| {
             let _site = site.enter();
@@ -275,7 +292,8 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
         }
     };
 
-    // Sharding passes a request through mailboxes of its own, which is no forwarding.
+    // Sharding passes a request through mailboxes and nodes of its own, which is no forwarding. Its
+    // interceptor knows whether an entity has seen the request.
     let is_of_ask = interceptor.is_none();
     Ok(leaving::arrived(is_of_ask, send_back))
 }

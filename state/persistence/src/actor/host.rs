@@ -42,7 +42,7 @@ impl<A: EventSourced> Host<A> for Context<Persistent<A>> {
         match self.message() {
             // The run loop keeps the rest of the context for its failure reports.
             Some(_) => Travelling::take(&mut self.wrapped::<Persistent<A>>()),
-            None => Travelling::default(),
+            None => Travelling::take(self),
         }
     }
 

@@ -97,7 +97,8 @@ impl<M: Send + 'static> DetachedAddress<M> {
     /// Returns the context for a handler.
     pub fn context<A: Actor<Msg = M>>(&self, message: Travelling) -> Context<A> {
         let mut context = Context::new(self.cell.clone());
-        context.message = message.0;
+        context.message = message.context;
+        context.is_request = message.is_request;
         context
     }
 

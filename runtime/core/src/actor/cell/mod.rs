@@ -323,11 +323,7 @@ impl<M> Cell<M> {
     pub(crate) fn discard(&self, envelope: Envelope<M>, reason: DeadLetterReason) {
         self.record_dead(reason, envelope.header.get());
         let error = reason.told_to_asker();
-        let carrier = if envelope.header.is_request() {
-            Carrier::Request
-        } else {
-            Carrier::Other
-        };
+        let carrier = Carrier::of(envelope.header.is_request());
 
         // The drop of a message is the user's code.
         let dropped = catch_unwind(AssertUnwindSafe(|| {

@@ -182,6 +182,7 @@ fn take_next<A: Actor, W: Watch>(
     let inspected = consumer.look(|envelope| {
         // Only an ask without a context has a hint, which holds addresses to prefetch.
         let is_plain_ask = envelope.header.is_hint();
+        cx.is_request = is_plain_ask;
         if !envelope.header.is_empty() && !is_plain_ask {
             admit(cell, cx, inherited, &mut envelope.header)?;
         } else if cx.message.is_some() {
@@ -274,6 +275,7 @@ pub(super) fn admit<A: Actor>(
     {
         return Err(reason);
     }
+    cx.is_request = header.is_request();
     // Release any reserved slot for the next message. Most messages with a reservation have no
     // other metadata.
     let context = header.take().and_then(MessageContext::without_reservation);

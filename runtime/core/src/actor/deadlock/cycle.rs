@@ -27,7 +27,7 @@ impl Cycle {
     pub(super) fn warn_of_overdraft(&self) {
         tracing::warn!(
             circle = %self.paths(),
-            "deadlock: {self}. A full mailbox of this cycle now accepts its messages beyond the \
+            "deadlock: {self}. A full queue of this cycle now accepts its messages beyond the \
              capacity, up to a limit. To remove the cycle, return results as replies and ask in \
              `Context::pipe`, or let one actor use `try_tell` or an unbounded mailbox"
         );
@@ -36,7 +36,7 @@ impl Cycle {
     pub(super) fn warn_of_refusal(&self) {
         tracing::warn!(
             circle = %self.paths(),
-            "deadlock: {self}. The mailbox has used up its overdraft, so the first of these messages \
+            "deadlock: {self}. The queue has used up its overdraft, so the first of these messages \
              is returned to its sender (`TellError::Full` or `AskError::Refused`). Send less in one \
              handler, or give one actor an unbounded mailbox"
         );

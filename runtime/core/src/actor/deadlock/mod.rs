@@ -9,8 +9,8 @@
 //!    [idle actors](crate::actor::idle) finds that it takes no messages. A probe polls it once.
 //! 2. Each wait that is pending in that poll [registers itself](waits), and probes the actors or the
 //!    tasks that it waits for.
-//! 3. If a wait closes a cycle that has a wait for capacity, the full mailbox accepts that message as
-//!    an *overdraft*. Once the overdraft is used up, the message is returned to its sender.
+//! 3. If a wait closes a cycle that has a wait for capacity, the full mailbox or work queue accepts
+//!    that message as an *overdraft*. Once the overdraft is used up, the message is returned to its sender.
 //! 4. Such a cycle usually closes again with the next message. Its actors are therefore *traced* from
 //!    then on: each of their waits registers at once, so the cycle never holds them up again.
 //!
@@ -24,7 +24,11 @@ mod graph;
 mod stuck;
 mod waits;
 
-use std::sync::{Arc, Mutex};
+use std::{
+    future::poll_fn,
+    pin::pin,
+    sync::{Arc, Mutex},
+};
 
 pub(crate) use self::waits::{
     Question, Registration, Wait, begin_capacity_wait, poll_capacity_wait,
@@ -32,6 +36,7 @@ pub(crate) use self::waits::{
 use crate::{
     actor::cell::{Cell, Core, command},
     mailbox::WaitersView,
+    message::scope::{self, Probe},
 };
 
 /// Finds the deadlocks of one system. See the [module](self).
@@ -39,6 +44,20 @@ use crate::{
 pub(crate) struct DeadlockDetector {
     waits: Mutex<waits::Waits>,
     lists: Mutex<stuck::WatchedLists>,
+}
+
+/// Lets the waits of `work` count as those of the current handler or task, which spawns `work` and
+/// awaits it.
+pub fn on_behalf_of_caller<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    let waiter = scope::waiter();
+    async move {
+        let mut work = pin!(work);
+        poll_fn(|cx| match waiter {
+            Some(waiter) => scope::in_task(waiter, Probe::No, || work.as_mut().poll(cx)),
+            None => work.as_mut().poll(cx),
+        })
+        .await
+    }
 }
 
 /// An actor that others wait for, without its message type.

@@ -90,7 +90,8 @@ impl Entry {
             Wait::Capacity { ticket } => {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
-            Wait::Reply(_) | Wait::Tasks(_) | Wait::Workers => true,
+            Wait::Workers => self.breaks.is_none(),
+            Wait::Reply(_) | Wait::Tasks(_) => true,
         }
     }
 }
@@ -151,14 +152,20 @@ impl Waits {
         findings
     }
 
-    /// Returns the position of the first wait for capacity whose mailbox has some overdraft left, or
-    /// else that of the first wait for capacity.
+    /// Returns the position of the wait that must break the cycle. It prefers a mailbox that has
+    /// some overdraft left, then a work queue, and then a mailbox that will refuse its message.
     fn choose_sender(&self, cycle: &[WaitId]) -> Option<usize> {
-        let entries = cycle.iter().map(|wait| self.graph.get(*wait)).enumerate();
-        let mut senders = entries.filter(|(_, entry)| matches!(entry.wait, Wait::Capacity { .. }));
-        let first = senders.clone().next();
-        let with_overdraft = senders.find(|(_, entry)| entry.targets[0].can_overdraw());
-        with_overdraft.or(first).map(|(position, _)| position)
+        let ranked = cycle.iter().enumerate().filter_map(|(position, wait)| {
+            let entry = self.graph.get(*wait);
+            let rank = match entry.wait {
+                Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 0,
+                Wait::Workers => 1,
+                Wait::Capacity { .. } => 2,
+                Wait::Reply(_) | Wait::Tasks(_) => return None,
+            };
+            Some((rank, position))
+        });
+        ranked.min().map(|(_, position)| position)
     }
 
     /// Marks the waits of an endless cycle, and returns whether the cycle is new. One reported wait
@@ -284,6 +291,23 @@ impl Registration {
             cycle.warn_of_endless_wait();
         }
         findings.chosen.into_iter().for_each(Waker::wake);
+    }
+
+    /// Ends the wait of a work queue's producer, if it must break a cycle. Returns whether the queue
+    /// takes the item, which is the result of `can_overdraw`.
+    pub(crate) fn poll_break(
+        &self,
+        waker: &Waker,
+        can_overdraw: impl FnOnce() -> bool,
+    ) -> Poll<bool> {
+        let Some(cycle) = self.cycle_to_break(waker) else {
+            return Poll::Pending;
+        };
+        let is_accepted = can_overdraw();
+        if !is_accepted {
+            self.note_refusal(&cycle);
+        }
+        Poll::Ready(is_accepted)
     }
 
     /// Returns the cycle that this wait must break. Otherwise `waker` is woken once there is one.

@@ -142,9 +142,10 @@ impl<A: Actor> Context<A> {
         let place = self.free_place().await;
         // Hold the slot while the work blocks, even if its task has been dropped.
         let taken = place.clone();
+        let waiter = place.tasks().next_waiter(self.cell.address());
         let blocking = move || {
             let _taken = taken;
-            work()
+            scope::in_task(waiter, scope::Probe::No, work)
         };
         let is_detached = self.cell.core.may_be_abandoned() && !env::is_simulated();
         let work = async move {

@@ -10,7 +10,7 @@
 //! No user code runs while the state is locked. Each item is in exactly one state (queued, held by
 //! a worker, done or lost), and each state is counted. An item that a worker returns needs no
 //! capacity, so returning it never waits. The number of items is therefore bounded by the capacity
-//! plus the items that workers hold.
+//! plus the items that workers hold, and the overdraft that ends a deadlock.
 
 mod held;
 mod pull;
@@ -21,7 +21,7 @@ use std::{
     future::poll_fn,
     pin::pin,
     sync::{Arc, Mutex, Weak},
-    task::Waker,
+    task::{Poll, Waker, ready},
 };
 
 use tokio::sync::{Notify, Semaphore, TryAcquireError};
@@ -32,6 +32,7 @@ use self::pull::{Pull, WorkerId};
 use crate::{
     actor::deadlock::{Registration, Target, Wait},
     base::insertion_map::InsertionMap,
+    mailbox::OVERDRAFT_MAX,
     message::scope,
 };
 
@@ -99,6 +100,7 @@ pub struct WorkQueue<T> {
 }
 
 struct Inner<T> {
+    capacity: usize,
     /// The maximum number of attempts for an item.
     attempts: u32,
     on_lost: Option<LostFn<T>>,
@@ -132,6 +134,15 @@ impl<T> State<T> {
     fn is_over(&self) -> bool {
         self.is_closed && self.items.is_empty() && self.held == 0
     }
+}
+
+/// How a producer's wait for capacity ends.
+enum Admission {
+    Room,
+    /// The item exceeds the capacity, because the workers wait for its producer.
+    Overdraft,
+    Refused,
+    Closed,
 }
 
 /// An item and its delivery state.
@@ -173,6 +184,7 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
     pub fn build(self) -> WorkQueue<T> {
         WorkQueue {
             inner: Arc::new(Inner {
+                capacity: self.capacity.max(1),
                 attempts: self.attempts,
                 on_lost: self.on_lost,
                 room: Semaphore::new(self.capacity.clamp(1, Semaphore::MAX_PERMITS)),
@@ -207,7 +219,7 @@ impl<T> fmt::Debug for WorkQueueBuilder<T> {
 /// An item that was not accepted. It is returned.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum PushError<T> {
-    /// The queue is full. Only [`try_push`](WorkQueue::try_push) returns this.
+    /// The queue is full. [`push`](WorkQueue::push) returns this only to end a deadlock.
     Full(T),
     /// The queue is closed.
     Closed(T),
@@ -281,26 +293,28 @@ impl<T: Send + 'static> WorkQueue<T> {
     ///
     /// # Errors
     ///
-    /// [`PushError::Closed`].
+    /// Fails if the queue is closed. If all workers wait for this producer, as when they push to
+    /// their own queue, the queue takes up to 16,384 items beyond its capacity, and is then
+    /// [full](PushError::Full).
     ///
     /// Cancel safety: dropping the future drops the item, unless it was added.
     pub async fn push(&self, item: T) -> Result<(), PushError<T>> {
         let mut acquiring = pin!(self.inner.room.acquire());
         let mut registration = None;
-        let acquired = poll_fn(|cx| {
-            let polled = acquiring.as_mut().poll(cx);
-            if polled.is_pending() && scope::is_probed() {
-                self.inner.report_wait(&mut registration, cx.waker());
+        let admission = poll_fn(|cx| match acquiring.as_mut().poll(cx) {
+            Poll::Ready(Ok(permit)) => {
+                permit.forget();
+                Poll::Ready(Admission::Room)
             }
-            polled
+            Poll::Ready(Err(_closed)) => Poll::Ready(Admission::Closed),
+            Poll::Pending => self.inner.poll_deadlock(&mut registration, cx.waker()),
         });
 
-        match acquired.await {
-            Ok(permit) => {
-                permit.forget();
-                self.inner.add(item)
-            }
-            Err(_closed) => Err(PushError::Closed(item)),
+        match admission.await {
+            Admission::Room => self.inner.add(item, true),
+            Admission::Overdraft => self.inner.add(item, false),
+            Admission::Refused => Err(PushError::Full(item)),
+            Admission::Closed => Err(PushError::Closed(item)),
         }
     }
 
@@ -314,7 +328,7 @@ impl<T: Send + 'static> WorkQueue<T> {
         match self.inner.room.try_acquire() {
             Ok(permit) => {
                 permit.forget();
-                self.inner.add(item)
+                self.inner.add(item, true)
             }
             Err(TryAcquireError::NoPermits) => Err(PushError::Full(item)),
             Err(TryAcquireError::Closed) => Err(PushError::Closed(item)),
@@ -382,8 +396,8 @@ impl<T: Send + 'static> WorkQueue<T> {
 }
 
 impl<T: Send + 'static> Inner<T> {
-    /// Adds an item whose capacity permit the caller has taken.
-    fn add(self: &Arc<Self>, value: T) -> Result<(), PushError<T>> {
+    /// Adds an item. With `has_room`, the caller has taken its capacity permit.
+    fn add(self: &Arc<Self>, value: T, has_room: bool) -> Result<(), PushError<T>> {
         let mut state = self.state.locked();
         if state.is_closed {
             return Err(PushError::Closed(value));
@@ -391,7 +405,7 @@ impl<T: Send + 'static> Inner<T> {
         state.items.push_back(Item {
             value,
             attempt: 1,
-            has_room: true,
+            has_room,
             crashed_with: None,
         });
         drop(state);
@@ -399,16 +413,44 @@ impl<T: Send + 'static> Inner<T> {
         Ok(())
     }
 
-    /// Reports a producer's wait to the deadlock detector, which cannot see what a task waits for.
+    /// Reports a producer's wait to the deadlock detector, and ends the wait if that breaks a cycle.
     #[cold]
-    fn report_wait(&self, registration: &mut Option<Box<Registration>>, waker: &Waker) {
+    fn poll_deadlock(
+        &self,
+        registration: &mut Option<Box<Registration>>,
+        waker: &Waker,
+    ) -> Poll<Admission> {
+        if scope::is_probed() {
+            Registration::report(registration, Wait::Workers, self.workers(usize::MAX), waker);
+        } else if scope::waiter().is_some() {
+            // A cycle includes all workers, so a probe of any one of them finds it.
+            self.workers(1).into_iter().for_each(Target::expect_probe);
+        }
+
+        let Some(registration) = registration else {
+            return Poll::Pending;
+        };
+        let can_overdraw =
+            || self.state.locked().items.len() < self.capacity.saturating_add(OVERDRAFT_MAX);
+        if ready!(registration.poll_break(waker, can_overdraw)) {
+            Poll::Ready(Admission::Overdraft)
+        } else {
+            Poll::Ready(Admission::Refused)
+        }
+    }
+
+    /// Returns up to `count` workers, or none if one is a task, whose waits the detector cannot see.
+    fn workers(&self, count: usize) -> Vec<Arc<dyn Target>> {
         let state = self.state.locked();
         if state.has_task_workers {
-            return;
+            return Vec::new();
         }
-        let workers = state.workers.values().filter_map(Weak::upgrade).collect();
-        drop(state);
-        Registration::report(registration, Wait::Workers, workers, waker);
+        state
+            .workers
+            .values()
+            .filter_map(Weak::upgrade)
+            .take(count)
+            .collect()
     }
 
     /// Takes the first item, and releases its capacity to the next producer.
