@@ -220,7 +220,8 @@ impl Actor for Slow {
                 let myself = cx.myself();
                 let task = async move {
                     sleep(time).await;
-                    reply.send(myself.ask(Step::Ping).await.expect("it replies"));
+                    myself.ask(Step::Ping).await.expect("it replies");
+                    reply.send(());
                 };
                 cx.spawn(task).await;
             }
