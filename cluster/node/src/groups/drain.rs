@@ -3,7 +3,8 @@
 //! 1. Its node *announces* the stop, by adding it to the reserved group [`STOPPED`]. Routers and
 //!    calls by name avoid the members of that group. A singleton withdraws its name instead.
 //! 2. The node sends a [`Flush`] to each reachable member. A member confirms it when its directory
-//!    has the announcement, and its earlier messages have reached the mailbox.
+//!    has the announcement, and its earlier messages have reached the mailbox. If the whole node
+//!    leaves, the member's references also stop accepting messages for it.
 //! 3. The mailbox closes, and the actor works it off.
 //!
 //! A node of release 0.1.6 or earlier knows neither the group nor the request, and gets
@@ -123,11 +124,30 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
     } else {
         Awaiting::Arrival
     };
-    if let Some(links) = directory.links() {
-        let names = request.names.as_deref();
-        links.deliver_accepted(&request.node, names, awaiting).await;
-    }
+    let Some(links) = directory.links() else {
+        return request.confirmed.send(());
+    };
+
+    // A reference has no other receiver to choose, and would accept tells until the link closes.
+    let is_leaving = || {
+        directory.with(|state| {
+            state
+                .replica
+                .is_in_group(STOPPED, &request.node, WHOLE_NODE)
+        })
+    };
+    let leave = is_leaving().then(|| links.expect_leave(&request.node));
+
+    let names = request.names.as_deref();
+    links.deliver_accepted(&request.node, names, awaiting).await;
+    drop(links);
     request.confirmed.send(());
+
+    // The announcement ends when the node is down, or its leave is cancelled.
+    if leave.is_some() {
+        let mut changes = ClusterGroups::new(directory.clone()).changes();
+        while is_leaving() && changes.next_or_stop().await.is_some() {}
+    }
 }
 
 // The side of the actor that stops.

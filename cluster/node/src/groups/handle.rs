@@ -49,6 +49,8 @@ pub(super) struct State {
     pub(super) without_flush: Vec<NodeId>,
     /// The paths of the singleton trees that run on this node, each with a trailing slash.
     singleton_trees: Vec<String>,
+    /// The targets of the local singletons that have withdrawn their names and still run, by name.
+    former_holders: HashMap<String, String>,
     /// `None` after the node has stopped.
     changes: Option<broadcast::Sender<Change>>,
 }
@@ -130,6 +132,7 @@ impl Directory {
                 locals: HashMap::new(),
                 without_flush: Vec::new(),
                 singleton_trees: Vec::new(),
+                former_holders: HashMap::new(),
                 changes: Some(broadcast::Sender::new(CHANGES_KEPT)),
             }),
             wake: Notify::new(),
@@ -186,6 +189,7 @@ impl Directory {
     pub(super) fn forget(&self, target: &str) {
         let forgotten = self.with(|state| {
             state.replica.withdraw(target);
+            state.former_holders.retain(|_, holder| holder != target);
             state.locals.remove(target)
         });
         drop(forgotten);
@@ -354,6 +358,32 @@ impl ClusterGroups {
     /// Removes the name of a local actor, and returns whether a local actor held it.
     pub fn unregister(&self, name: &str) -> bool {
         self.take_back(|replica| replica.unregister(name))
+    }
+
+    /// Removes the name of a singleton that is about to stop. The next holder waits for that stop, so
+    /// the actor's own calls to the name do not wait for the next holder.
+    #[doc(hidden)]
+    pub fn unregister_singleton<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
+        let target = target_of(actor);
+        self.directory.with(|state| {
+            if state.locals.contains_key(&target) {
+                state.former_holders.insert(name.to_owned(), target);
+            }
+        });
+        self.unregister(name);
+    }
+
+    /// Returns the local singleton that has withdrawn this name, unless it is gone.
+    pub(super) fn former_holder<M: RemoteMessage>(&self, name: &str) -> Option<ActorRef<M>> {
+        let local: Arc<dyn Any> = {
+            let state = self.directory.locked();
+            state
+                .locals
+                .get(state.former_holders.get(name)?)?
+                .actor
+                .clone()
+        };
+        local.downcast_ref().cloned()
     }
 
     /// Returns the addresses of a group's members, including those on unreachable nodes. Nodes with

@@ -582,7 +582,8 @@ impl Node {
     /// Stops this node's singletons, delivers its accepted tells, leaves the cluster, and then
     /// gossips the leave for the membership's `leave_linger`.
     ///
-    /// The other nodes then close their links to this node, so queued replies may be lost. Prefer
+    /// Its links are closed after that, and calls through them fail with `ShutDown`. The other nodes
+    /// close their links as soon as they learn of the leave, so queued replies may be lost. Prefer
     /// [`shutdown`](Self::shutdown), which sends them first.
     ///
     /// # Errors
@@ -600,10 +601,12 @@ impl Node {
 
         // From here on, the node leaves even if this future is dropped.
         handed_over.make_permanent();
+        let mut closing = ClosingLinks(Some(&self.inner.links));
         let left = self.inner.agent.leave().await;
         if matches!(left, Err(CallError::Refused(_))) {
             // The node was already declared down, and may rejoin.
             self.inner.elections.resume();
+            closing.0 = None;
         }
         left
     }
@@ -621,6 +624,18 @@ impl Node {
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
     pub async fn shutdown(&self) {
         self.inner.end().await;
+    }
+}
+
+/// Closes the links of a node that has left when it is dropped. Every member refuses that node, so
+/// its links would accept tells that can never arrive.
+struct ClosingLinks<'n>(Option<&'n Links>);
+
+impl Drop for ClosingLinks<'_> {
+    fn drop(&mut self) {
+        if let Some(links) = self.0 {
+            links.close();
+        }
     }
 }
 

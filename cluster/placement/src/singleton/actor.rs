@@ -45,6 +45,7 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// - When the holder stops gracefully, it withdraws the name. It then has up to 5 seconds to handle
 ///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
 ///   not begun go to the next holder, and tells that are left over become dead letters.
+///   Its own calls to the name do not wait for the next holder.
 /// - When the holder crashes or is cut off, the asks that were sent to it fail with an error that is
 ///   not [safe to retry](treewarden_cluster::remote::RemoteAskError::is_safe_to_retry). They are not
 ///   repeated, and the tells that were sent to it may be lost.
@@ -199,7 +200,7 @@ impl NameHolder {
         cx.ready();
 
         cx.cancelled().await;
-        self.node.groups().unregister(&self.name);
+        self.node.groups().unregister_singleton(&self.name, &actor);
 
         // A deposed holder that worked off its mailbox would overlap with its successor.
         if self.deposed.0.load(Ordering::Relaxed) {

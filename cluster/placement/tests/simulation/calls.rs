@@ -250,3 +250,82 @@ fn failing_factory_stops_no_node_and_is_retried_until_it_succeeds() {
     });
     assert_eq!(service.ask(1), 0, "its sibling has not moved");
 }
+
+/// Handles the number 0 slowly, and then tells the number 1 to its own name.
+#[derive(Clone)]
+struct SelfCaller {
+    name: ActorHandle<Record>,
+    /// The numbers that were handled or returned.
+    outcomes: Arc<Mutex<Vec<Result<u32, u32>>>>,
+}
+
+impl Actor for SelfCaller {
+    type Msg = Record;
+    type Error = Failure;
+
+    async fn handle(&mut self, record: Record, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.outcomes.locked().push(Ok(record.number));
+        if record.number == 0 {
+            sleep(SECOND).await;
+            let next = Record {
+                number: 1,
+                reply: None,
+            };
+            if let Err(error) = self.name.tell(next).await {
+                self.outcomes
+                    .locked()
+                    .push(Err(error.into_message().number));
+            }
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn holder_that_tells_its_own_name_does_not_delay_its_handover() {
+    let with_backlog = (vec![0, 2, 3], vec![Ok(0), Ok(2), Ok(3), Ok(1)]);
+    let without_backlog = (vec![0], vec![Ok(0), Err(1)]);
+    for (numbers, expected) in [with_backlog, without_backlog] {
+        let mut service = Service::new(0, Duration::ZERO);
+        service.cluster.on(0, async move |program| {
+            let actor = SelfCaller {
+                name: program.node.groups().named("caller"),
+                outcomes: Arc::default(),
+            };
+            let SelfCaller { name, outcomes } = actor.clone();
+            let factory = move |_term| std::future::ready(Ok(actor.clone()));
+            let singleton = Singleton::new("caller", &program.node, factory);
+            program.tree.start_child(singleton).await.unwrap();
+            for number in numbers {
+                tell(&name, number).await;
+            }
+            sleep(SECOND / 10).await;
+
+            let began = now();
+            program.tree.terminate_child("caller").await.unwrap();
+            assert_eq!(*outcomes.locked(), expected);
+            assert!(now() - began < 2 * SECOND);
+        });
+    }
+}
+
+#[test]
+fn draining_actor_gets_a_tell_to_its_own_name_back_at_once() {
+    let mut service = Service::new(0, Duration::ZERO);
+    service.cluster.on(0, async |program| {
+        let groups = program.node.groups();
+        let outcomes = Arc::<Mutex<Vec<_>>>::default();
+        let actor = program.node.system().spawn(SelfCaller {
+            name: groups.named("caller"),
+            outcomes: outcomes.clone(),
+        });
+        groups.register("caller", &actor).unwrap();
+        tell(&groups.named("caller"), 0).await;
+
+        let began = now();
+        actor.drain();
+        actor.closed().await;
+        assert_eq!(*outcomes.locked(), [Ok(0), Err(1)]);
+        assert!(now() - began < 2 * SECOND);
+    });
+}

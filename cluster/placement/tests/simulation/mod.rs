@@ -8,6 +8,7 @@
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
+//! | `leaves` | Tells through remote references, from and to a node that leaves |
 //! | `histories` | Random sequences of operations and faults |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
@@ -18,6 +19,7 @@ mod calls;
 mod cases;
 mod cluster;
 mod histories;
+mod leaves;
 mod ledger;
 #[allow(dead_code, reason = "these tests use only some of its faults")]
 #[path = "../../../../app/src/testkit/simulation/network.rs"]

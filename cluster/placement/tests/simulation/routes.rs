@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
 use treewarden_runtime::Routing;
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::{Job, WORKERS, WhichTerm, Worker};
 
-fn three_nodes() -> Cluster {
+pub(super) fn three_nodes() -> Cluster {
     let mut cluster = Cluster::new(0, 3, Duration::ZERO);
     (0..3).for_each(|machine| cluster.start(machine, Kind::Candidate));
     cluster.until_serving();
@@ -112,4 +112,26 @@ fn drain_handles_the_backlog_of_a_remote_reference() {
         worker.closed().await;
     });
     cluster.until_counted(1500);
+}
+
+#[test]
+fn call_by_name_that_is_no_longer_polled_blocks_no_other() {
+    let mut cluster = three_nodes();
+    let calling = cluster.program(0).node.groups().named::<Job>("late");
+    let calling = cluster.spawn(0, async move {
+        let mut neglected = calling.tell(Job::Count);
+        timeout(SECOND / 10, &mut neglected).await.unwrap_err();
+
+        let told = timeout(5 * SECOND, calling.tell(Job::Count)).await;
+        assert!(matches!(told, Ok(Ok(()))), "{told:?}");
+        neglected.await.unwrap();
+    });
+
+    cluster.run_for(SECOND);
+    cluster.on(1, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        program.node.groups().register("late", &worker).unwrap();
+    });
+    cluster.join(calling);
+    cluster.until_counted(2);
 }

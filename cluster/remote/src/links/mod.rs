@@ -262,6 +262,10 @@ impl Shared {
         Lane::ALL.into_iter().filter_map(of_lane).collect()
     }
 
+    pub(crate) fn is_down(&self, node: &NodeId) -> bool {
+        self.directory.locate(node) == directory::Location::Down
+    }
+
     /// Returns the name and boot of this node.
     pub fn id(&self) -> NodeId {
         self.local.locked().id.clone()

@@ -1,6 +1,9 @@
 //! Flushes the accepted messages and closes the links.
 
-use std::{sync::atomic::Ordering, time::Duration};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use tokio::time::{sleep, timeout};
 use treewarden_base::sync::MutexExt;
@@ -9,7 +12,11 @@ use treewarden_membership::swim::NodeId;
 use super::{Links, Shared};
 use crate::{
     error::LinkError,
-    outbound::{peer::Awaiting, ticket::Unsent},
+    lane::Lane,
+    outbound::{
+        peer::{Awaiting, Peer},
+        ticket::Unsent,
+    },
 };
 
 /// The timeout of a flush, as a multiple of the `close_timeout`.
@@ -26,6 +33,20 @@ impl Drop for Flush<'_> {
         let peers = self.0.peers.locked();
         if self.0.flushes.fetch_sub(1, Ordering::Relaxed) == 1 {
             peers.values().for_each(|peer| peer.end_flush());
+        }
+    }
+}
+
+/// Returns the application's messages for a node that is leaving, until it is dropped.
+struct Leave([Arc<Peer>; Lane::ALL.len()]);
+
+impl Drop for Leave {
+    fn drop(&mut self) {
+        for peer in &self.0 {
+            // The links may not have had the event yet, and must accept nothing until then.
+            if !peer.is_down() {
+                peer.end_leave();
+            }
         }
     }
 }
@@ -97,6 +118,13 @@ impl Drop for Links {
 }
 
 impl Shared {
+    /// Fails the application's new messages to `node` as if it were down, until the result is dropped.
+    pub fn expect_leave(self: &Arc<Self>, node: &NodeId) -> impl Send + Sync + use<> {
+        let peers = Lane::ALL.map(|lane| self.peer(node, lane));
+        peers.iter().for_each(|peer| peer.start_leave());
+        Leave(peers)
+    }
+
     /// Waits until the messages that this node has accepted for actors of `node` have arrived, or
     /// their links are lost. `names` selects the actors, and `None` all those of the application.
     pub async fn deliver_accepted(

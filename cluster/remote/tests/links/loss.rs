@@ -128,12 +128,8 @@ async fn node_down_fails_pending_and_future_operations() {
         Err(RemoteTellError::NodeDown(Msg::Note(1)))
     ));
     assert_eq!(soon(r.ask(Msg::Noted)).await, Err(RemoteAskError::NodeDown));
-    // A new reference learns that the node is down when it dials.
+    // A new reference knows that the node is down without a dial.
     let again = a.remote(&b, "r");
-    assert_eq!(
-        soon(again.ask(Msg::Noted)).await,
-        Err(AskError::Disconnected.into())
-    );
     assert_eq!(
         soon(again.ask(Msg::Noted)).await,
         Err(RemoteAskError::NodeDown)

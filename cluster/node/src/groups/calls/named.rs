@@ -6,16 +6,16 @@
 
 use std::{
     future::pending,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, Weak},
     time::Duration,
 };
 
 use tokio::{
-    sync::Semaphore,
+    sync::{RwLock, Semaphore, oneshot},
     time::{Instant, sleep, timeout_at},
 };
 use treewarden_base::duration::capped;
-use treewarden_base::sync::MutexExt;
+use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms};
 
 use super::ask::Question;
@@ -73,9 +73,18 @@ pub(super) struct Named<M> {
     lookup: Mutex<Lookup<M>>,
     /// Has a permit for each further call that may wait.
     capacity: Semaphore,
-    /// The queue of waiting calls. Only the first one follows the directory, so that a change of the
-    /// directory does not wake all of them.
-    queue: tokio::sync::Mutex<()>,
+    /// The search that the waiting calls share.
+    search: Mutex<Weak<Search>>,
+}
+
+/// A task that follows the directory until the name has a holder, so that a change of the directory
+/// does not wake every waiting call. No call can do that for the others, because its caller may stop
+/// polling it.
+struct Search {
+    /// The task holds the write lock until it ends. The readers are then woken in their order.
+    has_found: Arc<RwLock<bool>>,
+    /// Ends the task when the last waiting call is dropped.
+    _interest: oneshot::Sender<()>,
 }
 
 /// The result of the last lookup.
@@ -88,7 +97,7 @@ struct Lookup<M> {
 struct Holder<M> {
     actor: ClusterRef<M>,
     /// Whether its node has announced that it is draining or stopped. A local holder refuses
-    /// messages itself, so this is never set for one.
+    /// messages itself, so this is set only for one that calls itself at the end of its handover.
     is_stopped: bool,
     /// Present if it is local.
     asks: Option<LocalAsks>,
@@ -122,7 +131,7 @@ impl<M: RemoteMessage> Named<M> {
                 holder: None,
             }),
             capacity: Semaphore::new(limits.calls),
-            queue: tokio::sync::Mutex::default(),
+            search: Mutex::default(),
         }
     }
 
@@ -192,7 +201,7 @@ impl<M: RemoteMessage> Named<M> {
         })
     }
 
-    pub(super) async fn tell(&self, mut message: M) -> Result<(), ClusterTellError<M>> {
+    pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
         let deadline = Instant::now() + self.wait_time;
         loop {
             let holder = match self.wait_for_holder(deadline).await {
@@ -227,7 +236,7 @@ impl<M: RemoteMessage> Named<M> {
     /// Asks the holder of the name. If the holder has not handled the request because it has
     /// stopped or has no link, waits for a holder again and repeats the request.
     pub(super) async fn ask<T: Send + 'static>(
-        &self,
+        self: &Arc<Self>,
         terms: AskTerms,
         question: Question<'_, M, T>,
     ) -> Result<T, RemoteAskError> {
@@ -288,9 +297,20 @@ impl<M: RemoteMessage> Named<M> {
     }
 
     /// Returns a holder that is local, has an established link, or is known to be stopped.
-    async fn wait_for_holder(&self, deadline: Instant) -> Result<Holder<M>, NoHolder> {
+    async fn wait_for_holder(self: &Arc<Self>, deadline: Instant) -> Result<Holder<M>, NoHolder> {
         if let Some(holder) = self.cached().filter(needs_no_link) {
             return Ok(holder);
+        }
+
+        // The next holder waits for this handler. A handover lasts while the mailbox has messages, so
+        // a further one is still handled then.
+        let former = self.groups.former_holder::<M>(&self.name);
+        if let Some(myself) = former.filter(|actor| actor.is_current()) {
+            return Ok(Holder {
+                is_stopped: myself.queue_depth() == 0,
+                actor: ClusterRef::Local(myself),
+                asks: None,
+            });
         }
 
         // Without its node, a blocking caller has no runtime for the timer below.
@@ -301,16 +321,60 @@ impl<M: RemoteMessage> Named<M> {
             .try_acquire()
             .map_err(|_| NoHolder::TooManyCalls)?;
         // The box keeps the future of a call that need not wait small.
-        let found = Box::pin(timeout_at(deadline, self.follow_directory())).await;
+        let found = Box::pin(timeout_at(deadline, self.await_search())).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 
-    async fn follow_directory(&self) -> Result<Holder<M>, NoHolder> {
-        let _first = self.queue.lock().await;
+    async fn await_search(self: &Arc<Self>) -> Result<Holder<M>, NoHolder> {
+        loop {
+            let search = self.join_search().ok_or(NoHolder::ShutDown)?;
+            if !*search.has_found.read().await {
+                return Err(NoHolder::ShutDown);
+            }
+
+            // The holder may have been lost again before this call was polled.
+            if let Some(holder) = self.cached().filter(needs_no_link) {
+                return Ok(holder);
+            }
+        }
+    }
+
+    /// Returns the running search, or starts one. Returns `None` if the node was dropped.
+    fn join_search(self: &Arc<Self>) -> Option<Arc<Search>> {
+        let links = self.groups.directory.links()?;
+        let mut current = self.search.locked();
+        let is_running = |search: &Arc<Search>| search.has_found.try_read().is_err();
+        if let Some(search) = current.upgrade().filter(is_running) {
+            return Some(search);
+        }
+
+        let (interest, abandoned) = oneshot::channel();
+        let search = Arc::new(Search {
+            has_found: Arc::default(),
+            _interest: interest,
+        });
+        let has_found = search.has_found.clone().try_write_owned();
+        let mut has_found = has_found.expect("the lock is new");
+        *current = Arc::downgrade(&search);
+        drop(current);
+
+        let named = self.clone();
+        task::detach_on(links.runtime(), async move {
+            tokio::select! {
+                biased;
+                _ = abandoned => {}
+                found = named.follow_directory() => *has_found = found.is_ok(),
+            }
+        });
+        Some(search)
+    }
+
+    /// Waits until the name has a holder that needs no new link.
+    async fn follow_directory(&self) -> Result<(), NoHolder> {
         let mut changes = self.groups.changes();
         loop {
             let unconnected = match self.look_up() {
-                Some(holder) if needs_no_link(&holder) => return Ok(holder),
+                Some(holder) if needs_no_link(&holder) => return Ok(()),
                 holder => holder,
             };
             let connect = async {
@@ -334,6 +398,11 @@ impl<M: RemoteMessage> Named<M> {
     /// Waits until a stopped `holder` has lost the name or is announced to run again, and returns
     /// whether that happened in time.
     async fn is_replaced(&self, holder: &Holder<M>, deadline: Instant) -> bool {
+        // A holder cannot stop while its own handler waits.
+        if matches!(&holder.actor, ClusterRef::Local(actor) if actor.is_current()) {
+            return false;
+        }
+
         let mut changes = self.groups.changes();
         let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
         let is_unchanged =

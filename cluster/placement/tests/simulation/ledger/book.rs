@@ -49,6 +49,8 @@ pub(super) struct Entry {
     pub(super) was_answered: bool,
     /// Whether the ask was under way while a node left before its actors, or while its own left.
     pub(super) has_lost_its_node: bool,
+    /// Whether it went through a reference to an actor that kept running while its node left.
+    pub(super) has_running_receiver: bool,
     sent_at: Duration,
 }
 
@@ -99,6 +101,7 @@ impl Book {
             handled_at: Vec::new(),
             was_answered: false,
             has_lost_its_node: false,
+            has_running_receiver: false,
             sent_at: now(),
         });
         entries.len() - 1
@@ -110,6 +113,11 @@ impl Book {
 
     pub(super) fn change_from(&self, first: usize, change: impl FnMut(&mut Entry)) {
         self.entries.locked()[first..].iter_mut().for_each(change);
+    }
+
+    /// Returns the ID that the next call gets.
+    pub(super) fn next_id(&self) -> usize {
+        self.entries.locked().len()
     }
 
     /// Returns the ID of the oldest call that has not ended, or else that of the next call.
@@ -182,7 +190,8 @@ impl Entry {
 
     fn broken_rule(&self, severity: Severity) -> Option<&'static str> {
         let was_handled = !self.handled_at.is_empty();
-        let loses_nothing = severity == Severity::Graceful && self.route.avoids_stopped_actors();
+        let finds_a_receiver = self.route.avoids_stopped_actors() || self.has_running_receiver;
+        let loses_nothing = severity == Severity::Graceful && finds_a_receiver;
         let Some(end) = &self.end else {
             return Some("never ended");
         };

@@ -26,10 +26,11 @@ const fn fault(severity: Severity, machines_min: usize, inject: fn(&mut Run, usi
     }
 }
 
-const FAULTS: [Fault; 9] = [
+const FAULTS: [Fault; 10] = [
     fault(Severity::Graceful, 1, Run::restart_worker),
     fault(Severity::Graceful, 1, Run::hand_over),
     fault(Severity::Graceful, 2, Run::restart_node),
+    fault(Severity::Graceful, 2, Run::leave_under_load),
     fault(Severity::Graceful, 2, Run::delay_packets),
     fault(Severity::Graceful, 2, Run::stall_links),
     fault(Severity::Abrupt, 1, Run::interrupt_worker),
@@ -130,6 +131,30 @@ impl Run {
         let is_first = matches!(order, Stop::NodeFirst);
         self.book.change_from(first_affected, |entry| {
             entry.has_lost_its_node |= is_first || site.has_party(entry.sender);
+        });
+        self.replace_process(machine);
+    }
+
+    /// A node leaves while its actors run, and its callers continue for a while after that.
+    fn leave_under_load(&mut self, machine: usize) {
+        self.cluster.note(format!("let {machine} leave under load"));
+        let site = self.site(machine);
+        let first_affected = self.book.first_open_call();
+        let first_during_leave = self.book.next_id();
+
+        let for_leave = site.clone();
+        self.cluster.on(machine, async move |program| {
+            program.node.leave().await.unwrap();
+            sleep(SECOND).await;
+            for_leave.stop_calling();
+            for_leave.workers().shutdown().await;
+        });
+        self.cluster.stop(machine, Stop::NodeFirst);
+
+        self.book
+            .change_from(first_affected, |entry| entry.has_lost_its_node = true);
+        self.book.change_from(first_during_leave, |entry| {
+            entry.has_running_receiver = entry.route == Route::Front(machine);
         });
         self.replace_process(machine);
     }

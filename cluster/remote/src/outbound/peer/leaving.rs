@@ -4,9 +4,9 @@
 //! closes the channels first, and the acceptor confirms each one when its messages have reached the
 //! mailbox. The acceptors of all releases do that.
 //!
-//! **The other node leaves.** Before its goodbye, it reports how much it has read. The asks beyond
-//! that point were certainly not handled, so their callers can send them elsewhere, and the tells
-//! are counted.
+//! **The other node leaves.** From its announcement on, new messages are returned. Before its
+//! goodbye, it reports how much it has read. The asks beyond that point were certainly not handled,
+//! so their callers can send them elsewhere, and the tells are counted.
 //!
 //! Both apply only to the [application's channels](super::TargetKey::is_of_application).
 
@@ -16,7 +16,11 @@ use super::{
     Peer,
     state::{Aftermath, Channel, ChannelId, Phase, State},
 };
-use crate::{error::RemoteAskError, frame::HAS_COUNT, outbound::ticket::Unsent};
+use crate::{
+    error::{LinkError, RemoteAskError},
+    frame::HAS_COUNT,
+    outbound::ticket::Unsent,
+};
 
 /// The most receivers that one warning names.
 const RECEIVERS_LOGGED_MAX: usize = 10;
@@ -77,6 +81,16 @@ impl Peer {
     pub(crate) fn end_flush(&self) {
         self.locked().flush = None;
     }
+
+    /// Returns new messages to their senders, because the other node has announced its leave.
+    pub(crate) fn start_leave(&self) {
+        self.locked().leaves += 1;
+    }
+
+    /// Undoes one [`start_leave`](Self::start_leave).
+    pub(crate) fn end_leave(&self) {
+        self.locked().leaves -= 1;
+    }
 }
 
 impl State {
@@ -112,8 +126,14 @@ impl State {
         }
     }
 
-    /// If the other node has shut down, returns how many written messages it has not read.
-    pub(super) fn take_unread(&mut self) -> u64 {
+    /// If the other node has shut down or refused the link, returns how many written messages it
+    /// has not read.
+    pub(super) fn take_unread(&mut self, why: &LinkError) -> u64 {
+        // The dialer writes its first messages before the acceptor has accepted the handshake.
+        if let LinkError::WasRefused(_) = why {
+            return std::mem::take(&mut self.queue.messages_written);
+        }
+
         let read = std::mem::take(&mut self.messages_at_shutdown);
         if read & HAS_COUNT == 0 {
             return 0;

@@ -128,6 +128,13 @@ impl Peer {
 
     /// Returns the unique target for this name and message type.
     pub(crate) fn target(self: &Arc<Self>, key: TargetKey) -> Arc<Target> {
+        // A peer that was created after its node went down has missed that event. It would accept
+        // tells until its first dial.
+        let is_idle = || matches!(self.locked().phase, Phase::Idle);
+        if key.is_of_application() && is_idle() && self.is_down() {
+            self.end(Unsent::NodeDown);
+        }
+
         let mut state = self.locked();
         let slot = match state.slot_of_key(&key) {
             Some(slot) => slot,
@@ -151,9 +158,15 @@ impl Peer {
         self.links.upgrade()
     }
 
-    /// Returns whether the link is established.
+    /// Returns whether membership has declared the other node down. Call it with no lock held.
+    pub(crate) fn is_down(&self) -> bool {
+        self.links().is_some_and(|links| links.is_down(&self.id))
+    }
+
+    /// Returns whether the link is established, and the other node is not leaving.
     pub(crate) fn is_open(&self) -> bool {
-        matches!(self.locked().phase, Phase::Open { .. })
+        let state = self.locked();
+        matches!(state.phase, Phase::Open { .. }) && state.leaves == 0
     }
 
     /// Returns whether the last link has failed and no new one is open. In that case, dials again.
@@ -325,7 +338,7 @@ impl Peer {
 
     /// Fails all pending operations after the link has ended or failed to connect.
     pub(crate) fn lost(&self, why: &LinkError) {
-        let unread = self.locked().take_unread();
+        let unread = self.locked().take_unread(why);
         if unread > 0 {
             self.counters.add(LinkCount::MessagesUnsent, unread);
         }

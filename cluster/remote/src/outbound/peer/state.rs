@@ -67,6 +67,8 @@ pub(super) struct State {
     pub(super) warned_at: Option<Instant>,
     /// Set during a flush. It collects the tells of links that are lost in the meantime.
     pub(super) flush: Option<Unconfirmed>,
+    /// The number of announced leaves of the other node that are in effect.
+    pub(super) leaves: usize,
     /// Set once the other node has shut down: how many `TellWith` frames of the last link it read.
     pub(super) read_at_shutdown: Option<u64>,
     /// The `messages` of that announcement, until the link has ended.
@@ -157,6 +159,7 @@ impl State {
             silence: None,
             warned_at: None,
             flush: None,
+            leaves: 0,
             read_at_shutdown: None,
             messages_at_shutdown: 0,
         }
@@ -307,6 +310,9 @@ impl State {
         }
         if self.is_flushing(slot) {
             return Err(Unsent::ShutDown);
+        }
+        if self.leaves > 0 && self.channel(slot).key.is_of_application() {
+            return Err(Unsent::NodeDown);
         }
 
         let asks = outgoing.replies().len();

@@ -1,0 +1,123 @@
+//! Tells through remote references, from and to a node that leaves.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+use treewarden_cluster::remote::{LinkCount, RemoteRef, RemoteTellError};
+
+use super::cluster::{Cluster, SECOND};
+use super::program::{Job, WORKERS};
+use super::routes::three_nodes;
+
+/// Returns the reference with which `caller` reaches the worker of `host`.
+fn worker(cluster: &Cluster, caller: usize, host: usize) -> RemoteRef<Job> {
+    let host = cluster.program(host).node.id();
+    cluster.program(caller).node.remote(&host, WORKERS)
+}
+
+/// Sends tells for four seconds, and returns how many were accepted.
+async fn keep_telling(worker: RemoteRef<Job>) -> u64 {
+    let mut accepted = 0;
+    for _ in 0..800 {
+        accepted += u64::from(worker.tell(Job::Count).await.is_ok());
+        sleep(Duration::from_millis(5)).await;
+    }
+    accepted
+}
+
+#[test]
+fn node_that_has_left_returns_tells_and_does_not_dial() {
+    // The shorter time cancels the leave while it is gossiped.
+    for time in [30 * SECOND, SECOND / 2] {
+        let mut cluster = three_nodes();
+        let worker = worker(&cluster, 2, 1);
+        cluster.on(2, async move |program| {
+            let _ = timeout(time, program.node.leave()).await;
+            sleep(SECOND / 10).await;
+
+            let counters = program.node.counters();
+            let dials =
+                || [LinkCount::LinksDialed, LinkCount::DialsFailed].map(|d| counters.count(d));
+            let dials_before = dials();
+            for _ in 0..20 {
+                let told = worker.tell(Job::Count).await;
+                assert!(
+                    matches!(told, Err(RemoteTellError::ShutDown(_))),
+                    "{told:?}"
+                );
+                sleep(SECOND / 10).await;
+            }
+            assert_eq!(dials(), dials_before);
+        });
+    }
+}
+
+#[test]
+fn leaving_node_handles_every_tell_that_a_reference_accepts() {
+    for is_shutdown in [true, false] {
+        let mut cluster = three_nodes();
+        let telling = cluster.spawn(1, keep_telling(worker(&cluster, 1, 2)));
+        cluster.run_for(SECOND / 2);
+        cluster.on(2, async move |program| {
+            if is_shutdown {
+                program.node.shutdown().await;
+            } else {
+                program.node.leave().await.unwrap();
+            }
+        });
+
+        let accepted = cluster.join(telling);
+        assert!(accepted > 0);
+        assert_eq!(cluster.journal.counted.load(Ordering::Relaxed), accepted);
+    }
+}
+
+#[test]
+fn references_work_again_after_a_cancelled_leave() {
+    let mut cluster = three_nodes();
+    let worker = worker(&cluster, 1, 2);
+
+    // The leave waits for a confirmation from the stalled node.
+    cluster.stall_links(0, true);
+    cluster.on(2, async |program| {
+        timeout(SECOND, program.node.leave()).await.unwrap_err();
+    });
+    cluster.run_for(SECOND);
+
+    cluster.on(1, async move |_| worker.tell(Job::Count).await.unwrap());
+    cluster.until_counted(1);
+}
+
+#[test]
+fn tell_on_a_link_that_is_refused_is_counted() {
+    let mut cluster = three_nodes();
+    let worker = worker(&cluster, 2, 1);
+
+    // Only the membership leaves, so the links still dial.
+    cluster.on(2, async move |program| {
+        program.node.agent().leave().await.unwrap();
+        sleep(5 * SECOND).await;
+
+        let unsent = || program.node.counters().count(LinkCount::MessagesUnsent);
+        let unsent_before = unsent();
+        worker.tell(Job::Count).await.unwrap();
+        sleep(10 * SECOND).await;
+        assert_eq!(unsent(), unsent_before + 1);
+    });
+}
+
+#[test]
+fn new_reference_to_a_node_that_has_left_returns_its_first_tell() {
+    let mut cluster = three_nodes();
+    let gone = cluster.program(2).node.id();
+    cluster.on(2, async |program| program.node.shutdown().await);
+    cluster.run_for(SECOND);
+
+    let worker = cluster.program(1).node.remote(&gone, WORKERS);
+    let told = cluster.on(1, async move |_| worker.tell(Job::Count).await);
+    assert!(
+        matches!(told, Err(RemoteTellError::NodeDown(_))),
+        "{told:?}"
+    );
+}
