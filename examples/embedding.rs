@@ -1,7 +1,7 @@
 //! An existing tokio program supervises one of its loops. It keeps its own `main`, runtime and
 //! channels, and needs no actor.
 //!
-//! `docs/guides/embedding.md` goes on to servers, signals and the order of a shutdown.
+//! `docs/guides/embedding.md` also covers servers, signals and the order of a shutdown.
 //!
 //! ```text
 //! $ cargo run -p basics --example embedding

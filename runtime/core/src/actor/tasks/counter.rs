@@ -67,7 +67,7 @@ impl Tasks {
                 return;
             }
 
-            // The tasks may be waiting for this actor. Each round registers anew, because the
+            // The tasks may be waiting for this actor. Each round registers again, because the
             // detector needs their current number.
             actor.clone().expect_probe();
             let mut registration = None;
