@@ -131,7 +131,7 @@ mod tests {
         assert_eq!(shed_at(&mut codel, begin, 0..100, 2 * TARGET), [0_u64; 0]);
         assert_eq!(
             shed_at(&mut codel, begin, 100..101, TARGET / 2),
-            [],
+            [0_u64; 0],
             "one that was fast enough"
         );
         assert_eq!(shed_at(&mut codel, begin, 101..201, 2 * TARGET), [0_u64; 0]);
