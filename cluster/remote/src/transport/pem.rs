@@ -121,6 +121,7 @@ impl<'t> Cursor<'t> {
 
     fn next_block(&mut self) -> Result<Option<Block>, PemProblem> {
         while let Some(before) = self.text[self.at..].find(BEGIN) {
+            self.check_gap(before)?;
             let passed = self.advance(before);
             // Skip a marker that does not start its line, because a comment may mention one.
             let mut line = passed.chars().rev().take_while(|c| !"\r\n".contains(*c));
@@ -129,7 +130,34 @@ impl<'t> Cursor<'t> {
             }
             self.advance(BEGIN.len());
         }
+        self.check_gap(self.text.len() - self.at)?;
         Ok(None)
+    }
+
+    /// Checks that the next `bytes`, which belong to no block, are not a certificate or a key whose
+    /// first line is damaged or missing.
+    fn check_gap(&self, bytes: usize) -> Result<(), PemProblem> {
+        let gap = &self.text[self.at..self.at + bytes];
+        let mut damaged_begin = None;
+        for (text, line) in gap.split('\n').zip(self.line..) {
+            // A comment may mention a marker, or disable a whole block.
+            let names_a_type = text.contains("CERTIFICATE") || text.contains("PRIVATE KEY");
+            let is_marker = names_a_type && !text.trim_start_matches(is_blank).starts_with('#');
+            if is_marker && text.contains("BEGIN") {
+                damaged_begin = Some(line);
+            }
+
+            // Editors replace hyphens by other dashes, so any punctuation may precede the word.
+            let words =
+                text.trim_start_matches(|c: char| !c.is_ascii_alphanumeric() && !"/;>".contains(c));
+            if is_marker && words.starts_with("END ") {
+                return Err(match damaged_begin {
+                    Some(line) => PemProblem::Dashes { line },
+                    None => PemProblem::Unopened { line },
+                });
+            }
+        }
+        Ok(())
     }
 
     /// Parses the block at the read position.
@@ -251,6 +279,12 @@ pub enum PemProblem {
         /// The label of the block.
         label: String,
     },
+    /// An `END` line has no `BEGIN` line.
+    #[error("line {line} ends a block whose -----BEGIN line is missing; copy the file again")]
+    Unopened {
+        /// The number of the `END` line, starting at 1.
+        line: usize,
+    },
     /// A block contains a character that is not base64.
     #[error("line {line} has {found:?}, which is not base64; copy the file again")]
     Character {
@@ -307,6 +341,7 @@ mod tests {
             utf16,
             around.into(),
             latin,
+            format!("{ONE}# {}\n{TWO}", TWO.replace('\n', "\n# ")).into(),
             indented.into(),
         ];
         for pem in cases {
@@ -344,6 +379,20 @@ mod tests {
                 ONE.replace("-----B", "----B").into(),
                 PemProblem::Dashes { line: 1 },
             ),
+            (
+                [&ONE[1..], TWO].concat().into(),
+                PemProblem::Dashes { line: 1 },
+            ),
+            (after(&TWO[1..]), PemProblem::Dashes { line: 5 }),
+            (
+                after(&TWO.replace(DASHES, "\u{2014}\u{2013}")),
+                PemProblem::Dashes { line: 5 },
+            ),
+            (
+                after("BgcI\n-----END CERTIFICATE-----\n"),
+                PemProblem::Unopened { line: 6 },
+            ),
+            (after(&format!("x{TWO}")), PemProblem::Unopened { line: 7 }),
             (
                 after("-----BEGIN CERTIFICATE\nAAEC"),
                 PemProblem::Dashes { line: 5 },
