@@ -138,6 +138,20 @@ pub fn trim(text: &str) -> &str {
     text.trim_matches(|c: char| c.is_whitespace() || c == BYTE_ORDER_MARK)
 }
 
+/// Appends the messages of an error's sources to `message`, which describes that error.
+///
+/// Many errors quote their source, so a source whose message is already there is left out.
+pub fn with_sources(mut message: String, error: &dyn std::error::Error) -> String {
+    for source in std::iter::successors(error.source(), |&source| source.source()) {
+        let text = source.to_string();
+        if !message.contains(&text) {
+            message += ": ";
+            message += &text;
+        }
+    }
+    message
+}
+
 enum Encoding {
     Utf8,
     /// Holds the function that joins two bytes into a code unit.

@@ -244,12 +244,5 @@ pub(super) fn with_secrets(
 }
 
 pub(super) fn explain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text += ": ";
-        text += &cause.to_string();
-        source = cause.source();
-    }
-    text
+    treewarden_base::text::with_sources(error.to_string(), error)
 }

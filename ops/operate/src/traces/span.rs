@@ -205,11 +205,5 @@ impl Visit for Attributes {
 
 /// Returns the message of an error, followed by those of its sources.
 pub(crate) fn error_chain(value: &dyn std::error::Error) -> String {
-    let mut text = value.to_string();
-    let mut cause = value.source();
-    while let Some(error) = cause {
-        text += &format!(": {error}");
-        cause = error.source();
-    }
-    text
+    treewarden_base::text::with_sources(value.to_string(), value)
 }

@@ -232,16 +232,16 @@ impl From<Failure> for Box<dyn Error + Send + Sync> {
 impl fmt::Display for Failure {
     /// The outermost error; with `{:#}` the whole chain on one line.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.inner.text {
-            Some(text) => f.write_str(text)?,
-            None => write!(f, "{}", self.error())?,
-        }
         if f.alternate() {
-            for cause in self.chain().skip(1) {
-                write!(f, ": {cause}")?;
-            }
+            return f.write_str(&treewarden_base::text::with_sources(
+                self.to_string(),
+                self.error(),
+            ));
         }
-        Ok(())
+        match &self.inner.text {
+            Some(text) => f.write_str(text),
+            None => write!(f, "{}", self.error()),
+        }
     }
 }
 
@@ -258,6 +258,32 @@ impl fmt::Debug for Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn cause_that_its_error_quotes_is_printed_once() {
+        #[derive(Debug)]
+        struct Reading(&'static str, std::io::Error);
+        impl fmt::Display for Reading {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(self.0)
+            }
+        }
+        impl Error for Reading {
+            fn source(&self) -> Option<&(dyn Error + 'static)> {
+                Some(&self.1)
+            }
+        }
+        let printed = |message| {
+            let error = Reading(message, std::io::Error::other("gone"));
+            format!("{:#}", Failure::from(error))
+        };
+
+        assert_eq!(
+            printed("cannot read a.toml: gone; create it"),
+            "cannot read a.toml: gone; create it"
+        );
+        assert_eq!(printed("cannot read a.toml"), "cannot read a.toml: gone");
+    }
 
     #[test]
     fn keeps_the_chain_of_causes_and_the_line_of_the_question_mark() {
