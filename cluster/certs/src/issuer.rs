@@ -188,7 +188,7 @@ GgQaPUE5nAT0Rc8AKvSfHduP+tjgFcRTgUIC
             DnValue::UniversalString("Müller".try_into().unwrap()),
         ] {
             let key = KeyPair::generate().unwrap();
-            let mut ca = crate::params("CA", 1);
+            let mut ca = crate::params("CA", crate::Validity::Days(1));
             ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             ca.distinguished_name.push(DnType::OrganizationName, value);
 

@@ -15,6 +15,9 @@
 //! Existing files are never overwritten, so running the command again adds nodes. On Unix, only the
 //! owner can read the private keys and a newly created directory.
 //!
+//! A cluster can also run without files. A [`ClusterSecret`] derives the gossip key and the
+//! certificates from one secret that all nodes share.
+//!
 //! This CA is meant for development and small clusters. Any other CA can issue certificates of the
 //! same form: one URI `treewarden://CLUSTER/NODE`, and both client and server authentication.
 
@@ -22,6 +25,7 @@
 
 mod error;
 mod issuer;
+mod secret;
 mod spread;
 
 use std::{
@@ -40,6 +44,7 @@ use treewarden_membership::datagram::Key;
 use treewarden_remote::transport::{CredentialsError, Identity, Part, PemProblem, pem};
 
 pub use error::CertsError;
+pub use secret::{ClusterSecret, SecretError};
 
 /// A certificate and its private key, both in PEM encoding.
 #[derive(Clone)]
@@ -74,7 +79,11 @@ impl Authority {
     /// Fails if the operating system provides no randomness.
     pub fn generate(cluster: &str, days: u32) -> Result<Self, CertsError> {
         let key = KeyPair::generate().map_err(CertsError::Issue)?;
-        let mut params = params(&format!("treewarden cluster {cluster}"), days);
+        Self::self_signed(cluster, key, Validity::Days(days))
+    }
+
+    fn self_signed(cluster: &str, key: KeyPair, validity: Validity) -> Result<Self, CertsError> {
+        let mut params = params(&format!("treewarden cluster {cluster}"), validity);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let certificate = params.self_signed(&key).map_err(CertsError::Issue)?;
@@ -122,16 +131,16 @@ impl Authority {
     /// Fails if the operating system provides no randomness.
     pub fn issue(&self, identity: &Identity, days: u32) -> Result<Issued, CertsError> {
         let key = KeyPair::generate().map_err(CertsError::Issue)?;
-        self.issue_for(identity, days, &key)
+        self.issue_for(identity, Validity::Days(days), &key)
     }
 
     fn issue_for(
         &self,
         identity: &Identity,
-        days: u32,
+        validity: Validity,
         key: &KeyPair,
     ) -> Result<Issued, CertsError> {
-        let mut params = params(&identity.node, days);
+        let mut params = params(&identity.node, validity);
         let uri = identity.uri().try_into().map_err(CertsError::Issue)?;
         params.subject_alt_names = vec![SanType::URI(uri)];
         params.use_authority_key_identifier_extension = true;
@@ -166,15 +175,26 @@ fn private_key(pem: &str) -> Result<KeyPair, CertsError> {
         .ok_or(CertsError::KeyForm)
 }
 
-fn params(common_name: &str, days: u32) -> CertificateParams {
+/// How long a certificate is valid.
+#[derive(Clone, Copy)]
+enum Validity {
+    /// This number of days from now.
+    Days(u32),
+    /// At any time that a clock can show, which is from 1975 to 4096 in rcgen.
+    Always,
+}
+
+fn params(common_name: &str, validity: Validity) -> CertificateParams {
     let mut params = CertificateParams::default();
     params.distinguished_name.remove(DnType::CommonName);
     params
         .distinguished_name
         .push(DnType::CommonName, common_name);
-    let now = OffsetDateTime::UNIX_EPOCH + wall_clock();
-    params.not_before = now - CLOCK_SKEW;
-    params.not_after = now + Duration::days(days.into());
+    if let Validity::Days(days) = validity {
+        let now = OffsetDateTime::UNIX_EPOCH + wall_clock();
+        params.not_before = now - CLOCK_SKEW;
+        params.not_after = now + Duration::days(days.into());
+    }
     params
 }
 
@@ -299,7 +319,7 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
             Some(key) => {
                 let key =
                     private_key(&key).map_err(|error| error.in_file(|_| in_dir(&key_file)))?;
-                authority.issue_for(&identity, days, &key)?
+                authority.issue_for(&identity, Validity::Days(days), &key)?
             }
             None => {
                 let issued = authority.issue(&identity, days)?;

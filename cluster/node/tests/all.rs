@@ -7,6 +7,8 @@ mod actions;
 mod calls;
 mod consensus_hint;
 mod containment;
+#[cfg(feature = "secret")]
+mod environment;
 mod exclusive;
 mod group_router;
 mod groups;

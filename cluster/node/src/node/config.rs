@@ -56,6 +56,9 @@ pub struct NodeConfig {
     /// The file that this configuration was read from.
     #[cfg(feature = "file")]
     pub(super) file: super::file::Origin,
+    /// The file by which the node tells `treewarden dev` that it has joined.
+    #[cfg(feature = "file")]
+    pub(super) ready_file: Option<std::path::PathBuf>,
 }
 
 /// The protection of a node's links.
@@ -100,6 +103,8 @@ impl NodeConfig {
             consensus: None,
             #[cfg(feature = "file")]
             file: super::file::Origin::default(),
+            #[cfg(feature = "file")]
+            ready_file: None,
         }
     }
 

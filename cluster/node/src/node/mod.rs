@@ -6,6 +6,8 @@
 //! membership finds a member unreachable or down, the node updates the links to that member.
 
 mod actions;
+#[doc(hidden)]
+pub mod addresses;
 mod admission;
 mod bridge;
 mod config;
@@ -196,6 +198,8 @@ impl Node {
         check_runtime().map_err(NodeError::Agent)?;
         #[cfg(feature = "file")]
         let (file, config) = config.without_file();
+        #[cfg(feature = "file")]
+        let ready_file = config.ready_file.clone();
         let link_config = config.links.clone();
         let key_file = config.key_file.0.clone();
 
@@ -329,10 +333,15 @@ impl Node {
 
         // This makes the node appear in the system's snapshot, and stop when the system shuts down.
         let root: Weak<dyn Root> = Arc::downgrade(&inner) as Weak<dyn Root>;
-        Ok(Self {
+        let node = Self {
             attachment: Some(system.attach_root(root)),
             inner,
-        })
+        };
+        #[cfg(feature = "file")]
+        if let Some(ready_file) = ready_file {
+            node.report_to_dev(ready_file, !founds);
+        }
+        Ok(node)
     }
 
     // Membership.

@@ -1,4 +1,11 @@
-//! Starts a node from its environment variables.
+//! Configures a node from environment variables.
+//!
+//! A mistake in the variables must not silently start a cluster of one, which would run each
+//! singleton a second time.
+
+#[cfg(feature = "secret")]
+mod secret;
+mod variables;
 
 use std::{
     env,
@@ -11,29 +18,33 @@ use std::{
 use treewarden_base::task;
 use treewarden_runtime::{Failure, System};
 
+use self::variables::{NODE_FILE, SECRET, SEEDS, Variables};
 use super::{Key, Node, NodeConfig};
 
-/// The path of the node's configuration file. An app reads the same variable.
-const NODE_FILE: &str = "TREEWARDEN__NODE_FILE";
-
-/// The likely misspelling of [`NODE_FILE`].
-const NODE_FILE_MISSPELLED: &str = "TREEWARDEN_NODE_FILE";
+/// The text of a node's file, as a Kubernetes manifest passes it.
+const NODE_TEXT: &str = "NODE_CONFIG";
 
 /// The file that a node creates for `treewarden dev` once it has joined the cluster.
 const READY_FILE: &str = "TREEWARDEN_DEV_READY_FILE";
 
+/// The variables that `treewarden dev` sets in case the program is an app.
+const SET_BY_DEV: [&str; 3] = [
+    "TREEWARDEN__DATA_DIR",
+    "TREEWARDEN__LISTEN",
+    "TREEWARDEN__OPERATE",
+];
+
+/// Kubernetes sets this variable in every pod.
+const IN_A_POD: &str = "KUBERNETES_SERVICE_HOST";
+
 impl Node {
-    /// Starts the node that the environment describes.
+    /// Starts the node that the environment describes, in the cluster with the system's name.
     ///
-    /// The variable `TREEWARDEN__NODE_FILE` names the node's [configuration
-    /// file](NodeConfig::from_file), and `treewarden dev` sets it for each node of a local cluster.
-    /// Without that variable, the node is a cluster of one. It listens on a free loopback port and
-    /// has a random key, so no other node can join it.
+    /// [`NodeConfig::from_env`] lists the variables. Without any, the node is a cluster of one.
     ///
     /// # Errors
     ///
-    /// Returns a [permanent](Failure::permanent) failure if the variable or the file is invalid.
-    /// Otherwise it fails like [`start`](Self::start).
+    /// Fails like [`NodeConfig::from_env`] and [`start`](Self::start).
     ///
     /// # Examples
     ///
@@ -49,18 +60,12 @@ impl Node {
     /// ```
     #[cfg(feature = "file")]
     pub async fn from_env(system: &System) -> Result<Arc<Self>, Failure> {
-        let config = config_from(system.name(), |name| env::var_os(name))?;
-        let has_peers = !config.seeds.is_empty();
-        let node = Self::start(system, config).await?;
-
-        if let Some(ready_file) = env::var_os(READY_FILE) {
-            node.report_to_dev(ready_file.into(), has_peers);
-        }
-        Ok(Arc::new(node))
+        let config = NodeConfig::from_env(system.name()).await?;
+        Ok(Arc::new(Self::start(system, config).await?))
     }
 
     /// Creates `ready_file` when the node knows another member, or at once if it expects none.
-    fn report_to_dev(&self, ready_file: PathBuf, has_peers: bool) {
+    pub(super) fn report_to_dev(&self, ready_file: PathBuf, has_peers: bool) {
         // The command lists voters in case the program is an app, so unused ones need no warning.
         if let Some(consensus) = &self.inner.consensus {
             consensus.is_wanted.store(true, Ordering::Relaxed);
@@ -81,48 +86,134 @@ impl Node {
     }
 }
 
-/// Returns the configuration for these variables. A mistake in them must not start a cluster of one,
-/// which would run each singleton a second time.
-fn config_from(
-    cluster: &str,
-    variable: impl Fn(&str) -> Option<OsString>,
-) -> Result<NodeConfig, Failure> {
-    match variable(NODE_FILE) {
-        Some(path) if path.is_empty() => Err(Failure::permanent(format!(
-            "{NODE_FILE} is empty; set it to the path of the node's file, or unset it"
-        ))),
-        Some(path) => NodeConfig::from_file(path).map_err(Failure::permanent),
-        None if variable(NODE_FILE_MISSPELLED).is_some() => Err(Failure::permanent(format!(
-            "{NODE_FILE_MISSPELLED} is not a setting; the variable is {NODE_FILE}, with two underscores"
-        ))),
-        None => {
-            tracing::info!("{NODE_FILE} is not set, so this node is a cluster of one on loopback");
-            let config = NodeConfig::new(cluster, "local").key(Key::generate()?);
-            Ok(config.plaintext_links_on_loopback())
+impl NodeConfig {
+    /// Reads the configuration from the environment, so that the program can adjust it before it
+    /// starts the node.
+    ///
+    /// One of these variables selects the source:
+    ///
+    /// | Variable | The configuration is |
+    /// |---|---|
+    /// | `TREEWARDEN__CLUSTER_SECRET` | derived from this secret and the variables below, with the feature `cluster-secret` |
+    /// | `TREEWARDEN__NODE_FILE` | the [file](Self::from_file) at this path, which `treewarden dev` writes |
+    /// | `NODE_CONFIG`, without the other two | the [text](Self::from_toml) of such a file |
+    /// | none | that of a cluster of one, with a free loopback port and a random key |
+    ///
+    /// With a secret, the node belongs to `cluster`, and all nodes can have the same variables:
+    ///
+    /// | Variable | Default | Meaning |
+    /// |---|---|---|
+    /// | `TREEWARDEN__CLUSTER_SEEDS` | required | the [seeds](Self::seeds), separated by commas |
+    /// | `TREEWARDEN__NODE_NAME` | the address and the port | a name that no other running node has |
+    /// | `TREEWARDEN__CLUSTER_LISTEN` | the interface to the seeds, and their port | the `IP:PORT` or `:PORT` to listen on |
+    /// | `TREEWARDEN__CLUSTER_ADVERTISE` | the listening address | the `IP` or `IP:PORT` at which other nodes reach this one |
+    ///
+    /// A warning names each other variable that starts with `TREEWARDEN__`, so install the logger
+    /// first.
+    ///
+    /// # Errors
+    ///
+    /// Returns a [permanent](Failure::permanent) failure if a variable or the file is invalid, and
+    /// an ordinary one if the node's own address is needed and cannot be found.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use treewarden_cluster::{Node, NodeConfig};
+    /// # use treewarden_runtime::{Failure, System};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let config = NodeConfig::from_env("game").await?.value("version", "1.4.0");
+    /// let node = Node::start(&System::new("game"), config).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[cfg(feature = "file")]
+    pub async fn from_env(cluster: &str) -> Result<Self, Failure> {
+        Self::from_variables(cluster, env::vars_os().collect::<Vec<_>>()).await
+    }
+
+    /// Like [`from_env`](Self::from_env), with these variables instead of the environment. A program
+    /// that reads some `TREEWARDEN__` variables itself passes the others.
+    ///
+    /// # Errors
+    ///
+    /// See [`from_env`](Self::from_env).
+    #[cfg(feature = "file")]
+    pub async fn from_variables(
+        cluster: &str,
+        variables: impl IntoIterator<Item = (impl Into<OsString>, impl Into<OsString>)>,
+    ) -> Result<Self, Failure> {
+        let mut variables = Variables::new(variables);
+        let ready_file = variables.take(READY_FILE).map(PathBuf::from);
+        if ready_file.is_some() {
+            for name in SET_BY_DEV {
+                variables.take(name);
+            }
         }
+
+        // A misspelled variable often explains an error, so the warnings are logged in both cases.
+        let config = from_source(cluster, &mut variables).await;
+        variables.warn_of_unused();
+
+        let mut config = config?;
+        config.ready_file = ready_file;
+        Ok(config)
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Reads the configuration from the source that the variables select.
+async fn from_source(cluster: &str, variables: &mut Variables) -> Result<NodeConfig, Failure> {
+    match (variables.take(NODE_FILE), variables.text(SECRET)?) {
+        (Some(_), Some(_)) => Err(Failure::permanent(format!(
+            "both {NODE_FILE} and {SECRET} are set; unset one of them"
+        ))),
+        (Some(path), None) if path.is_empty() => Err(Failure::permanent(format!(
+            "{NODE_FILE} is empty; set it to the path of the node's file, or unset it"
+        ))),
+        (Some(path), None) => NodeConfig::from_file(path).map_err(Failure::permanent),
 
-    fn error_for(name: &str, value: &str) -> String {
-        let config = config_from("chat", |asked| (asked == name).then(|| value.into()));
-        config.unwrap_err().to_string()
+        #[cfg(feature = "secret")]
+        (None, Some(secret)) => secret::config(cluster, &secret, variables).await,
+        #[cfg(not(feature = "secret"))]
+        (None, Some(_)) => Err(Failure::permanent(format!(
+            "{SECRET} is set, but this program was built without the feature `cluster-secret` of treewarden"
+        ))),
+
+        (None, None) => match variables.text(NODE_TEXT)? {
+            Some(text) => NodeConfig::from_toml(&text)
+                .map_err(|error| Failure::permanent(format!("{NODE_TEXT}: {error}"))),
+            None => cluster_of_one(cluster, variables),
+        },
+    }
+}
+
+/// Returns the configuration of a node that no other can join, unless the variables were clearly
+/// meant to configure a cluster.
+fn cluster_of_one(cluster: &str, variables: &mut Variables) -> Result<NodeConfig, Failure> {
+    for right in [NODE_FILE, SECRET, SEEDS] {
+        let wrong = right.replacen("__", "_", 1);
+        if variables.take(&wrong).is_some() {
+            return Err(Failure::permanent(format!(
+                "{wrong} is not a setting; the variable is {right}, with two underscores"
+            )));
+        }
+    }
+    if variables.take(SEEDS).is_some() {
+        return Err(Failure::permanent(format!(
+            "{SEEDS} is set without {SECRET}; `treewarden secret` generates one, which all nodes share"
+        )));
     }
 
-    #[test]
-    fn node_without_settings_is_alone_on_loopback() {
-        let config = config_from("chat", |_| None).unwrap();
-        assert!(config.listen.ip().is_loopback());
-        assert!(config.seeds.is_empty());
+    // Tests run in pods too, so a pod is no reason for an error.
+    let notice = format!(
+        "neither {SECRET} nor {NODE_FILE} is set, so this node is a cluster of one on loopback"
+    );
+    if variables.take(IN_A_POD).is_some() {
+        tracing::warn!("{notice}; each pod runs its own singletons");
+    } else {
+        tracing::info!("{notice}");
     }
-
-    #[test]
-    fn mistake_in_the_variable_starts_no_cluster_of_one() {
-        assert!(error_for(NODE_FILE, "").contains("is empty"));
-        assert!(error_for(NODE_FILE, "missing.toml").contains("missing.toml"));
-        assert!(error_for(NODE_FILE_MISSPELLED, "n1.toml").contains("two underscores"));
-    }
+    let config = NodeConfig::new(cluster, "local").key(Key::generate()?);
+    Ok(config.plaintext_links_on_loopback())
 }

@@ -14,8 +14,9 @@ use treewarden_base::config::{Field, Section};
 
 pub use error::{NodeFileError, Wrong};
 pub(super) use reload::{Kept, Origin};
+pub(super) use values::address;
 
-use self::values::{address, bytes, names, switch};
+use self::values::{bytes, names, switch};
 use super::{ConsensusSettings, NodeConfig, consensus::VOTERS_BOUND};
 use crate::{
     agent::{Preset, Rejoin, Seed},

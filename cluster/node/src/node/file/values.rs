@@ -8,7 +8,7 @@ use std::{
 use treewarden_base::config::{Error, Section, Value};
 
 /// Parses `IP:PORT`, `localhost:PORT`, or `:PORT` for all IPv4 interfaces.
-pub(super) fn address(text: &str) -> Option<SocketAddr> {
+pub(in crate::node) fn address(text: &str) -> Option<SocketAddr> {
     let (host, port) = text.trim().split_once(':')?;
     let ip = match &*host.to_ascii_lowercase() {
         "" => Ipv4Addr::UNSPECIFIED,

@@ -1,0 +1,178 @@
+//! Configures one of any number of identical nodes, which share a secret and their seeds.
+
+use std::{
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket},
+    time::Duration,
+};
+
+use tokio::{net::lookup_host, time::timeout};
+use treewarden_base::random::fresh_seed;
+use treewarden_certs::ClusterSecret;
+use treewarden_runtime::Failure;
+
+use super::variables::{ADVERTISE, LISTEN, NAME, SECRET, SEEDS, Variables};
+use crate::{
+    agent::Seed,
+    node::{
+        NodeConfig,
+        addresses::{self, Addresses},
+        file::address,
+    },
+    transport::Identity,
+};
+
+/// The port of a node whose seeds are all in files.
+const PORT_DEFAULT: u16 = 7946;
+
+/// How long the search for the node's own address waits for each seed's name.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) async fn config(
+    cluster: &str,
+    secret: &str,
+    variables: &mut Variables,
+) -> Result<NodeConfig, Failure> {
+    // A manifest or a compose file passes a missing value as an empty one.
+    let mut given = |name| {
+        let text = variables.text(name)?;
+        Ok::<_, Failure>(text.filter(|text| !text.is_empty()))
+    };
+    let (seeds, name) = (given(SEEDS)?, given(NAME)?);
+    let (listen, advertise) = (given(LISTEN)?, given(ADVERTISE)?);
+
+    // The errors below do not quote a value, which may be a secret in the wrong variable.
+    let secret = ClusterSecret::parse(secret).map_err(|error| invalid(SECRET, error))?;
+    let seeds = parse_seeds(&seeds.unwrap_or_default())?;
+    let listen =
+        listen.map(|text| address(&text).ok_or_else(|| invalid(LISTEN, "write IP:PORT or :PORT")));
+    let advertise = advertise.map(|text| {
+        let remedy = "write the IP or IP:PORT at which other nodes reach this one";
+        addresses::advertised(&text).ok_or_else(|| invalid(ADVERTISE, remedy))
+    });
+    let addresses = choose_addresses(&seeds, listen.transpose()?, advertise.transpose()?).await?;
+
+    let name = name.unwrap_or_else(|| name_at(addresses));
+    let identity = Identity::new(cluster, &name).map_err(|_| {
+        let rule = "must have 1 to 64 letters, digits or -._~";
+        match Identity::new(cluster, "node") {
+            Ok(_) => invalid(NAME, format_args!("a name {rule}")),
+            Err(_) => Failure::permanent(format!("the cluster's name {cluster:?} {rule}")),
+        }
+    })?;
+
+    Ok(NodeConfig::new(cluster, name)
+        .listen(addresses.listen)
+        .advertise(addresses.advertise)
+        .seeds(seeds)
+        .keyring(secret.keyring(cluster))
+        .credentials(secret.credentials(&identity)?))
+}
+
+fn invalid(variable: &str, reason: impl std::fmt::Display) -> Failure {
+    Failure::permanent(format!("{variable} is invalid: {reason}"))
+}
+
+fn parse_seeds(text: &str) -> Result<Vec<Seed>, Failure> {
+    let parts = text.split(|c: char| c == ',' || c.is_whitespace());
+    let parts = parts.filter(|part| !part.is_empty());
+    let mut seeds = Vec::new();
+    for (part, number) in parts.zip(1..) {
+        let reason = || format!("its seed {number} is not IP:PORT, HOST:PORT or file:PATH");
+        seeds.push(part.parse().map_err(|_| invalid(SEEDS, reason()))?);
+    }
+
+    // Without seeds, each of the identical nodes would be a cluster of its own.
+    if seeds.is_empty() {
+        return Err(Failure::permanent(format!(
+            "{SECRET} is set without {SEEDS}; set it to the addresses of some nodes, or to a \
+             HOST:PORT that resolves to them"
+        )));
+    }
+    Ok(seeds)
+}
+
+async fn choose_addresses(
+    seeds: &[Seed],
+    listen: Option<SocketAddr>,
+    mut advertise: Option<SocketAddr>,
+) -> Result<Addresses, Failure> {
+    // The seeds are nodes like this one, so their port is the default.
+    let port = seeds.iter().find_map(port_of).unwrap_or(PORT_DEFAULT);
+    if let Some(advertise) = &mut advertise
+        && advertise.port() == 0
+        && listen.is_none()
+    {
+        advertise.set_port(port);
+    }
+    if let Some(addresses) = Addresses::given(listen, advertise) {
+        return Ok(addresses);
+    }
+
+    let Some(ip) = own_ip(seeds).await else {
+        return Err(Failure::msg(format!(
+            "failed to find the address of this node: there is no route to a seed, and the host's \
+             name has no address; check {SEEDS}, or set {ADVERTISE}"
+        )));
+    };
+    let listen = listen.unwrap_or(SocketAddr::new(ip, port));
+    Ok(Addresses::at(ip, Some(listen)))
+}
+
+fn port_of(seed: &Seed) -> Option<u16> {
+    match seed {
+        Seed::Addr(address) => Some(address.port()),
+        Seed::Host(host) => host.rsplit(':').next()?.parse().ok(),
+        Seed::File(_) => None,
+    }
+}
+
+/// Returns the address of the interface that leads to the seeds. Their name may not resolve before
+/// the first node runs, so the host's own name is the fallback.
+async fn own_ip(seeds: &[Seed]) -> Option<IpAddr> {
+    let mut loopback = None;
+    for seed in seeds {
+        let targets = match seed {
+            Seed::Addr(address) => vec![*address],
+            Seed::Host(host) => match timeout(LOOKUP_TIMEOUT, lookup_host(host)).await {
+                Ok(Ok(found)) => found.collect(),
+                Ok(Err(_)) | Err(_) => continue,
+            },
+            Seed::File(_) => continue,
+        };
+
+        // Debian resolves a host's own name to loopback, so the other seeds take precedence.
+        for ip in targets.into_iter().filter_map(route_to) {
+            if !ip.is_loopback() {
+                return Some(ip);
+            }
+            loopback.get_or_insert(ip);
+        }
+    }
+    match loopback {
+        Some(ip) => Some(ip),
+        None => addresses::host_ip(&addresses::host_name()?).await,
+    }
+}
+
+/// Returns the local address of the route to `target`. Connecting a UDP socket sends nothing.
+fn route_to(target: SocketAddr) -> Option<IpAddr> {
+    let any: IpAddr = match target {
+        SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+        SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+    };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect(target).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}
+
+/// Names a node after its address.
+///
+/// A process that restarts at the same address then replaces its earlier boot at once. With random
+/// names, a crash loop would add unreachable members until the others had lost their majority.
+fn name_at(Addresses { listen, advertise }: Addresses) -> String {
+    let ip = advertise.ip().to_string().replace(':', "-");
+    match (advertise.port(), listen.port()) {
+        (0, 0) => format!("{ip}-{:08x}", fresh_seed() as u32),
+        (0, port) | (port, _) => format!("{ip}-{port}"),
+    }
+}
