@@ -405,7 +405,7 @@ pub use treewarden_persistence as persistence;
 pub use treewarden_persistence::actor::Stored;
 #[cfg(feature = "cluster")]
 #[doc(inline)]
-pub use treewarden_placement::{self as placement, singleton};
+pub use treewarden_placement::{self as placement, keyed, singleton};
 #[cfg(feature = "regions")]
 #[doc(inline)]
 pub use treewarden_regions as regions;

@@ -5,6 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use treewarden_base::env::PerProcess;
 use treewarden_runtime::{Actor, ActorRef, System};
 
+pub use crate::groups::calls::keyed::{
+    BUCKET_PREFIX, BUCKETS, KeyedCall, OpenReplies, bucket_name, shortened,
+};
 pub use crate::server::{Server, Serving};
 
 /// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.

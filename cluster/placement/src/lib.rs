@@ -53,6 +53,7 @@ mod host;
 #[cfg(test)]
 mod host_tests;
 mod keeper;
+pub mod keyed;
 mod kinds;
 mod order;
 mod plan;

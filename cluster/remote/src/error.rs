@@ -76,6 +76,29 @@ impl<M> RemoteTellError<M> {
         }
     }
 
+    /// Returns the same error with another message.
+    #[doc(hidden)]
+    pub fn map<N>(self, convert: impl FnOnce(M) -> N) -> RemoteTellError<N> {
+        match self {
+            Self::Full(message) => RemoteTellError::Full(convert(message)),
+            Self::TooLarge { message, bytes_max } => {
+                let message = convert(message);
+                RemoteTellError::TooLarge { message, bytes_max }
+            }
+            Self::Unencodable { message, error } => {
+                let message = convert(message);
+                RemoteTellError::Unencodable { message, error }
+            }
+            Self::Disconnected(message) => RemoteTellError::Disconnected(convert(message)),
+            Self::NodeDown(message) => RemoteTellError::NodeDown(convert(message)),
+            Self::ShutDown(message) => RemoteTellError::ShutDown(convert(message)),
+            Self::NoReceiver { message, target } => {
+                let message = convert(message);
+                RemoteTellError::NoReceiver { message, target }
+            }
+        }
+    }
+
     /// Converts this to the equivalent error of a local tell.
     #[doc(hidden)]
     pub fn into_local(self) -> TellError<()> {

@@ -45,7 +45,9 @@ mod tests;
 mod versioned_entries;
 
 pub use ask::ClusterAsk;
-pub use calls::{BlockingCallError, ClusterMonitor, HandleAsk, HandleTell, WaitLimits};
+pub use calls::{
+    BlockingCallError, ClusterMonitor, HandleAsk, HandleTell, KeyedHandle, WaitLimits,
+};
 pub use change::Change;
 pub(crate) use entry::ENTRIES_CEILING;
 pub use entry::{Address, ENTRIES_MAX, Found, GroupError, TOPIC_BYTES_MAX};

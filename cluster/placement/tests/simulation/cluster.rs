@@ -186,6 +186,12 @@ impl Cluster {
         self.join(output)
     }
 
+    /// Runs a function in the program of a machine. No time passes.
+    pub(super) fn inspect<T>(&self, machine: usize, read: impl FnOnce(&Program) -> T) -> T {
+        let process = &self.member(machine).process;
+        process.block_on(async { read(self.program(machine)) })
+    }
+
     // Operations and faults.
 
     pub(super) fn start(&mut self, machine: usize, kind: Kind) {

@@ -7,6 +7,7 @@
 //! | `cluster` | Starts, stops and faults, and the checks that go with them |
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
+//! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
 //! | `leaves` | Tells through remote references, from and to a node that leaves |
 //! | `histories` | Random sequences of operations and faults |
@@ -19,6 +20,7 @@ mod calls;
 mod cases;
 mod cluster;
 mod histories;
+mod keyed;
 mod leaves;
 mod ledger;
 #[allow(dead_code, reason = "these tests use only some of its faults")]

@@ -132,6 +132,11 @@ pub fn receive<R>(port: Arc<dyn Import>, decode: impl FnOnce() -> R) -> R {
     decode()
 }
 
+/// Returns the port of the enclosing [`receive`], so that a nested one can wrap it.
+pub fn importer() -> Option<Arc<dyn Import>> {
+    IMPORT.with_borrow(Option::clone)
+}
+
 /// Runs `decode`, and passes each reply that it imports through `interceptor`.
 #[inline]
 pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {

@@ -13,7 +13,7 @@ use treewarden_runtime::{
     routing::{self, AskTerms},
 };
 
-use super::{ActorHandle, Route};
+use super::{ActorHandle, Route, keyed};
 use crate::{
     groups::router::WithMemberErrors,
     remote::{RemoteAskError, RemoteMessage},
@@ -55,6 +55,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
         match &self.0 {
             Route::Actor(actor) => Box::pin(actor.ask_with(terms, question)),
             Route::Name(named) => Box::pin(named.ask(terms, question)),
+            Route::Key(key) => Box::pin(keyed::ask(&**key, terms, question)),
             Route::Router(router) => Box::pin(async move {
                 let answer = routing::ask(router, None, terms, question).await;
                 answer.map_err(|error| match error {

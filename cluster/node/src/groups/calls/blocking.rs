@@ -128,6 +128,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
             Route::Actor(ClusterRef::Local(_)) | Route::Router(_) => None,
             Route::Actor(ClusterRef::Remote(actor)) => actor.links(),
             Route::Name(named) => named.groups.directory.links(),
+            Route::Key(key) => key.groups().directory.links(),
             Route::Group(router) => router.groups().directory.links(),
         };
         Some(links?.runtime().clone())

@@ -2,6 +2,7 @@
 
 mod ask;
 mod blocking;
+pub(crate) mod keyed;
 mod monitor;
 mod named;
 mod tell;
@@ -16,12 +17,12 @@ use std::{
 
 use treewarden_runtime::{ActorRef, Router, routing::Routes};
 
-use self::named::Named;
 pub(crate) use self::travel::add_site;
 pub use self::{
-    ask::HandleAsk, blocking::BlockingCallError, monitor::ClusterMonitor, named::WaitLimits,
-    tell::HandleTell,
+    ask::HandleAsk, blocking::BlockingCallError, keyed::KeyedHandle, monitor::ClusterMonitor,
+    named::WaitLimits, tell::HandleTell,
 };
+use self::{keyed::KeyRoute, named::Named};
 use super::{ClusterGroups, ClusterRef, GroupRouter};
 use crate::remote::{RemoteMessage, RemoteRef};
 
@@ -37,12 +38,13 @@ use crate::remote::{RemoteMessage, RemoteRef};
 /// | [`ActorRef`] | An actor on this node, without encoding |
 /// | [`RemoteRef`], [`ClusterRef`] | One actor on one boot of a node |
 /// | [`ClusterGroups::named`] | The current holder of a name, such as a singleton |
+/// | [`KeyedHandle::of`] | The actor of a key |
 /// | [`Router`], [`GroupRouter`] | One of the router's members |
 ///
 /// # Handles in messages
 ///
-/// A handle of an actor or a name can be part of a remote message or a reply, and its receiver can
-/// pass it on. Sending the handle of a local actor exposes that actor, and no other, until it is
+/// A handle of an actor, a name or a key can be part of a remote message or a reply, and its receiver
+/// can pass it on. Sending the handle of a local actor exposes that actor, and no other, until it is
 /// gone. A handle cannot be stored, and a router cannot be sent.
 ///
 /// Two handles are equal if they lead to the same actor, however they have travelled. The handle of
@@ -89,6 +91,7 @@ pub struct ActorHandle<M>(Route<M>);
 enum Route<M> {
     Actor(ClusterRef<M>),
     Name(Arc<Named<M>>),
+    Key(Arc<dyn KeyRoute<M>>),
     Router(Router<M>),
     Group(GroupRouter<M>),
 }
@@ -153,6 +156,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
         match &self.0 {
             Route::Actor(actor) => format!("{actor:?}").into(),
             Route::Name(named) => named.describe(),
+            Route::Key(key) => key.describe(),
             Route::Router(_) => "the router".into(),
             Route::Group(router) => format!("the group {:?}", router.group()).into(),
         }
@@ -194,6 +198,7 @@ impl<M> Clone for ActorHandle<M> {
         Self(match &self.0 {
             Route::Actor(actor) => Route::Actor(actor.clone()),
             Route::Name(named) => Route::Name(named.clone()),
+            Route::Key(key) => Route::Key(key.clone()),
             Route::Router(router) => Route::Router(router.clone()),
             Route::Group(router) => Route::Group(router.clone()),
         })
@@ -205,6 +210,7 @@ impl<M: RemoteMessage> PartialEq for ActorHandle<M> {
         match (&self.0, &other.0) {
             (Route::Actor(one), Route::Actor(other)) => one == other,
             (Route::Name(one), Route::Name(other)) => one.name == other.name,
+            (Route::Key(one), Route::Key(other)) => one.identity() == other.identity(),
             // Exactly the clones of a router share its balancer.
             (Route::Router(one), Route::Router(other)) => ptr::eq(one.balancer(), other.balancer()),
             (Route::Group(one), Route::Group(other)) => ptr::eq(one.balancer(), other.balancer()),
@@ -220,6 +226,7 @@ impl<M: RemoteMessage> Hash for ActorHandle<M> {
         match &self.0 {
             Route::Actor(actor) => actor.hash(state),
             Route::Name(named) => named.name.hash(state),
+            Route::Key(key) => key.identity().hash(state),
             Route::Router(router) => ptr::hash(router.balancer(), state),
             Route::Group(router) => router.group().hash(state),
         }

@@ -53,7 +53,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
     /// to [`Context::monitor`](treewarden_runtime::Context::monitor) instead.
     ///
     /// The monitor of a name stays with the current holder. If the name has none, or the handle is
-    /// a router, the only event is [`Gone`](MonitorEvent::Gone) with that reason.
+    /// that of a key or a router, the only event is [`Gone`](MonitorEvent::Gone) with that reason.
     pub fn monitor(&self) -> ClusterMonitor {
         match self.subject() {
             Ok(actor) => actor.monitor(),
@@ -77,6 +77,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
                 .groups
                 .find(&named.name)
                 .ok_or_else(|| gone("it has no holder")),
+            Route::Key(_) => Err(gone("its actors come and go; monitor a reference to one")),
             Route::Router(_) | Route::Group(_) => {
                 Err(gone("it is not one actor; monitor its members"))
             }

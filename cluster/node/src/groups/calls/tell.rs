@@ -35,6 +35,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
             Route::Actor(ClusterRef::Local(actor)) => Telling::Local(actor.tell(message)),
             Route::Actor(ClusterRef::Remote(actor)) => Telling::Remote(actor.tell(message)),
             Route::Name(named) => Telling::Routed(Box::pin(named.tell(message))),
+            Route::Key(key) => Telling::Routed(key.tell(message)),
             Route::Router(router) => Telling::Routed(Box::pin(async {
                 let told = router.tell(message).await;
                 told.map_err(|error| self.router_error(error))
@@ -62,6 +63,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
                 Some(holder) => holder.try_tell(message),
                 None => Err(self.no_receiver(message)),
             },
+            Route::Key(key) => key.try_tell(message),
             Route::Router(router) => router
                 .try_tell(message)
                 .map_err(|error| self.router_error(error)),

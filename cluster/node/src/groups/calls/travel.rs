@@ -22,6 +22,7 @@ use crate::{
 enum Reference {
     Actor(Address),
     Name(String),
+    Key { name: String, key: String },
 }
 
 /// The nodes of this process. Serde passes no context, so a reference finds its node here.
@@ -102,6 +103,13 @@ impl<M: RemoteMessage> Serialize for ActorHandle<M> {
                 CurrentNode::find().map_err(ser::Error::custom)?;
                 Reference::Name(named.name.clone()).serialize(serializer)
             }
+            Route::Key(route) => {
+                CurrentNode::find().map_err(ser::Error::custom)?;
+                let (name, key) = route.identity();
+                let name = name.to_owned();
+                let key = key.to_owned();
+                Reference::Key { name, key }.serialize(serializer)
+            }
             Route::Router(_) | Route::Group(_) => Err(ser::Error::custom(
                 "a router cannot be sent to another node; send the name of a group instead",
             )),
@@ -115,6 +123,7 @@ impl<'de, M: RemoteMessage> Deserialize<'de> for ActorHandle<M> {
         let address = match Reference::deserialize(deserializer)? {
             Reference::Actor(address) => address,
             Reference::Name(name) => return Ok(node.groups.named(&name)),
+            Reference::Key { name, key } => return Ok(node.groups.keyed(&name).of(key)),
         };
 
         // A reference that returns to its actor's node is local again. If the actor is gone, it
@@ -134,7 +143,7 @@ impl<'de, M: RemoteMessage> Deserialize<'de> for ClusterRef<M> {
         match ActorHandle::deserialize(deserializer)?.0 {
             Route::Actor(actor) => Ok(actor),
             _ => Err(de::Error::custom(
-                "expected a reference to one actor, but found a name",
+                "expected a reference to one actor, but found a name or a key",
             )),
         }
     }

@@ -1,0 +1,156 @@
+//! The driver of the [`Planner`]. Each node runs it, and the holder of a singleton sends the orders.
+
+use std::{collections::BTreeMap, future::pending, sync::Arc, time::Duration};
+
+use tokio::{
+    task::JoinSet,
+    time::{Instant, sleep},
+};
+use treewarden_cluster::{
+    Node,
+    groups::{Change, Changes},
+    internal::BUCKET_PREFIX,
+    membership::{Candidacy, DownReason, MemberInfo, Metadata, NodeId, State},
+    singleton::{SingletonCommand, SingletonConfig},
+};
+use treewarden_runtime::Failure;
+use treewarden_supervisor::TaskContext;
+
+use super::{
+    Settings,
+    plan::{Planner, Standing},
+    protocol::{Order, Report, Request, host_on, host_singleton},
+};
+
+/// How long a host has to answer an order before it gets no further buckets.
+const ORDER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The state of the active coordinator. Dropping it cancels its orders.
+struct Term {
+    orders: JoinSet<(NodeId, Option<Report>)>,
+    changes: Changes,
+}
+
+pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<(), Failure> {
+    let node = &settings.node;
+    let mut election = node.singleton_of_tree(&settings.name, settings.config.clone().into());
+    let mut planner = Planner::new(settings.config.margin, settings.move_interval);
+    let mut events = node.events();
+    let mut term: Option<Term> = None;
+    let started = Instant::now();
+    cx.ready();
+
+    loop {
+        events.skip_waiting();
+        let now = started.elapsed();
+        planner.observe(now, &standings(&settings));
+        if let Some(term) = &mut term {
+            for (there, order) in planner.plan(now) {
+                term.orders.spawn(send(settings.clone(), there, order));
+            }
+        }
+
+        let due = planner.poll_timeout(now);
+        let timeout = async {
+            match due {
+                Some(due) => sleep(due - now).await,
+                None => pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            () = cx.cancelled() => break,
+            command = election.next() => match command {
+                Some(SingletonCommand::Begin(_)) => {
+                    tracing::info!(keyed = &*settings.name, "this node now assigns the keys");
+                    planner.observe(started.elapsed(), &standings(&settings));
+                    planner.begin_term();
+                    term = Some(Term { orders: JoinSet::new(), changes: node.groups().changes() });
+                }
+                Some(SingletonCommand::Stop) => {
+                    term = None;
+                    election.stopped();
+                }
+                None => break,
+            },
+            () = next_news(term.as_mut(), &mut planner, started) => {}
+            Some(_) = events.next() => {}
+            () = timeout => {}
+        }
+    }
+
+    drop(term);
+    election.resign();
+
+    // If the node has stopped, the enclosing tree may still have other work.
+    cx.cancelled().await;
+    Ok(())
+}
+
+/// Waits for a report, or for a host to withdraw the name of a bucket. Cancel safe.
+async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Instant) {
+    let Some(term) = term else {
+        return pending().await;
+    };
+    loop {
+        tokio::select! {
+            biased;
+            Some(Ok((there, report))) = term.orders.join_next() => {
+                return planner.reported(started.elapsed(), &there, report);
+            }
+            Some(change) = term.changes.next() => {
+                if matches!(change, Change::Name { name, holder: None } if name.starts_with(BUCKET_PREFIX)) {
+                    return planner.refresh();
+                }
+            }
+            else => pending().await,
+        }
+    }
+}
+
+async fn send(settings: Arc<Settings>, there: NodeId, order: Order) -> (NodeId, Option<Report>) {
+    let host = host_on(&settings.node, &there, &settings.name);
+    let asking = host.ask(|reply| Request::Order(order, reply));
+    let report = asking.timeout(ORDER_TIMEOUT).await;
+    if let Err(error) = &report {
+        tracing::debug!(keyed = &*settings.name, %there, %error, "a host did not report its buckets");
+    }
+    (there, report.ok())
+}
+
+fn standings(settings: &Settings) -> BTreeMap<NodeId, Standing> {
+    let node: &Node = &settings.node;
+    let of_member = |member: MemberInfo| (member.id.clone(), standing_of(&member, settings));
+    let mut all: BTreeMap<_, _> = node.members().into_iter().map(of_member).collect();
+    let mine = standing_by(&node.agent().metadata(), &settings.config);
+    all.insert(node.id(), mine);
+    all
+}
+
+fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
+    // A host withdraws its candidacy only after its actors have stopped.
+    let singleton = Candidacy::hash(&host_singleton(&settings.name, &member.id));
+    let candidacies = Candidacy::all_of(&member.record);
+    let is_host = candidacies.is_some_and(|mut all| all.any(|one| one.singleton == singleton));
+
+    match member.state {
+        _ if !is_host => Standing::Stopped,
+        State::Down(DownReason::Left) => Standing::Stopped,
+        State::Down(_) => Standing::Down,
+        State::Unreachable => Standing::Ineligible,
+        State::Alive | State::Suspect => standing_by(&member.record.metadata, &settings.config),
+    }
+}
+
+fn standing_by(metadata: &Metadata, config: &SingletonConfig) -> Standing {
+    let lacks_role = |role: &String| !metadata.roles.contains(role);
+    if config.role.as_ref().is_some_and(lacks_role) {
+        Standing::Ineligible
+    } else if metadata.is_draining() {
+        Standing::Draining
+    } else if metadata.is_cordoned() {
+        Standing::Cordoned
+    } else {
+        Standing::Available
+    }
+}

@@ -1,0 +1,264 @@
+//! [`Host`], which opens and closes the buckets of one node as the coordinator orders.
+//!
+//! A host is the only candidate of a singleton that is named after its node. That election decides
+//! when the node may run actors: after it has settled, while it has contact with a majority, and
+//! until it leaves.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex},
+};
+
+use tokio::time::{MissedTickBehavior, interval, sleep};
+use treewarden_base::{random::fresh_seed, sync::MutexExt};
+use treewarden_cluster::{
+    internal::Server,
+    remote::RemoteMessage,
+    singleton::{SingletonCommand, SingletonConfig, SingletonElection},
+};
+use treewarden_runtime::{Failure, MetricFamily};
+use treewarden_supervisor::TaskContext;
+
+use super::{
+    Settings,
+    actors::Spawner,
+    bucket::{Bucket, CHECK_INTERVAL},
+    protocol::{Order, Report, Request, each, host_singleton, host_target, only},
+};
+
+struct Host<M: RemoteMessage> {
+    settings: Arc<Settings>,
+    spawner: Spawner<M>,
+    state: Mutex<State<M>>,
+}
+
+struct State<M: RemoteMessage> {
+    revision: u64,
+    is_serving: bool,
+    /// Whether the last order could not be executed. The coordinator then chooses other hosts.
+    has_failed: bool,
+    buckets: BTreeMap<usize, Arc<Bucket<M>>>,
+}
+
+pub(super) async fn serve<M: RemoteMessage>(
+    cx: TaskContext,
+    settings: Arc<Settings>,
+    spawner: Spawner<M>,
+) -> Result<(), Failure> {
+    settings.check()?;
+    let Settings { name, node, .. } = &*settings;
+    let host = Arc::new(Host {
+        settings: settings.clone(),
+        spawner,
+        state: Mutex::new(State {
+            // An order for an earlier incarnation of this child must not match.
+            revision: fresh_seed() / 2,
+            is_serving: false,
+            has_failed: false,
+            buckets: BTreeMap::new(),
+        }),
+    });
+    let _kills_the_actors = KillOnDrop(host.clone());
+    host.publish_metrics();
+
+    let for_server = host.clone();
+    let server = Server::new(move |request| for_server.handle(request));
+    let _server = server
+        .expose(node, &format!("keyed/{name}"), &host_target(name))
+        .map_err(|_| format!("this node already runs a `Keyed` with the name {name:?}"))
+        .map_err(Failure::msg)?;
+
+    // The name of a bucket may still be visible at its previous holder.
+    let _name_precedence = node.groups().mark_singleton_tree(&format!("/{name}"));
+
+    // The coordinator checks the role. Here, a missing role would be reported as a vacancy.
+    let config = SingletonConfig {
+        role: None,
+        ..settings.config.clone()
+    };
+    let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config.into());
+    cx.ready();
+
+    tokio::select! {
+        biased;
+        () = cx.cancelled() => {}
+        () = host.follow(&mut election) => {}
+        () = host.stop_idle_actors() => {}
+    }
+
+    // The election goes on, because the node can lose its majority during the handover.
+    tokio::select! {
+        biased;
+        () = host.close_all() => {}
+        () = host.follow(&mut election) => {}
+    }
+    election.resign();
+
+    // If the node has stopped, the enclosing tree may still have other work.
+    cx.cancelled().await;
+    Ok(())
+}
+
+impl<M: RemoteMessage> Host<M> {
+    /// Serves during each term of this node. Returns when the node has stopped.
+    async fn follow(&self, election: &mut SingletonElection) {
+        while let Some(command) = election.next().await {
+            if let SingletonCommand::Begin(_) = command {
+                self.state.locked().is_serving = true;
+                continue;
+            }
+
+            // The next holders do not wait for a host that has lost its majority.
+            if !election.is_handing_over() {
+                tracing::warn!(
+                    keyed = &*self.settings.name,
+                    "the actors of this node stop at once, because it was paused or has lost its \
+                     majority; queued asks go to the next holders, and tells become dead letters"
+                );
+                for bucket in self.stop_serving() {
+                    bucket.interrupt();
+                }
+            }
+            self.close_all().await;
+            election.stopped();
+        }
+    }
+
+    fn stop_serving(&self) -> Vec<Arc<Bucket<M>>> {
+        self.state.locked().is_serving = false;
+        self.buckets()
+    }
+
+    fn buckets(&self) -> Vec<Arc<Bucket<M>>> {
+        self.state.locked().buckets.values().cloned().collect()
+    }
+
+    /// Closes all buckets, and waits until their actors have stopped.
+    async fn close_all(&self) {
+        let buckets = self.stop_serving();
+        buckets.iter().for_each(Bucket::close);
+        while !buckets.iter().all(|bucket| bucket.has_ended()) {
+            sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    /// Never returns.
+    async fn stop_idle_actors(&self) {
+        let Some(idle_timeout) = self.settings.idle_timeout else {
+            return std::future::pending().await;
+        };
+        let mut sweeps = interval((idle_timeout / 4).max(CHECK_INTERVAL));
+        sweeps.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            sweeps.tick().await;
+            for bucket in self.buckets() {
+                bucket.actors.stop_idle(idle_timeout);
+                tokio::task::coop::consume_budget().await;
+            }
+        }
+    }
+
+    fn handle(&self, request: Request) {
+        match request {
+            Request::Order(order, reply) => reply.send(self.execute(&order)),
+            Request::WhenStopped {
+                bucket,
+                revision,
+                key,
+                stopped,
+            } => {
+                // A bucket that was opened later is a successor of the asker, and waits for it.
+                let bucket = self.state.locked().buckets.get(&bucket).cloned();
+                match bucket.filter(|bucket| bucket.opened_at <= revision) {
+                    Some(bucket) => bucket.report_stop(key, stopped),
+                    None => stopped.send(()),
+                }
+            }
+        }
+    }
+
+    fn execute(&self, order: &Order) -> Report {
+        let mut state = self.state.locked();
+        let is_current = order.revision == Some(state.revision);
+        state.revision += 1;
+        state.buckets.retain(|_, bucket| !bucket.has_ended());
+        if is_current {
+            self.apply(&mut state, order);
+        }
+
+        let those = |is_meant: fn(&Bucket<M>) -> bool| {
+            let buckets = state.buckets.iter().filter(|(_, bucket)| is_meant(bucket));
+            buckets.fold(0, |all, (number, _)| all | only(*number))
+        };
+        Report {
+            revision: state.revision,
+            is_serving: state.is_serving && !state.has_failed,
+            open: those(Bucket::is_open),
+            running: those(|_| true),
+            in_use: those(|bucket| bucket.actors.count() > 0),
+        }
+    }
+
+    fn apply(&self, state: &mut State<M>, order: &Order) {
+        for (number, bucket) in &state.buckets {
+            bucket.predecessors.retain(&order.predecessors);
+            if order.open & only(*number) == 0 {
+                bucket.close();
+            }
+        }
+
+        state.has_failed = false;
+        for number in each(order.open) {
+            if !state.is_serving || state.buckets.contains_key(&number) {
+                continue;
+            }
+            match Bucket::open(&self.settings, &self.spawner, number, state.revision, order) {
+                Ok(bucket) => drop(state.buckets.insert(number, bucket)),
+                Err(error) => {
+                    let keyed = &*self.settings.name;
+                    tracing::warn!(keyed, %error, "failed to open a bucket of keys");
+                    state.has_failed = true;
+                    break;
+                }
+            }
+        }
+    }
+
+    fn publish_metrics(self: &Arc<Self>) {
+        let host = Arc::downgrade(self);
+        self.settings.node.system().metrics().add(move || {
+            let host = host.upgrade()?;
+            let buckets = host.buckets();
+            let open = buckets.iter().filter(|bucket| bucket.is_open()).count();
+            let actors: usize = buckets.iter().map(|bucket| bucket.actors.count()).sum();
+
+            let name = || [("name", host.settings.name.to_string().into())];
+            let gauge = |metric, help, value: usize| {
+                MetricFamily::gauge(metric, help).sample(name(), value as f64)
+            };
+            Some(vec![
+                gauge(
+                    "keyed_actors",
+                    "Actors of a keyed set on this node.",
+                    actors,
+                ),
+                gauge(
+                    "keyed_buckets",
+                    "Buckets of keys on this node, of 128.",
+                    open,
+                ),
+            ])
+        });
+    }
+}
+
+/// Kills the actors if their host is killed.
+struct KillOnDrop<M: RemoteMessage>(Arc<Host<M>>);
+
+impl<M: RemoteMessage> Drop for KillOnDrop<M> {
+    fn drop(&mut self) {
+        for bucket in self.0.stop_serving() {
+            bucket.kill();
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! One actor for each key across a cluster, without disks. Start with [`Keyed`].
+
+// Keys are hashed into buckets. A coordinator, which is a singleton, assigns the buckets to hosts.
+// The holder of a bucket registers a name for it, so callers need nothing but a call by name.
+
+mod actors;
+mod bucket;
+mod coordinator;
+mod host;
+mod plan;
+mod predecessors;
+mod protocol;
+
+use std::{fmt, sync::Arc, time::Duration};
+
+use treewarden_base::duration::capped;
+pub use treewarden_cluster::groups::KeyedHandle;
+use treewarden_cluster::{Node, remote::RemoteMessage, singleton::SingletonConfig};
+use treewarden_runtime::{Actor, Failure, Mailbox};
+use treewarden_supervisor::{Child, Shutdown, Supervisor};
+
+use self::actors::{BeforeStart, Spawner};
+
+/// The names of the buckets add a prefix and a number to this.
+const NAME_BYTES_MAX: usize = 128;
+
+/// A set of actors with one for each key, such as a game's rooms, that is spread over the nodes of
+/// a cluster. It corresponds to Pekko's cluster sharding without persistence, Orleans' grains and
+/// Horde.
+///
+/// Declare it on each node that may run its actors, take its [`handle`](Self::handle), and add it to
+/// a supervisor as a child. A node that only calls them uses
+/// [`ClusterGroups::keyed`](treewarden_cluster::groups::ClusterGroups::keyed) with the same name.
+///
+/// **State is only in memory.** It is lost when an actor fails, stops or moves. For state that must
+/// survive, use the durable entities of `treewarden::app`.
+///
+/// # Life of an actor
+///
+/// The first call to a key starts its actor. The actor runs until it stops itself, fails, is
+/// [idle](Self::idle_timeout) or moves. The next message then starts a new one, also if it is
+/// already in the mailbox. A failure is logged, and affects no other key.
+///
+/// A failed start is retried four times within a second. The queued tells then become dead letters,
+/// and the queued asks fail with `Dead`.
+///
+/// # Moves and failures of nodes
+///
+/// Keys are hashed into 128 buckets, which are spread evenly over the nodes. Calls wait while their
+/// bucket has no holder, within their timeout and the handle's
+/// [limits](treewarden_cluster::groups::WaitLimits).
+///
+/// - When a bucket moves or its node stops gracefully, each actor has 5 seconds to handle the calls
+///   that any node has accepted for it, and to send its deferred replies. Its successor starts after
+///   it has stopped.
+/// - When a node crashes or is cut off, its keys start elsewhere after it is down and the
+///   [margin](SingletonConfig::margin) has passed. The asks that were sent to it fail with an error
+///   that is not safe to retry, and the tells that were sent to it may be lost.
+///
+/// A key has one actor at a time, under the same [conditions](treewarden_cluster::singleton) as a
+/// singleton has one holder.
+///
+/// # Examples
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use serde::{Deserialize, Serialize};
+/// # use treewarden_cluster::{Node, NodeConfig, node::Key, remote::RemoteMessage};
+/// # use treewarden_placement::keyed::Keyed;
+/// # use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+/// # use treewarden_supervisor::Supervisor;
+/// # #[derive(Serialize, Deserialize)] struct Next(Reply<u64>);
+/// # impl RemoteMessage for Next { const NAME: &'static str = "next"; const VERSION: u32 = 1; }
+/// # struct Counter(u64);
+/// # impl Actor for Counter {
+/// #     type Msg = Next;
+/// #     type Error = Failure;
+/// #     async fn handle(&mut self, Next(reply): Next, _: &mut Context<Self>) -> Result<(), Failure> {
+/// #         self.0 += 1;
+/// #         reply.send(self.0);
+/// #         Ok(())
+/// #     }
+/// # }
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Failure> {
+/// # let config = NodeConfig::new("demo", "a").key(Key::generate()?).plaintext_links_on_loopback();
+/// # let node = Arc::new(Node::start(&System::new("demo"), config).await?);
+/// let keyed = Keyed::new("counter", &node, |_key| async { Ok(Counter(0)) });
+/// let counters = keyed.handle();
+/// let tree = Supervisor::one_for_one("app").child(keyed).start(node.system()).await?;
+///
+/// assert_eq!(counters.of("a").ask(Next).await?, 1);
+/// assert_eq!(counters.of("a").ask(Next).await?, 2);
+/// assert_eq!(counters.of("b").ask(Next).await?, 1);
+/// # Ok(())
+/// # }
+/// ```
+#[doc(alias = "ClusterSharding", alias = "Horde", alias = "virtual actor")]
+#[must_use = "a keyed set runs only as the child of a supervisor"]
+pub struct Keyed<M> {
+    settings: Settings,
+    handle: KeyedHandle<M>,
+    spawner: Spawner<M>,
+}
+
+struct Settings {
+    name: Arc<str>,
+    node: Arc<Node>,
+    config: SingletonConfig,
+    mailbox: Mailbox,
+    idle_timeout: Option<Duration>,
+    stall_timeout: Duration,
+    move_interval: Duration,
+}
+
+impl<M: RemoteMessage> Keyed<M> {
+    /// Declares the keyed set `name`. The name has 1 to 128 bytes, and differs from those of the
+    /// cluster's singletons and other keyed sets.
+    ///
+    /// `factory` builds the actor of a key at each of its starts.
+    pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
+    where
+        A: Actor<Msg = M>,
+        F: Fn(String) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
+        let factory = Arc::new(factory);
+        let system = node.system().clone();
+        let spawner = move |spec, before_start: BeforeStart, observer| {
+            let factory = factory.clone();
+            let start = move |_init| {
+                let key = before_start();
+                let factory = factory.clone();
+                async move { factory(key.await).await.map(Some) }
+            };
+            system.host(spec, start, observer)
+        };
+
+        Self {
+            settings: Settings {
+                name: name.into(),
+                node: node.clone(),
+                config: SingletonConfig::default(),
+                mailbox: Mailbox::default(),
+                idle_timeout: None,
+                stall_timeout: Duration::from_secs(5),
+                move_interval: Duration::from_millis(100),
+            },
+            handle: node.groups().keyed(name),
+            spawner: Arc::new(spawner),
+        }
+    }
+
+    /// Stops an actor that has had no call through its key for this long, and has no queued message
+    /// or unanswered ask. The stop can be a quarter of the timeout late.
+    ///
+    /// By default, an idle actor keeps running.
+    pub fn idle_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.idle_timeout = Some(capped(timeout));
+        self
+    }
+
+    /// Sets the mailbox of each actor. The default is that of other actors.
+    pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
+        self.settings.mailbox = mailbox;
+        self
+    }
+
+    /// Sets how long a call waits for capacity in the full mailbox of its key. The default is 5
+    /// seconds.
+    ///
+    /// The other keys of its bucket wait behind it. After this timeout, the calls to that key become
+    /// dead letters until its mailbox has capacity again. Such asks fail with `Refused`.
+    pub fn stall_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.stall_timeout = capped(timeout);
+        self
+    }
+
+    /// Sets the least time between two moves of a bucket with actors to a node that has too few. The
+    /// default is 100 milliseconds, so a second node has half of the keys after 7 seconds.
+    pub fn move_interval(mut self, interval: Duration) -> Self {
+        self.settings.move_interval = capped(interval);
+        self
+    }
+
+    /// Sets the role that a node needs to run actors, and the timing of a failover. It must be the
+    /// same on all nodes.
+    pub fn config(mut self, config: SingletonConfig) -> Self {
+        self.settings.config = config;
+        self
+    }
+
+    /// Returns a handle that calls the actors, wherever they run.
+    #[must_use]
+    pub fn handle(&self) -> KeyedHandle<M> {
+        self.handle.clone()
+    }
+}
+
+impl Settings {
+    fn check(&self) -> Result<(), Failure> {
+        let bytes = self.name.len();
+        if (1..=NAME_BYTES_MAX).contains(&bytes) {
+            return Ok(());
+        }
+        Err(Failure::msg(format!(
+            "the name of a `Keyed` must have 1 to {NAME_BYTES_MAX} bytes, not {bytes}"
+        )))
+    }
+}
+
+impl<M: RemoteMessage> From<Keyed<M>> for Child {
+    fn from(keyed: Keyed<M>) -> Self {
+        let settings = Arc::new(keyed.settings);
+        let supervisor = Supervisor::one_for_one(settings.name.clone());
+
+        let for_host = settings.clone();
+        let host = Child::task("host", move |cx| {
+            host::serve(cx, for_host.clone(), keyed.spawner.clone())
+        });
+        let coordinator = Child::task("coordinator", move |cx| {
+            coordinator::serve(cx, settings.clone())
+        });
+
+        // The coordinator stops first, so that its successor can reassign the buckets of this node.
+        // The host limits its own wait.
+        let host = host.shutdown(Shutdown::Infinity);
+        supervisor.child(host).child(coordinator).into()
+    }
+}
+
+impl<M> fmt::Debug for Keyed<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Keyed")
+            .field("name", &self.settings.name)
+            .finish_non_exhaustive()
+    }
+}

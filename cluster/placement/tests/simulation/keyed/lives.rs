@@ -1,0 +1,210 @@
+//! Starts, stops and failures of actors on one node.
+
+use tokio::time::Instant;
+use treewarden_runtime::{AskError, Mailbox};
+
+use super::*;
+
+/// Enough keys that some share a bucket with any other key.
+const NEIGHBORS: usize = 1000;
+
+#[test]
+fn call_that_races_with_a_stop_reaches_the_next_actor() {
+    let ends: [fn() -> Msg; 3] = [|| Msg::Stop, || Msg::Drain, || Msg::Crash];
+    for end in ends {
+        let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(2)));
+        game.log.locked().cleanup = 7 * MILLISECOND;
+        game.on(0, async move |rooms| {
+            let room = rooms.of("a");
+            for number in 0..40 {
+                room.tell(Msg::Note(number)).await.unwrap();
+                room.tell(end()).await.unwrap();
+                sleep(number % 10 * MILLISECOND).await;
+            }
+            assert_eq!(room.ask(Msg::Locate).await, Ok(0));
+        });
+        assert_eq!(game.notes("a"), Vec::from_iter(0..40));
+        assert_eq!(game.dead_letters(0), 0);
+        assert!(game.starts("a") > 20, "{}", game.starts("a"));
+    }
+}
+
+#[test]
+fn call_that_races_with_an_idle_stop_is_handled() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(40 * MILLISECOND));
+    game.log.locked().cleanup = 7 * MILLISECOND;
+    game.on(0, async |rooms| {
+        for number in 0..80 {
+            rooms.of("a").tell(Msg::Note(number)).await.unwrap();
+            sleep(number * MILLISECOND).await;
+        }
+    });
+    assert_eq!(game.notes("a"), Vec::from_iter(0..80));
+    assert!(
+        (30..=41).contains(&game.starts("a")),
+        "{}",
+        game.starts("a")
+    );
+}
+
+#[test]
+fn actor_with_an_unanswered_ask_is_not_idle() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    let ask = async |rooms: KeyedHandle<Msg>| {
+        let room = rooms.of("a");
+        room.ask(|reply| Msg::Defer(5 * SECOND, reply)).await
+    };
+    assert_eq!(game.on(0, ask), Ok(0));
+    game.cluster.run_for(SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
+fn stopped_keys_free_their_actors() {
+    let count = treewarden_test_support::soak(5_000, 100_000);
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(10 * SECOND));
+    let tasks = async |_| {
+        tokio::runtime::Handle::current()
+            .metrics()
+            .num_alive_tasks()
+    };
+    let tasks_before = game.on(0, tasks);
+
+    game.locate_all(0, count);
+    assert_eq!(game.gauge(0, "keyed_actors"), count);
+    game.on(0, async |rooms| rooms.of(0).tell(Msg::Stop).await.unwrap());
+    game.cluster.run_for(SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), count - 1);
+
+    game.cluster.run_for(25 * SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+    assert!(game.log.locked().running.is_empty());
+    assert!(game.on(0, tasks) < tasks_before + 10);
+}
+
+#[test]
+fn key_that_never_starts_fails_only_its_own_calls() {
+    let mut game = Game::alone(|keyed| keyed);
+    let flood = 3000;
+    game.on(0, async move |rooms| {
+        let started = Instant::now();
+        for number in 0..flood {
+            rooms.of(BROKEN).tell(Msg::Note(number)).await.unwrap();
+        }
+        let others = locate_all(rooms.clone(), NEIGHBORS).await;
+        assert!(others.iter().all(Result::is_ok));
+        assert!(started.elapsed() < SECOND, "{:?}", started.elapsed());
+
+        sleep(2 * SECOND).await;
+        let answer = rooms.of(BROKEN).ask(Msg::Locate).await;
+        assert_eq!(answer, Err(AskError::Dead.into()));
+    });
+
+    // Without calls, nothing is retried or kept.
+    game.cluster.run_for(10 * SECOND);
+    assert_eq!(game.starts(BROKEN), 10);
+    assert_eq!(game.gauge(0, "keyed_actors"), NEIGHBORS);
+    assert_eq!(game.dead_letters(0), u64::from(flood) + 1);
+}
+
+#[test]
+fn slow_factory_delays_only_its_own_key() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        let started = Instant::now();
+        rooms.of(SLOW).tell(Msg::Note(1)).await.unwrap();
+        locate_all(rooms.clone(), NEIGHBORS).await;
+        assert!(started.elapsed() < SECOND / 10);
+        assert_eq!(rooms.of(SLOW).ask(Msg::Locate).await, Ok(0));
+        assert!(started.elapsed() >= SLOW_TIME);
+    });
+    assert_eq!(game.notes(SLOW), [1]);
+}
+
+#[test]
+fn hung_actor_delays_its_neighbors_once() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)).stall_timeout(SECOND));
+    game.on(0, async |rooms| {
+        let hung = rooms.of("hung");
+        hung.tell(Msg::Sleep(60 * SECOND)).await.unwrap();
+        for delay in [SECOND, Duration::ZERO] {
+            let started = Instant::now();
+            for number in 0..10 {
+                hung.tell(Msg::Note(number)).await.unwrap();
+            }
+            let others = locate_all(rooms.clone(), NEIGHBORS).await;
+            assert!(others.iter().all(Result::is_ok));
+            assert!(started.elapsed().abs_diff(delay) < SECOND / 10);
+        }
+        assert_eq!(hung.ask(Msg::Locate).await, Err(AskError::Refused.into()));
+    });
+
+    game.cluster.run_for(60 * SECOND);
+    assert_eq!(game.notes("hung"), [0, 1, 2, 3]);
+    assert_eq!(game.dead_letters(0), 17);
+}
+
+#[test]
+fn actor_that_asks_its_own_key_gets_an_error() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        let relay = async |to| {
+            let room = rooms.of("a");
+            room.ask(|reply| Msg::Relay(rooms.of(to), reply)).await
+        };
+        assert_eq!(relay("a").await, Ok(Err("Ask(SelfAsk)".to_owned())));
+        assert_eq!(relay("b").await, Ok(Ok(0)));
+    });
+}
+
+#[test]
+fn any_text_is_a_key() {
+    let long = "é".repeat(100_000);
+    let keys = [
+        "",
+        " ",
+        "/",
+        "a/b",
+        "~0",
+        "\0\n",
+        "🦀",
+        &long,
+        &format!("{long}x"),
+    ];
+    let keys = keys.map(str::to_owned);
+    let mut game = Game::alone(|keyed| keyed);
+    for (number, key) in (0..).zip(keys) {
+        let room = game.rooms(0).of(&key);
+        game.on(0, async move |_| {
+            room.tell(Msg::Note(number)).await.unwrap();
+            room.ask(Msg::Locate).await.unwrap();
+        });
+        assert_eq!(game.notes(&key), [number]);
+    }
+    assert_eq!(game.rooms(0).of(7), game.rooms(0).of("7"));
+    assert_ne!(game.rooms(0).of(7), game.rooms(0).of(8));
+}
+
+#[test]
+fn invalid_or_repeated_name_fails_the_start() {
+    let mut game = Game::alone(|keyed| keyed);
+    for (name, error) in [
+        ("r".repeat(129), "must have 1 to 128 bytes, not 129"),
+        (
+            ROOMS.to_owned(),
+            "already runs a `Keyed` with the name \"room\"",
+        ),
+    ] {
+        let log = game.log.clone();
+        let started = game.cluster.on(0, async move |program| {
+            let keyed = Keyed::new(&name, &program.node, move |key| {
+                Room::new(key, 0, log.clone())
+            });
+            let tree = treewarden_supervisor::Supervisor::one_for_one("other").child(keyed);
+            tree.start(program.node.system()).await.map(drop)
+        });
+        let text = started.unwrap_err().to_string();
+        assert!(text.contains(error), "{text}");
+    }
+    assert_eq!(game.locate_all(0, 1), [0]);
+}

@@ -1,0 +1,225 @@
+//! The actors of a [`Keyed`]. `lives` has the cases of one node, and `moves` those of a cluster.
+
+mod lives;
+mod moves;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::ActorHandle;
+use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
+use treewarden_placement::keyed::{Keyed, KeyedHandle};
+use treewarden_runtime::{Actor, Context, ExitReason, Failure, Reply};
+
+use super::cluster::{Cluster, Kind, SECOND};
+use super::program::Program;
+
+const ROOMS: &str = "room";
+const MILLISECOND: Duration = Duration::from_millis(1);
+
+/// The factory always fails for this key.
+const BROKEN: &str = "broken";
+/// The factory takes [`SLOW_TIME`] for this key.
+const SLOW: &str = "slow";
+const SLOW_TIME: Duration = Duration::from_secs(3);
+
+#[derive(Serialize, Deserialize)]
+enum Msg {
+    /// Is appended to the log of its key.
+    Note(u32),
+    Locate(Reply<usize>),
+    Sleep(Duration),
+    /// Answers from a timer.
+    Defer(Duration, Reply<usize>),
+    /// Asks this room for its machine, and answers with the result.
+    Relay(ActorHandle<Msg>, Reply<Result<usize, String>>),
+    Stop,
+    Drain,
+    Crash,
+}
+
+impl RemoteMessage for Msg {
+    const NAME: &'static str = "test/room";
+    const VERSION: u32 = 1;
+}
+
+/// What the rooms of all machines have done.
+#[derive(Default)]
+struct Log {
+    /// The machine of each running room.
+    running: BTreeMap<String, usize>,
+    starts: BTreeMap<String, usize>,
+    notes: BTreeMap<String, Vec<u32>>,
+    overlaps: Vec<String>,
+    /// How long a room takes to stop.
+    cleanup: Duration,
+}
+
+struct Room {
+    key: String,
+    machine: usize,
+    log: Arc<Mutex<Log>>,
+}
+
+impl Room {
+    async fn new(key: String, machine: usize, log: Arc<Mutex<Log>>) -> Result<Self, Failure> {
+        *log.locked().starts.entry(key.clone()).or_default() += 1;
+        match &*key {
+            BROKEN => return Err(Failure::msg("this key never starts")),
+            SLOW => sleep(SLOW_TIME).await,
+            _ => {}
+        }
+
+        let mut locked = log.locked();
+        if locked.running.insert(key.clone(), machine).is_some() {
+            locked.overlaps.push(key.clone());
+        }
+        drop(locked);
+        Ok(Self { key, machine, log })
+    }
+}
+
+impl Drop for Room {
+    fn drop(&mut self) {
+        self.log.locked().running.remove(&self.key);
+    }
+}
+
+impl Actor for Room {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        match message {
+            Msg::Note(number) => {
+                let mut log = self.log.locked();
+                log.notes.entry(self.key.clone()).or_default().push(number);
+            }
+            Msg::Locate(reply) => reply.send(self.machine),
+            Msg::Sleep(time) => sleep(time).await,
+            Msg::Defer(time, reply) => drop(cx.send_after(time, Msg::Locate(reply))),
+            Msg::Relay(other, reply) => {
+                let machine = other.ask(Msg::Locate).await;
+                reply.send(machine.map_err(|error| format!("{error:?}")));
+            }
+            Msg::Stop => cx.stop(),
+            Msg::Drain => cx.drain(),
+            Msg::Crash => return Err(Failure::msg("asked to crash")),
+        }
+        Ok(())
+    }
+
+    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+        let cleanup = self.log.locked().cleanup;
+        if !cleanup.is_zero() {
+            sleep(cleanup).await;
+        }
+    }
+}
+
+struct Game {
+    cluster: Cluster,
+    log: Arc<Mutex<Log>>,
+    configure: fn(Keyed<Msg>) -> Keyed<Msg>,
+}
+
+impl Game {
+    fn new(machines: usize) -> Self {
+        Self {
+            cluster: Cluster::new(1, machines, Duration::ZERO),
+            log: Arc::default(),
+            configure: |keyed| keyed,
+        }
+    }
+
+    /// Starts one node, and waits until it serves.
+    fn alone(configure: fn(Keyed<Msg>) -> Keyed<Msg>) -> Self {
+        let mut game = Self::new(1);
+        game.configure = configure;
+        game.start(0);
+        game.cluster.run_for(3 * SECOND);
+        game
+    }
+
+    fn start(&mut self, machine: usize) {
+        self.cluster.start(machine, Kind::Plain);
+        self.add_rooms(machine);
+    }
+
+    fn add_rooms(&mut self, machine: usize) {
+        let log = self.log.clone();
+        let configure = self.configure;
+        self.cluster.on(machine, async move |program| {
+            let factory = move |key| Room::new(key, machine, log.clone());
+            let keyed = configure(Keyed::new(ROOMS, &program.node, factory));
+            program.tree.start_child(keyed).await.unwrap();
+        });
+    }
+
+    fn rooms(&self, machine: usize) -> KeyedHandle<Msg> {
+        self.cluster.program(machine).node.groups().keyed(ROOMS)
+    }
+
+    /// Runs a task on a machine, with its handle of the rooms.
+    #[track_caller]
+    fn on<F>(&mut self, machine: usize, task: impl FnOnce(KeyedHandle<Msg>) -> F) -> F::Output
+    where
+        F: Future<Output: Send> + Send + 'static,
+    {
+        let rooms = self.rooms(machine);
+        self.cluster.on(machine, |_| task(rooms))
+    }
+
+    /// Asks the rooms with the keys below `count` at the same time, and returns their machines.
+    #[track_caller]
+    fn locate_all(&mut self, from: usize, count: usize) -> Vec<usize> {
+        let answers = self.on(from, move |rooms| locate_all(rooms, count));
+        answers.into_iter().map(Result::unwrap).collect()
+    }
+
+    fn notes(&self, key: &str) -> Vec<u32> {
+        let log = self.log.locked();
+        log.notes.get(key).cloned().unwrap_or_default()
+    }
+
+    fn starts(&self, key: &str) -> usize {
+        self.log.locked().starts.get(key).copied().unwrap_or(0)
+    }
+
+    fn gauge(&self, machine: usize, metric: &str) -> usize {
+        let read = |program: &Program| program.node.system().metrics().read();
+        let metrics = self.cluster.inspect(machine, read);
+        let family = metrics.iter().find(|family| family.name == metric);
+        family.expect("the metric exists").samples[0].value as usize
+    }
+
+    fn dead_letters(&self, machine: usize) -> u64 {
+        let system = self.cluster.program(machine).node.system();
+        system.dead_letters().total()
+    }
+}
+
+impl Drop for Game {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            let overlaps = self.log.locked().overlaps.clone();
+            assert!(overlaps.is_empty(), "two actors for {overlaps:?}");
+        }
+    }
+}
+
+async fn locate_all(rooms: KeyedHandle<Msg>, count: usize) -> Vec<Result<usize, RemoteAskError>> {
+    let ask = |key| {
+        let room = rooms.of(key);
+        tokio::spawn(async move { room.ask(Msg::Locate).await })
+    };
+    let mut answers = Vec::new();
+    for asking in (0..count).map(ask).collect::<Vec<_>>() {
+        answers.push(asking.await.unwrap());
+    }
+    answers
+}
