@@ -2,7 +2,6 @@
 //! request of other nodes.
 
 use std::{
-    collections::HashMap,
     convert::Infallible,
     pin::pin,
     sync::{Arc, Weak},
@@ -18,11 +17,12 @@ use tokio::{
 use treewarden_base::task::reporting;
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
-use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, TaskContext, Tree};
+use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext, Tree};
 
 use super::{
     arguments::Arguments,
     kinds::Kinds,
+    placed::{Placed, PlacedChildren},
     singleton::{LastTree, TreeGuard},
     terms::Terms,
 };
@@ -174,7 +174,7 @@ async fn serve(
         tree: tree.clone(),
         node: Arc::downgrade(&node),
         kinds,
-        children: HashMap::new(),
+        children: PlacedChildren::default(),
         terms: Terms::default(),
     };
     let mut tree = TreeGuard::new(tree);
@@ -338,7 +338,7 @@ struct Books {
     tree: Tree,
     node: Weak<Node>,
     kinds: Kinds,
-    children: HashMap<String, (ChildKey, Address)>,
+    children: PlacedChildren,
     terms: Terms,
 }
 
@@ -364,10 +364,9 @@ impl Books {
         }
 
         // A repeated request must learn that its child runs, even if the host would now refuse it.
-        self.forget_ended().await;
-        if let Some((_, address)) = self.children.get(&start.id) {
+        if let Some(child) = self.children.get(&start.id) {
             return Err(Refusal::AlreadyRunning {
-                address: address.clone(),
+                address: child.actor.address.clone(),
             });
         }
 
@@ -384,7 +383,7 @@ impl Books {
             return Err(Refusal::Cordoned);
         }
         if let Some(children_max) = self.kinds.most()
-            && self.children.len() >= children_max
+            && self.children.has_at_least(children_max)
         {
             return Err(Refusal::TooMany { children_max });
         }
@@ -403,9 +402,10 @@ impl Books {
         let handle = started.map_err(|error| failed(error.to_string()))?;
 
         match (kind.enter)(&node.groups(), &handle, &[&start.group, PLACED]) {
-            Ok(address) => {
-                let child = (handle.key(), address.clone());
-                self.children.insert(start.id, child);
+            Ok(actor) => {
+                let address = actor.address.clone();
+                let key = handle.key();
+                self.children.insert(start.id, Placed { key, actor });
                 Ok(address)
             }
             Err(reason) => {
@@ -421,18 +421,10 @@ impl Books {
     }
 
     async fn stop(&mut self, id: &str) -> bool {
-        let Some((key, _)) = self.children.remove(id) else {
+        let Some(Placed { key, .. }) = self.children.remove(id) else {
             return false;
         };
         // An error means that the child has already exited.
         self.tree.terminate_child(key).await.is_ok()
-    }
-
-    /// Forgets the children that have exited and were not restarted.
-    async fn forget_ended(&mut self) {
-        if let Ok(children) = self.tree.which_children().await {
-            let is_there = |key: ChildKey| children.iter().any(|child| child.key == key);
-            self.children.retain(|_, (key, _)| is_there(*key));
-        }
     }
 }

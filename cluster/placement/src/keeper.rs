@@ -8,7 +8,7 @@ use tokio::{task::JoinSet, time::Instant};
 use treewarden_base::lease::Lease;
 use treewarden_cluster::{
     Node,
-    groups::{ClusterGroups, TOPIC_BYTES_MAX},
+    groups::{Change, Changes, ClusterGroups, TOPIC_BYTES_MAX},
     singleton::{SingletonCommand, SingletonConfig, SingletonOptions},
 };
 use treewarden_runtime::Failure;
@@ -223,10 +223,18 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
 
     // Changes and events only trigger the next pass, which reads the groups again.
     let mut changes = groups.changes();
+    let names = items.iter().map(|item| item.name.as_str());
+    let watched: BTreeSet<&str> = names.chain([HOSTS]).collect();
     let mut events = node.events();
     let mut orders: JoinSet<(Command, bool)> = JoinSet::new();
 
     loop {
+        // The pass covers everything that has happened until now, so a burst costs only one.
+        while changes.try_next().is_some() {}
+        while let Some(Ok((command, succeeded))) = orders.try_join_next() {
+            planner.ended(began.elapsed(), &command, succeeded);
+        }
+
         let commands = planner.observe(began.elapsed(), &sites(&groups), &placed(&groups, items));
         for command in commands {
             let node = node.clone();
@@ -243,7 +251,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
         let due = planner.poll_timeout().unwrap_or(Duration::MAX);
         let pause = due.saturating_sub(began.elapsed()).min(LOOK_AT_LEAST);
         tokio::select! {
-            change = changes.next() => if change.is_none() {
+            change = next_change_of(&watched, &mut changes) => if change.is_none() {
                 return;
             },
             event = events.next() => if event.is_none() {
@@ -253,6 +261,20 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
                 planner.ended(began.elapsed(), &command, succeeded);
             }
             () = tokio::time::sleep(pause) => {}
+        }
+    }
+}
+
+/// Waits for a change of one of these groups. Returns `None` when the node has stopped.
+async fn next_change_of(groups: &BTreeSet<&str>, changes: &mut Changes) -> Option<()> {
+    loop {
+        let is_relevant = match changes.next().await? {
+            Change::Joined { group, .. } | Change::Left { group, .. } => groups.contains(&*group),
+            Change::Name { .. } | Change::NameLost { .. } => false,
+            _ => true,
+        };
+        if is_relevant {
+            return Some(());
         }
     }
 }

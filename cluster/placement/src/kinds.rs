@@ -15,7 +15,14 @@ use super::arguments::Arguments;
 /// Creates a child from its ID and arguments, if they can be decoded for this kind.
 type Make = dyn Fn(&str, &Arguments) -> Result<Child, codec::Error> + Send + Sync;
 /// Adds the actor of a started child to groups.
-type Enter = fn(&ClusterGroups, &ChildHandle, &[&str]) -> Result<Address, String>;
+type Enter = fn(&ClusterGroups, &ChildHandle, &[&str]) -> Result<Entered, String>;
+
+/// The actor of a placed child, after it has joined its groups.
+pub(super) struct Entered {
+    pub(super) address: Address,
+    /// Returns whether the child has exited and will not be restarted.
+    pub(super) is_gone: Box<dyn Fn() -> bool + Send + Sync>,
+}
 
 #[derive(Clone)]
 pub(super) struct Kind {
@@ -113,12 +120,15 @@ fn enter<M: RemoteMessage>(
     groups: &ClusterGroups,
     child: &ChildHandle,
     names: &[&str],
-) -> Result<Address, String> {
+) -> Result<Entered, String> {
     let actor = child.actor::<M>().map_err(|error| error.to_string())?;
     for name in names {
         groups
             .join(name, &actor)
             .map_err(|error| error.to_string())?;
     }
-    Ok(groups.address(&actor))
+    Ok(Entered {
+        address: groups.address(&actor),
+        is_gone: Box::new(move || actor.is_gone()),
+    })
 }

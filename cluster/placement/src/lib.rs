@@ -56,6 +56,7 @@ mod keeper;
 pub mod keyed;
 mod kinds;
 mod order;
+mod placed;
 mod plan;
 #[cfg(test)]
 mod plan_tests;

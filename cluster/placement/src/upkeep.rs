@@ -1,10 +1,11 @@
 //! Cordoning and draining, which take a node out of service temporarily or before it leaves.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
 use treewarden_cluster::{
     Node,
     agent::CallError,
+    groups::{Address, Change},
     membership::{Metadata, NodeId},
 };
 
@@ -47,15 +48,33 @@ pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
     let groups = node.groups();
     let mut changes = groups.changes();
     let me: NodeId = node.id();
-    let left = || {
-        let placed = groups.addresses(PLACED);
-        placed
-            .iter()
-            .filter(|found| found.address.node == me)
-            .count()
+    let remaining = || -> HashSet<Address> {
+        let placed = groups.addresses(PLACED).into_iter();
+        let placed = placed.map(|found| found.address);
+        placed.filter(|address| address.node == me).collect()
     };
-    let emptied = async { while left() > 0 && changes.next().await.is_some() {} };
+
+    let emptied = async {
+        let mut awaited = remaining();
+        let mut missed = 0;
+        while !awaited.is_empty() {
+            match changes.next().await {
+                Some(Change::Left { group, member }) if group == PLACED => {
+                    awaited.remove(&member);
+                }
+                Some(_) => {}
+                None => return,
+            }
+
+            // The whole group is read only when it may be empty, and not for each child. A start
+            // that was under way may have added one.
+            if awaited.is_empty() || changes.missed() > missed {
+                missed = changes.missed();
+                awaited = remaining();
+            }
+        }
+    };
     // A timeout is not an error. The result is the number of remaining children.
     let _ = tokio::time::timeout(limit, emptied).await;
-    Ok(left())
+    Ok(remaining().len())
 }

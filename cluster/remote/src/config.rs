@@ -24,8 +24,13 @@ pub struct LinkConfig {
     /// The maximum number of pending asks to one node. Further asks are rejected. The default is
     /// 65,536.
     pub asks_max: usize,
-    /// The maximum number of channels, and of monitors, that one other node may open here. A link
-    /// that exceeds it is closed. The default is 65,536.
+    /// The maximum number of channels on one link, in either direction, and of monitors that one
+    /// other node may open here. The default is 1,000,000.
+    ///
+    /// Each remote actor that has received a message and still has a reference takes one channel.
+    /// Messages to further actors fail as if their mailboxes were full, and further monitors report
+    /// a failure. Use the same value on all nodes: a tell that only the receiver's limit refuses is
+    /// logged and counted, but not returned.
     pub channels_max: usize,
     /// The timeout for connecting, and separately for the handshake. The default is 5 seconds.
     pub connect_timeout: Duration,
@@ -61,7 +66,7 @@ impl Default for LinkConfig {
             },
             queue_bytes_max: 1024 * 1024,
             asks_max: 65_536,
-            channels_max: 65_536,
+            channels_max: 1_000_000,
             connect_timeout: Duration::from_secs(5),
             handshakes_max: 64,
             ping_interval: Duration::from_secs(2),

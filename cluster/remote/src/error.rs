@@ -195,6 +195,9 @@ fn not_opened(refusal: &OpenRefusal) -> String {
         OpenRefusal::WrongVersion { takes } => {
             format!("the actor accepts version {takes} of this message type")
         }
+        OpenRefusal::TooManyChannels => {
+            "that node accepts messages for no further actors; raise channels_max there".into()
+        }
     }
 }
 

@@ -24,7 +24,11 @@ use treewarden_runtime::{
     ActorRef, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
 };
 
-use super::handle::{ClusterGroups, Directory, target_of};
+use super::{
+    entry::Address,
+    handle::{ClusterGroups, Directory, target_of},
+    watch::Subject,
+};
 use crate::{
     membership::NodeId,
     remote::{
@@ -145,8 +149,11 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
 
     // The announcement ends when the node is down, or its leave is cancelled.
     if leave.is_some() {
-        let mut changes = ClusterGroups::new(directory.clone()).changes();
-        while is_leaving() && changes.next_or_stop().await.is_some() {}
+        let mut watch = directory.watches.watch(Subject::Stop(Address {
+            node: request.node.clone(),
+            target: WHOLE_NODE.to_owned(),
+        }));
+        while is_leaving() && watch.changed().await.is_some() {}
     }
 }
 

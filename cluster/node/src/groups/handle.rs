@@ -10,24 +10,22 @@ use std::{
     },
 };
 
-use tokio::sync::{Notify, broadcast, broadcast::error::RecvError};
+use tokio::sync::Notify;
 use treewarden_base::task;
 use treewarden_runtime::{ActorRef, plumbing::Intake};
 
 use super::{
-    change::Change,
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks},
     reference::ClusterRef,
     replica::Replica,
+    subscription::{Changes, Subscribers},
+    watch::Watches,
 };
 use crate::membership::NodeId;
 use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
-
-/// The number of changes that are buffered for a slow subscriber.
-const CHANGES_KEPT: usize = 1024;
 
 /// The state that the handles and the directory task of a node share.
 pub(crate) struct Directory {
@@ -36,6 +34,7 @@ pub(crate) struct Directory {
     pub(super) wake: Notify,
     /// Increases whenever the result of a lookup may have changed.
     generation: AtomicU64,
+    pub(super) watches: Watches,
     links: Weak<LinksShared>,
     pub(super) counters: Arc<LinkCounters>,
 }
@@ -51,8 +50,7 @@ pub(super) struct State {
     singleton_trees: Vec<String>,
     /// The targets of the local singletons that have withdrawn their names and still run, by name.
     former_holders: HashMap<String, String>,
-    /// `None` after the node has stopped.
-    changes: Option<broadcast::Sender<Change>>,
+    subscribers: Subscribers,
 }
 
 impl State {
@@ -133,10 +131,11 @@ impl Directory {
                 without_flush: Vec::new(),
                 singleton_trees: Vec::new(),
                 former_holders: HashMap::new(),
-                changes: Some(broadcast::Sender::new(CHANGES_KEPT)),
+                subscribers: Subscribers::default(),
             }),
             wake: Notify::new(),
             generation: AtomicU64::new(0),
+            watches: Watches::new(),
             counters: links
                 .upgrade()
                 .map(|links| links.counters())
@@ -150,15 +149,16 @@ impl Directory {
         let mut state = self.locked();
         let result = act(&mut state);
         // Changes are published under the lock to preserve their order. Sending never waits.
-        let mut has_changed = false;
-        while let Some(change) = state.replica.poll_change() {
-            has_changed = true;
-            if let Some(changes) = &state.changes {
-                let _ = changes.send(change); // There may be no subscribers.
-            }
-        }
-        if has_changed {
+        let changes = Vec::from_iter(std::iter::from_fn(|| state.replica.poll_change()));
+        if !changes.is_empty() {
+            // A reader that sees the new generation must find its watch signaled.
+            changes
+                .iter()
+                .for_each(|change| self.watches.signal(change));
             self.generation.fetch_add(1, Ordering::Release);
+
+            let entries = state.replica.entry_count();
+            state.subscribers.publish(&changes, entries);
         }
         result
     }
@@ -207,11 +207,13 @@ impl Directory {
 
     /// Ends all subscriptions, because the node has stopped.
     pub(super) fn close(&self) {
-        self.locked().changes = None;
+        self.locked().subscribers.close();
+        self.watches.close();
     }
 
     /// Records that the results of lookups may have changed.
     pub(super) fn touch(&self) {
+        self.watches.signal_all();
         self.generation.fetch_add(1, Ordering::Release);
     }
 
@@ -306,8 +308,8 @@ impl ClusterGroups {
     ///
     /// If two nodes claim a name concurrently, both succeed at first. When they learn of each
     /// other, the **older claim** wins, according to the clocks of the two nodes. On a tie, the
-    /// older node wins. The other claim is withdrawn, and its node receives [`Change::NameLost`]. A
-    /// name is therefore a way to find an actor, and not a lock.
+    /// older node wins. The other claim is withdrawn, and its node receives
+    /// [`Change::NameLost`](super::Change::NameLost). A name is therefore a way to find an actor, and not a lock.
     ///
     /// A node that was declared down loses each name that another node has registered since. An
     /// actor in the tree of a running `singleton::child` takes its name from any other node, and
@@ -456,8 +458,8 @@ impl ClusterGroups {
         self.reference(&self.whereis(name)?)
     }
 
-    /// Subscribes to future changes. A subscriber that falls behind misses the oldest changes, and
-    /// does not delay other subscribers.
+    /// Subscribes to future changes. A subscriber that stops reading does not delay the others, and
+    /// eventually [misses](Changes::next) the oldest changes.
     ///
     /// # Examples
     ///
@@ -480,14 +482,7 @@ impl ClusterGroups {
     /// ```
     #[must_use]
     pub fn changes(&self) -> Changes {
-        let receiver = match &self.directory.locked().changes {
-            Some(changes) => changes.subscribe(),
-            None => broadcast::channel(1).1, // The node has stopped: return a closed receiver.
-        };
-        Changes {
-            receiver,
-            missed: 0,
-        }
+        self.directory.locked().subscribers.subscribe()
     }
 
     /// Returns how many updates from other nodes were rejected because they exceeded a limit.
@@ -605,45 +600,6 @@ impl ClusterGroups {
 impl fmt::Debug for ClusterGroups {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ClusterGroups").finish_non_exhaustive()
-    }
-}
-
-/// A subscription to changes of names and groups. Drop it to unsubscribe.
-#[derive(Debug)]
-pub struct Changes {
-    receiver: broadcast::Receiver<Change>,
-    missed: u64,
-}
-
-impl Changes {
-    /// Returns the next change, or `None` when the node has stopped. Cancel safe.
-    ///
-    /// If the subscriber has fallen behind, [`missed`](Self::missed) increases. The subscriber
-    /// should then look up the names and groups again.
-    pub async fn next(&mut self) -> Option<Change> {
-        loop {
-            match self.next_or_stop().await? {
-                Change::Joined { group, .. } | Change::Left { group, .. } if group == STOPPED => {}
-                change => return Some(change),
-            }
-        }
-    }
-
-    /// Like [`next`](Self::next), but also returns the announcements of stops and starts.
-    pub(super) async fn next_or_stop(&mut self) -> Option<Change> {
-        loop {
-            match self.receiver.recv().await {
-                Ok(change) => return Some(change),
-                Err(RecvError::Lagged(missed)) => self.missed += missed,
-                Err(RecvError::Closed) => return None,
-            }
-        }
-    }
-
-    /// Returns how many changes this subscriber has missed.
-    #[must_use]
-    pub fn missed(&self) -> u64 {
-        self.missed
     }
 }
 

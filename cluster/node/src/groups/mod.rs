@@ -39,10 +39,12 @@ mod reference;
 mod replica;
 mod route_error;
 mod router;
+mod subscription;
 mod task;
 #[cfg(test)]
 mod tests;
 mod versioned_entries;
+mod watch;
 
 pub use ask::ClusterAsk;
 pub use calls::{
@@ -51,8 +53,8 @@ pub use calls::{
 pub use change::Change;
 pub(crate) use entry::ENTRIES_CEILING;
 pub use entry::{Address, ENTRIES_MAX, Found, GroupError, TOPIC_BYTES_MAX};
+pub use handle::ClusterGroups;
 pub(crate) use handle::Directory;
-pub use handle::{Changes, ClusterGroups};
 pub use reference::{ClusterRef, ClusterTellError};
 
 pub(crate) use replica::Replica;
@@ -60,4 +62,5 @@ pub use route_error::{GroupAskError, GroupRouteError};
 pub use router::{
     GroupAsk, GroupGather, GroupGathered, GroupRouter, GroupRouterBuilder, GroupTooFew, MemberLoad,
 };
+pub use subscription::Changes;
 pub(crate) use task::{Look, SYNC_INTERVAL, TARGET, run, server};

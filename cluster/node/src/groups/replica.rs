@@ -100,6 +100,11 @@ impl Replica {
         self.refused
     }
 
+    /// Returns the number of entries of all nodes.
+    pub(super) fn entry_count(&self) -> usize {
+        self.all().map(|(_, entries)| entries.count()).sum()
+    }
+
     // This node's own entries.
 
     pub(crate) fn join(&mut self, group: &str, target: &str) -> Result<(), GroupError> {

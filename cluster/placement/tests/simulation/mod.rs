@@ -10,6 +10,7 @@
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
 //! | `leaves` | Tells through remote references, from and to a node that leaves |
+//! | `scale` | Many names, members and monitors on one node |
 //! | `histories` | Random sequences of operations and faults |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
@@ -29,6 +30,7 @@ mod network;
 mod process;
 mod program;
 mod routes;
+mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
 

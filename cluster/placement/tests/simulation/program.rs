@@ -92,7 +92,7 @@ impl Actor for Leader {
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Job {
     Sleep(Duration),
     Count,

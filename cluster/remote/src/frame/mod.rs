@@ -300,7 +300,7 @@ impl OpenRefusal {
     pub(crate) fn may_pass(self) -> bool {
         match self {
             Self::UnknownTarget => true,
-            Self::WrongType | Self::WrongVersion { .. } => false,
+            Self::WrongType | Self::WrongVersion { .. } | Self::TooManyChannels => false,
         }
     }
 }
@@ -385,6 +385,8 @@ pub enum OpenRefusal {
         /// The version that the actor accepts.
         takes: u32,
     },
+    /// The link has reached the receiver's [`channels_max`](crate::LinkConfig::channels_max).
+    TooManyChannels,
 }
 
 /// The wire form of an [`AskError`](treewarden_runtime::AskError).

@@ -13,6 +13,10 @@ use crate::{
     frame::{Frame, Messages, OpenRefusal, WireContext, varint},
 };
 
+/// The number of refused channels that a dialer may leave unclosed. It exceeds what a dialer with
+/// the default limit can open before it reads the refusals.
+const REFUSED_CHANNELS_MAX: usize = 1 << 20;
+
 /// An owned copy of a frame's context. The time until the last fragment arrives is subtracted from
 /// its deadline.
 pub(super) struct OwnedContext {
@@ -52,7 +56,9 @@ impl InboundLink<'_> {
             let counters = &self.answering.counters;
             counters.add(LinkCount::MessagesMisdirected, 1);
         }
-        self.channels.remove(&channel.into())
+        let removed = self.channels.remove(&channel.into());
+        self.refused_channels -= usize::from(matches!(removed, Some(None)));
+        removed
     }
 
     /// Starts the reassembly of a fragmented message.
@@ -137,11 +143,17 @@ impl InboundLink<'_> {
         message: &str,
         version: u32,
     ) -> Result<(), LinkError> {
-        if self.channels.len() >= self.config.channels_max {
-            return Err(LinkError::Rules("it opened too many channels"));
+        if self.refused_channels >= REFUSED_CHANNELS_MAX {
+            return Err(LinkError::Rules("it does not close its refused channels"));
         }
+
+        let is_full = self.channels.len() - self.refused_channels >= self.config.channels_max;
         let answering = self.answering.clone();
         let opened = match self.exposures.find_for(target, message, version) {
+            _ if is_full => {
+                self.report_limit("channels");
+                Err(OpenRefusal::TooManyChannels)
+            }
             Err(OpenRefusal::UnknownTarget) => {
                 let found = self.exposures.find_endpoint(target, message, version);
                 found.map(|endpoint| endpoint.open(channel, answering))
@@ -151,6 +163,7 @@ impl InboundLink<'_> {
         if let Err(reason) = opened {
             tracing::debug!(target, message, version, ?reason, "a channel was refused");
             self.answering.send(&Frame::OpenRefused { channel, reason });
+            self.refused_channels += 1;
         }
         match self.channels.insert(channel.into(), opened.ok()) {
             None => Ok(()),

@@ -76,6 +76,8 @@ pub(crate) async fn serve(
         exposures: environment.exposures,
         config: environment.config,
         channels: Numbered::default(),
+        refused_channels: 0,
+        has_reported_limit: false,
         messages: LargeIn::new(),
         monitors: HashMap::default(),
         tasks: JoinSet::new(),
@@ -116,6 +118,10 @@ struct InboundLink<'a> {
     config: &'a LinkConfig,
     /// A refused channel is `None`, and its messages are dropped.
     channels: Numbered<Option<Box<dyn Inbound>>>,
+    /// How many of `channels` were refused. The dialer closes them when it learns of that.
+    refused_channels: usize,
+    /// Whether this link has logged that it has reached `channels_max`.
+    has_reported_limit: bool,
     /// Fragmented messages that are being reassembled, by channel.
     messages: LargeIn<u32, Option<OwnedContext>>,
     monitors: HashMap<u64, AbortHandle>,
@@ -222,6 +228,16 @@ impl InboundLink<'_> {
                     }
                 }
             }
+        }
+    }
+
+    /// Logs that a channel or a monitor was refused for `channels_max`, once for each link.
+    fn report_limit(&mut self, excess: &str) {
+        if !std::mem::replace(&mut self.has_reported_limit, true) {
+            tracing::warn!(
+                channels_max = self.config.channels_max,
+                "further {excess} of another node are refused; raise channels_max on all nodes"
+            );
         }
     }
 

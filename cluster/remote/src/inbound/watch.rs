@@ -16,22 +16,17 @@ pub(crate) const UNKNOWN_TARGET: &str = "unknown_target";
 
 impl InboundLink<'_> {
     pub(super) fn monitor(&mut self, number: u64, target: &str) -> Result<(), LinkError> {
-        if self.monitors.len() >= self.config.channels_max {
-            return Err(LinkError::Rules("it monitors too many actors"));
-        }
         let Some(subject) = self.exposures.find(target) else {
-            self.answering.send(&Frame::Down {
-                number,
-                exit: WireExit {
-                    incarnation: None,
-                    restart_follows: false,
-                    missed: 0,
-                    kind: UNKNOWN_TARGET,
-                    text: "",
-                },
-            });
+            self.refuse_monitor(number, UNKNOWN_TARGET, "");
             return Ok(());
         };
+        if self.monitors.len() >= self.config.channels_max {
+            self.report_limit("monitors");
+            let text = "the actor cannot be monitored, because its node has reached channels_max";
+            self.refuse_monitor(number, "failed", text);
+            return Ok(());
+        }
+
         let watching = watch(
             subject.monitor(),
             number,
@@ -43,6 +38,18 @@ impl InboundLink<'_> {
             None => Ok(()),
             Some(_) => Err(LinkError::Rules("it used the number of a monitor twice")),
         }
+    }
+
+    /// Ends a monitor with its first and only event.
+    fn refuse_monitor(&self, number: u64, kind: &str, text: &str) {
+        let exit = WireExit {
+            incarnation: None,
+            restart_follows: false,
+            missed: 0,
+            kind,
+            text,
+        };
+        self.answering.send(&Frame::Down { number, exit });
     }
 }
 

@@ -26,7 +26,8 @@ use treewarden_base::{sync::MutexExt, task};
 /// * [`Gone`](MonitorEvent::Gone) with [`NodeDown`](ExitReason::NodeDown) when that boot of the
 ///   node is declared down.
 /// * [`Gone`](MonitorEvent::Gone) with [`Failed`](ExitReason::Failed) and an [`UnknownTarget`] if
-///   the name is not exposed when the request arrives.
+///   the name is not exposed when the request arrives. Another failure reports that the actor's
+///   node has reached its [limit](crate::LinkConfig::channels_max) of monitors.
 /// * [`Gone`](MonitorEvent::Gone) with [`Shutdown`](ExitReason::Shutdown) when *this* node shuts
 ///   down.
 ///

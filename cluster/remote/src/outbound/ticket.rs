@@ -16,6 +16,8 @@ pub(crate) enum Unsent {
     Full,
     /// The limit of pending asks is reached.
     TooManyAsks,
+    /// The message needs a new channel, and all that the link may have are in use.
+    TooManyChannels,
     /// The link was lost or failed to connect.
     Disconnected,
     NodeDown,

@@ -329,7 +329,9 @@ fn is_turn_over(bytes: usize) -> bool {
 
 fn tell_error<M>(unsent: Unsent, message: M) -> RemoteTellError<M> {
     match unsent {
-        Unsent::Full | Unsent::TooManyAsks => RemoteTellError::Full(message),
+        Unsent::Full | Unsent::TooManyAsks | Unsent::TooManyChannels => {
+            RemoteTellError::Full(message)
+        }
         Unsent::Disconnected => RemoteTellError::Disconnected(message),
         Unsent::NodeDown => RemoteTellError::NodeDown(message),
         Unsent::ShutDown => RemoteTellError::ShutDown(message),

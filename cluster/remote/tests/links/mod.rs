@@ -9,6 +9,7 @@ mod handshake;
 mod hostile;
 mod large;
 mod leaving;
+mod limits;
 mod loss;
 mod monitoring;
 mod nesting;

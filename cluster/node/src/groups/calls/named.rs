@@ -20,7 +20,11 @@ use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms}
 
 use super::ask::Question;
 use crate::{
-    groups::{ClusterGroups, ClusterRef, ClusterTellError, Found, local::LocalAsks},
+    groups::{
+        Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
+        local::LocalAsks,
+        watch::{Subject, Watch},
+    },
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
 };
 
@@ -96,6 +100,8 @@ struct Lookup<M> {
 
 struct Holder<M> {
     actor: ClusterRef<M>,
+    /// `None` for a holder that calls itself at the end of its handover.
+    address: Option<Arc<Address>>,
     /// Whether its node has announced that it is draining or stopped. A local holder refuses
     /// messages itself, so this is set only for one that calls itself at the end of its handover.
     is_stopped: bool,
@@ -107,6 +113,7 @@ impl<M> Clone for Holder<M> {
     fn clone(&self) -> Self {
         Self {
             actor: self.actor.clone(),
+            address: self.address.clone(),
             is_stopped: self.is_stopped,
             asks: self.asks.clone(),
         }
@@ -194,6 +201,7 @@ impl<M: RemoteMessage> Named<M> {
         let is_local = actor.is_local();
         Some(Holder {
             actor,
+            address: Some(Arc::new(address.clone())),
             is_stopped: !is_local && self.groups.is_stopped(address),
             asks: is_local
                 .then(|| self.groups.local_asks(&address.target))
@@ -309,6 +317,7 @@ impl<M: RemoteMessage> Named<M> {
             return Ok(Holder {
                 is_stopped: myself.queue_depth() == 0,
                 actor: ClusterRef::Local(myself),
+                address: None,
                 asks: None,
             });
         }
@@ -371,7 +380,7 @@ impl<M: RemoteMessage> Named<M> {
 
     /// Waits until the name has a holder that needs no new link.
     async fn follow_directory(&self) -> Result<(), NoHolder> {
-        let mut changes = self.groups.changes();
+        let mut name = self.watch(Subject::Name(self.name.clone()));
         loop {
             let unconnected = match self.look_up() {
                 Some(holder) if needs_no_link(&holder) => return Ok(()),
@@ -387,10 +396,8 @@ impl<M: RemoteMessage> Named<M> {
             tokio::select! {
                 biased;
                 () = connect => {}
-                change = changes.next() => {
-                    change.ok_or(NoHolder::ShutDown)?;
-                }
-                () = sleep(REDIAL_INTERVAL) => {}
+                change = name.changed() => change.ok_or(NoHolder::ShutDown)?,
+                () = sleep(REDIAL_INTERVAL), if unconnected.is_some() => {}
             }
         }
     }
@@ -403,19 +410,32 @@ impl<M: RemoteMessage> Named<M> {
             return false;
         }
 
-        let mut changes = self.groups.changes();
+        let Some(address) = &holder.address else {
+            return false;
+        };
+
+        let mut name = self.watch(Subject::Name(self.name.clone()));
+        let mut stop = self.watch(Subject::Stop(Address::clone(address)));
         let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
         let is_unchanged =
             |now: Holder<M>| now.actor == holder.actor && (now.is_stopped || !holder.is_stopped);
         while self.look_up().is_some_and(is_unchanged) {
-            if !matches!(
-                timeout_at(deadline, changes.next_or_stop()).await,
-                Ok(Some(_))
-            ) {
+            let changed = async {
+                tokio::select! {
+                    biased;
+                    change = name.changed() => change,
+                    change = stop.changed() => change,
+                }
+            };
+            if !matches!(timeout_at(deadline, changed).await, Ok(Some(()))) {
                 return false;
             }
         }
         true
+    }
+
+    fn watch(&self, subject: Subject) -> Watch {
+        self.groups.directory.watches.watch(subject)
     }
 
     fn tell_error(&self, reason: NoHolder, message: M) -> ClusterTellError<M> {

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use treewarden_runtime::{Ejection, Routing, routing::Balancer};
 
-use super::{GroupRouter, Inner};
+use super::{GroupRouter, Inner, members::Members};
 use crate::{groups::handle::ClusterGroups, remote::RemoteMessage};
 
 /// A builder for a [`GroupRouter`], created by [`ClusterGroups::router_builder`].
@@ -51,12 +51,13 @@ impl GroupRouterBuilder {
     /// Creates the router. It tracks the members of the group.
     pub fn build<M: RemoteMessage>(self) -> GroupRouter<M> {
         let balancer = Balancer::new(self.routing, self.ejection, self.seed);
+        let members = Members::new(&self.groups, &self.group);
         GroupRouter {
             inner: Arc::new(Inner {
                 groups: self.groups,
                 group: self.group,
                 balancer: balancer.stay_near(self.stays_in_zone),
-                members: Mutex::new((None, Arc::new([]))),
+                members: Mutex::new(members),
             }),
         }
     }

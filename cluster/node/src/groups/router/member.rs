@@ -45,6 +45,10 @@ impl<M> Member<M> {
             address: found.address,
         }
     }
+
+    pub(super) fn is_remote(&self) -> bool {
+        matches!(self.reference, ClusterRef::Remote(_))
+    }
 }
 
 /// Closes the members whose link has failed, because a tell would be queued for a dial that may fail

@@ -1,7 +1,7 @@
 //! [`GroupRouter`], a single address for the members of a group on any nodes.
 //!
-//! This file has the [`GroupRouter`] and its list of members. `builder` has the
-//! [`GroupRouterBuilder`], and `member` adapts a group member to a routing target.
+//! This file has the [`GroupRouter`], and `builder` has the [`GroupRouterBuilder`]. `member` adapts
+//! a group member to a routing target, and `members` caches the list of them.
 //!
 //! Selection, ejection, asks, gathers and broadcasts are shared with [local
 //! routers](treewarden_runtime::Router). They use only what this node can measure: its own pending
@@ -9,6 +9,7 @@
 
 mod builder;
 mod member;
+mod members;
 
 use std::{
     fmt,
@@ -26,9 +27,9 @@ use treewarden_runtime::{
     },
 };
 
-use self::member::{Member, avoid_broken_links};
+use self::{member::Member, members::Members};
 use super::{
-    entry::{Address, Found},
+    entry::Address,
     handle::ClusterGroups,
     reference::ClusterTellError,
     route_error::{GroupAskError, GroupRouteError},
@@ -83,8 +84,7 @@ struct Inner<M> {
     groups: ClusterGroups,
     group: String,
     balancer: Balancer,
-    /// The cached members, with the generation of the directory and the links at which they were read.
-    members: Mutex<(Option<u64>, Targets<Member<M>>)>,
+    members: Mutex<Members<M>>,
 }
 
 /// A request to one member, created by [`GroupRouter::request`]. It is not retried; see
@@ -318,33 +318,9 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
         &self.inner.balancer
     }
 
-    /// Returns the current members, and refreshes the cache if the directory or a link has changed.
     fn targets(&self) -> Targets<Member<M>> {
         let inner = &*self.inner;
-        let link_changes = inner.groups.directory.counters.link_changes();
-        let generation = inner.groups.generation() + link_changes;
-        let mut cached = inner.members.locked();
-        if cached.0 != Some(generation) {
-            let zone = inner.groups.zone();
-            let known = cached.1.clone();
-            let member = |found: Found| {
-                // The directory lists the members in the order of their addresses.
-                let before = known.binary_search_by(|known| known.address.cmp(&found.address));
-                let measured = before.ok().map(|index| known[index].measured.clone());
-                let reference = inner.groups.reference(&found)?;
-
-                // The state of a local member is read at each message, and is more recent.
-                let is_stopped = !reference.is_local() && inner.groups.is_stopped(&found.address);
-                let mut member = Member::new(found, reference, &zone, measured);
-                member.is_open &= !is_stopped;
-                Some(member)
-            };
-            let found = inner.groups.addresses(&inner.group);
-            let mut members: Vec<_> = found.into_iter().filter_map(member).collect();
-            avoid_broken_links(&mut members);
-            *cached = (Some(generation), members.into());
-        }
-        cached.1.clone()
+        inner.members.locked().current(&inner.groups, &inner.group)
     }
 
     fn ask_error(error: Option<RemoteAskError>) -> GroupAskError {

@@ -200,7 +200,7 @@ impl Peer {
             Unsent::TooManyAsks => RemoteAskError::TooManyAsks {
                 asks_max: self.asks_max(),
             },
-            Unsent::Full => AskError::Refused.into(),
+            Unsent::Full | Unsent::TooManyChannels => AskError::Refused.into(),
             // The request was never sent, regardless of how the link ended.
             Unsent::Disconnected => AskError::Disconnected.into(),
             Unsent::NodeDown => RemoteAskError::NodeDown,

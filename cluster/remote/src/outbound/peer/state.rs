@@ -54,6 +54,8 @@ pub(super) struct State {
     /// Open channels without a reference, in the order in which they lost it.
     pub(super) idle: VecDeque<ChannelId>,
     pub(super) slot_of_number: HashMap<u32, ChannelId>,
+    /// How many channels in `slot_of_number` are closing. The receiver no longer counts them.
+    closing: usize,
     pub(super) next_channel_number: u32,
     /// Channels with waiting senders that have credit but need queue capacity.
     pub(super) waiting_for_room: VecDeque<ChannelId>,
@@ -151,6 +153,7 @@ impl State {
             message_types: Vec::new(),
             idle: VecDeque::new(),
             slot_of_number: HashMap::default(),
+            closing: 0,
             next_channel_number: 0,
             waiting_for_room: VecDeque::new(),
             asks: Numbered::default(),
@@ -211,8 +214,11 @@ impl State {
 
     /// Attaches a target to a channel, which is then no longer idle.
     pub(super) fn attach(&mut self, slot: ChannelId, target: &Arc<Target>) {
-        self.channel(slot).target = Arc::downgrade(target);
-        self.idle.retain(|&idle| idle != slot);
+        let channel = self.channel(slot);
+        channel.target = Arc::downgrade(target);
+        if channel.number.is_some() {
+            self.idle.retain(|&idle| idle != slot);
+        }
     }
 
     /// Marks a channel as unreferenced, unless another target was attached in the meantime.
@@ -252,6 +258,7 @@ impl State {
         if let Some(channel) = self.channels.get_mut(slot)
             && let Some(number) = channel.number
         {
+            self.closing += usize::from(!channel.is_closing);
             channel.is_closing = true;
             self.queue.push(&Frame::Close { channel: number });
         }
@@ -271,12 +278,18 @@ impl State {
     fn reset_channel(&mut self, slot: ChannelId, config: &LinkConfig, aftermath: &mut Aftermath) {
         let channel = self.channel(slot);
         channel.number = None;
-        channel.is_closing = false;
+        let was_closing = std::mem::take(&mut channel.is_closing);
         channel.is_sending_large = false;
         channel.credit = SendCredit::new();
         channel.sent = 0;
-        if channel.target.strong_count() == 0 {
-            self.idle.retain(|&idle| idle != slot);
+        let is_unreferenced = channel.target.strong_count() == 0;
+        self.closing -= usize::from(was_closing);
+
+        if is_unreferenced {
+            // A closing channel has already left the idle ones.
+            if !was_closing {
+                self.idle.retain(|&idle| idle != slot);
+            }
             self.remove_channel(slot);
         } else {
             self.serve_channel(slot, config, aftermath);
@@ -287,6 +300,18 @@ impl State {
         if let Some(channel) = self.channels.remove(slot) {
             self.slot_of_key.remove(&channel.key);
         }
+    }
+
+    /// Returns whether the channel is open or may be opened. At the limit, an idle channel is closed
+    /// for it.
+    fn can_open(&mut self, slot: ChannelId, config: &LinkConfig) -> bool {
+        let is_below_limit =
+            |state: &Self| state.slot_of_number.len() - state.closing < config.channels_max;
+        if self.channel(slot).number.is_some() || is_below_limit(self) {
+            return true;
+        }
+        self.close_longest_idle();
+        is_below_limit(self)
     }
 
     /// Returns whether the queue has capacity for a message of this size. Fragmented and
@@ -318,6 +343,9 @@ impl State {
         let asks = outgoing.replies().len();
         if asks > 0 && self.asks.len() + asks > config.asks_max {
             return Err(Unsent::TooManyAsks);
+        }
+        if !self.can_open(slot, config) {
+            return Err(Unsent::TooManyChannels);
         }
         let has_room = self.has_room(outgoing.payload.len(), config);
         let channel = self.channel(slot);
@@ -467,14 +495,27 @@ impl State {
     }
 
     /// Sends the first waiting message of a channel, if there is one and the channel has credit.
-    pub(super) fn serve_one(&mut self, slot: ChannelId, aftermath: &mut Aftermath) -> bool {
+    fn serve_one(
+        &mut self,
+        slot: ChannelId,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) -> bool {
         let Some(channel) = self.channels.get_mut(slot) else {
             return false;
         };
-        if !channel.can_take() {
+        if !channel.can_take() || channel.line.is_empty() {
             return false;
         }
-        let Some(waiting) = channel.line.pop_front() else {
+
+        // Other channels may have been opened while these senders waited.
+        if !self.can_open(slot, config) {
+            let channel = self.channel(slot);
+            channel.return_waiting(Unsent::TooManyChannels, aftermath);
+            return false;
+        }
+
+        let Some(waiting) = self.channel(slot).line.pop_front() else {
             return false;
         };
         self.send(slot, waiting.outgoing);
@@ -490,7 +531,7 @@ impl State {
         aftermath: &mut Aftermath,
     ) {
         while self.has_room_for_first(slot, config) {
-            if !self.serve_one(slot, aftermath) {
+            if !self.serve_one(slot, config, aftermath) {
                 return;
             }
         }
@@ -521,7 +562,7 @@ impl State {
             if !self.has_room_for_first(slot, config) {
                 self.note_waiting(slot);
                 in_vain += 1;
-            } else if self.serve_one(slot, aftermath) {
+            } else if self.serve_one(slot, config, aftermath) {
                 in_vain = 0;
                 if !self.channel(slot).line.is_empty() {
                     self.note_waiting(slot);
@@ -605,6 +646,7 @@ impl State {
         self.note_unconfirmed();
 
         self.slot_of_number.clear();
+        self.closing = 0;
         self.waiting_for_room.clear();
         for channel in self.channels.values_mut() {
             channel.number = None;

@@ -1,0 +1,170 @@
+//! [`Changes`], a subscription to all changes of the directory.
+//!
+//! One step can change the whole directory, for example when a node goes down. No subscriber can
+//! read in the meantime, so the limit of its queue follows the size of the directory.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, Weak},
+};
+
+use tokio::sync::Notify;
+use treewarden_base::sync::MutexExt;
+
+use super::{change::Change, drain::STOPPED};
+
+/// The number of unread changes that a subscriber may have even if the directory is empty.
+const UNREAD_MIN: usize = 1024;
+
+/// The number of further unread changes for each entry. A rejoin of this node, which is the largest
+/// step, removes each entry and adds it again, and can then withdraw it.
+const UNREAD_PER_ENTRY: usize = 4;
+
+/// The directory's side of all subscriptions.
+#[derive(Default)]
+pub(super) struct Subscribers {
+    inboxes: Vec<Weak<Inbox>>,
+    /// The greatest number of entries that the directory has had.
+    entries_peak: usize,
+    is_closed: bool,
+}
+
+#[derive(Debug, Default)]
+struct Inbox {
+    queue: Mutex<Queue>,
+    filled: Notify,
+}
+
+#[derive(Debug, Default)]
+struct Queue {
+    unread: VecDeque<Change>,
+    missed: u64,
+    is_closed: bool,
+}
+
+impl Subscribers {
+    pub(super) fn subscribe(&mut self) -> Changes {
+        let inbox = Arc::new(Inbox::default());
+        inbox.queue.locked().is_closed = self.is_closed;
+
+        // Without changes, nothing else would remove the dropped subscriptions.
+        if self.inboxes.len() == self.inboxes.capacity() {
+            self.inboxes.retain(|inbox| inbox.strong_count() > 0);
+        }
+        if !self.is_closed {
+            self.inboxes.push(Arc::downgrade(&inbox));
+        }
+        Changes { inbox, missed: 0 }
+    }
+
+    /// Queues the changes of one step, after which the directory has `entries`.
+    pub(super) fn publish(&mut self, changes: &[Change], entries: usize) {
+        self.entries_peak = self.entries_peak.max(entries);
+        let unread_max = UNREAD_MIN + UNREAD_PER_ENTRY * self.entries_peak;
+
+        self.inboxes.retain(|inbox| {
+            let Some(inbox) = inbox.upgrade() else {
+                return false;
+            };
+            let mut queue = inbox.queue.locked();
+            let public = changes.iter().filter(|change| !announces_a_stop(change));
+            queue.unread.extend(public.cloned());
+
+            let excess = queue.unread.len().saturating_sub(unread_max);
+            queue.unread.drain(..excess);
+            queue.missed += excess as u64;
+            inbox.filled.notify_one();
+            true
+        });
+    }
+
+    /// Ends all subscriptions after their unread changes.
+    pub(super) fn close(&mut self) {
+        self.is_closed = true;
+        for inbox in self.inboxes.drain(..).filter_map(|inbox| inbox.upgrade()) {
+            inbox.queue.locked().is_closed = true;
+            inbox.filled.notify_one();
+        }
+    }
+}
+
+impl Drop for Subscribers {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+fn announces_a_stop(change: &Change) -> bool {
+    matches!(change, Change::Joined { group, .. } | Change::Left { group, .. } if group == STOPPED)
+}
+
+/// A subscription to changes of names and groups. Drop it to unsubscribe.
+#[derive(Debug)]
+pub struct Changes {
+    inbox: Arc<Inbox>,
+    missed: u64,
+}
+
+impl Changes {
+    /// Returns the next change, or `None` when the node has stopped. Cancel safe.
+    ///
+    /// A subscriber that keeps reading gets every change, even if a node with many entries goes
+    /// down. It misses the oldest changes only if it leaves more than 1,024 unread, plus four for
+    /// each entry of the directory at its largest. [`missed`](Self::missed) then increases, and the
+    /// subscriber should look up the names and groups again.
+    pub async fn next(&mut self) -> Option<Change> {
+        // A long queue must not keep the other tasks of this thread from running.
+        tokio::task::coop::consume_budget().await;
+        loop {
+            let is_closed = self.inbox.queue.locked().is_closed;
+            let change = self.try_next();
+            if change.is_some() || is_closed {
+                return change;
+            }
+            self.inbox.filled.notified().await;
+        }
+    }
+
+    /// Returns the next change if there is one, without waiting. Use it to handle a burst of changes
+    /// in one pass.
+    pub fn try_next(&mut self) -> Option<Change> {
+        let mut queue = self.inbox.queue.locked();
+        self.missed = queue.missed;
+        let change = queue.unread.pop_front();
+        if queue.unread.is_empty() {
+            queue.unread.shrink_to(UNREAD_MIN);
+        }
+        change
+    }
+
+    /// Returns how many changes this subscriber has missed.
+    #[must_use]
+    pub fn missed(&self) -> u64 {
+        self.missed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn freed(count: usize) -> Vec<Change> {
+        let change = |number: usize| Change::Name {
+            name: number.to_string(),
+            holder: None,
+        };
+        (0..count).map(change).collect()
+    }
+
+    #[test]
+    fn subscriber_that_does_not_read_misses_only_the_oldest_changes() {
+        let mut subscribers = Subscribers::default();
+        let mut changes = subscribers.subscribe();
+        let published = freed(UNREAD_MIN + 10 * UNREAD_PER_ENTRY + 7);
+        subscribers.publish(&published, 10);
+
+        let read = Vec::from_iter(std::iter::from_fn(|| changes.try_next()));
+        assert_eq!(read, published[7..]);
+        assert_eq!(changes.missed(), 7);
+    }
+}
