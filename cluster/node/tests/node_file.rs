@@ -115,8 +115,9 @@ fn documented_example_shows_the_actual_defaults() {
     assert!(told.contains("\nprobe_interval"), "{told}");
     let [silent, told] =
         [example, told].map(|text| NodeConfig::from_file(folder.file(&text)).unwrap());
-    // An explicit default for `rejoin` is equivalent to an unset one.
+    // An explicit default for `rejoin` or `members_min` is equivalent to an unset one.
     let silent = format!("{silent:?}").replace("rejoin: None", "rejoin: Some(Automatically)");
+    let silent = silent.replace("members_min: None", "members_min: Some(2)");
     assert_eq!(format!("{told:?}"), silent);
 }
 
@@ -310,6 +311,7 @@ fn error_names_the_file_field_and_allowed_values() {
             "seeds",
             "\"x\"; it has to be address:port, host:port or file:path",
         ),
+        ("members_min = 0", "members_min", "from 1 to"),
         ("preset = \"moon\"", "preset", "one of local, lan, wan"),
         (
             "rejoin = \"maybe\"",

@@ -14,7 +14,7 @@ use tokio::{
     task::JoinSet,
     time::{Instant, timeout},
 };
-use treewarden_base::task::reporting;
+use treewarden_base::{join::join_all, task::reporting};
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext, Tree};
@@ -129,7 +129,9 @@ pub enum Refusal {
 /// Returns a child that lets other nodes start children of these `kinds` on this node.
 ///
 /// Placed children are supervised in a separate tree with the same name as the host, and stop with
-/// the host.
+/// the host. The items of a [controller](super::keeper()) also stop when this node is down or
+/// [cut off](treewarden_cluster::membership::Metadata::is_cut_off), because they are placed again
+/// elsewhere. Children that were [started](super::start()) directly keep running.
 ///
 /// A host starts one child at a time. Other requests wait for a slow start for half of their
 /// timeout, and are then rejected. A start that never finishes blocks the host, so give a [start
@@ -177,9 +179,10 @@ async fn serve(
         children: PlacedChildren::default(),
         terms: Terms::default(),
     };
+    let books = Arc::new(Mutex::new(books));
     let mut tree = TreeGuard::new(tree);
     let actor = HostActor {
-        books: Arc::new(Mutex::new(books)),
+        books: books.clone(),
         starting: watch::Sender::default(),
         orders: JoinSet::new(),
     };
@@ -195,6 +198,7 @@ async fn serve(
     tokio::select! {
         reason = tree.ended() => return Err(Failure::msg(format!("the tree of the placement host exited: {reason}"))),
         reason = actor.0.closed() => return Err(Failure::msg(format!("the placement host exited: {reason}"))),
+        never = stop_items_when_lost(&node, &books) => match never {},
         () = cx.cancelled() => {}
     }
 
@@ -204,6 +208,33 @@ async fn serve(
     drop(registration);
     tree.close().await;
     Ok(())
+}
+
+/// Returns whether the other nodes do without this one.
+fn is_lost(node: &Node) -> bool {
+    node.agent().state().is_down() || node.agent().metadata().is_cut_off()
+}
+
+/// Stops the items of controllers whenever this node is lost.
+async fn stop_items_when_lost(node: &Node, books: &Mutex<Books>) -> Infallible {
+    let mut events = node.events();
+    let mut metadata = node.agent().metadata_changes();
+    let mut boot = node.id();
+    loop {
+        let has_stopped = tokio::select! {
+            event = events.next() => event.is_none(),
+            Ok(()) = metadata.changed() => false,
+        };
+
+        // The node may have rejoined before this task has seen it down.
+        let has_rejoined = std::mem::replace(&mut boot, node.id()) != boot;
+        if has_rejoined || has_stopped || is_lost(node) {
+            books.lock().await.stop_items().await;
+        }
+        if has_stopped {
+            return std::future::pending().await;
+        }
+    }
 }
 
 /// Frees the host's name when dropped. A killed actor frees it later, possibly after the restart.
@@ -359,6 +390,7 @@ impl Books {
         let Some(node) = self.node.upgrade() else {
             return Err(Refusal::Draining);
         };
+        let is_item = start.term.is_some();
         if !self.admits(start.term) {
             return Err(Refusal::Outdated);
         }
@@ -376,7 +408,7 @@ impl Books {
             return Err(Refusal::Failed { reason });
         }
         let metadata = node.agent().metadata();
-        if metadata.is_draining() {
+        if metadata.is_draining() || (is_item && is_lost(&node)) {
             return Err(Refusal::Draining);
         }
         if metadata.is_cordoned() {
@@ -405,7 +437,14 @@ impl Books {
             Ok(actor) => {
                 let address = actor.address.clone();
                 let key = handle.key();
-                self.children.insert(start.id, Placed { key, actor });
+                self.children.insert(
+                    start.id,
+                    Placed {
+                        key,
+                        actor,
+                        is_item,
+                    },
+                );
                 Ok(address)
             }
             Err(reason) => {
@@ -418,6 +457,20 @@ impl Books {
                 Err(failed(reason))
             }
         }
+    }
+
+    async fn stop_items(&mut self) {
+        let items = self.children.remove_items();
+        if !items.is_empty() {
+            tracing::warn!(
+                items = items.len(),
+                "this node is down or cut off, so it stops the items that a controller has placed on it"
+            );
+        }
+
+        // An error means that the child has already exited.
+        let stops = items.iter().map(|item| self.tree.terminate_child(item.key));
+        join_all(stops).await;
     }
 
     async fn stop(&mut self, id: &str) -> bool {

@@ -1,7 +1,6 @@
 //! [`PlacedChildren`], a host's table of its children.
 
-use std::collections::HashMap;
-
+use treewarden_base::env::HashMap;
 use treewarden_supervisor::ChildKey;
 
 use super::kinds::Entered;
@@ -9,6 +8,8 @@ use super::kinds::Entered;
 pub(super) struct Placed {
     pub(super) key: ChildKey,
     pub(super) actor: Entered,
+    /// Whether a controller started it, and places it again when this node is lost.
+    pub(super) is_item: bool,
 }
 
 /// The children by ID. A child can exit at any time, and stays in the table until the next sweep.
@@ -35,6 +36,12 @@ impl PlacedChildren {
 
     pub(super) fn remove(&mut self, id: &str) -> Option<Placed> {
         self.by_id.remove(id)
+    }
+
+    /// Removes the children that controllers have started.
+    pub(super) fn remove_items(&mut self) -> Vec<Placed> {
+        let items = self.by_id.extract_if(|_, child| child.is_item);
+        items.map(|(_, child)| child).collect()
     }
 
     /// Returns whether at least `count` children have not exited.
@@ -87,7 +94,14 @@ mod tests {
                     target: number.to_string(),
                 };
                 let actor = Entered { address, is_gone };
-                children.insert(number.to_string(), Placed { key, actor });
+                children.insert(
+                    number.to_string(),
+                    Placed {
+                        key,
+                        actor,
+                        is_item: false,
+                    },
+                );
             }
 
             assert!(checks.load(Ordering::Relaxed) <= 3 * count);

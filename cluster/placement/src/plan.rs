@@ -334,13 +334,19 @@ impl Planner {
         let zones = count_by_zone(&holders);
         let crowd = |site: &Site| zones.get(&*site.zone).copied().unwrap_or(0);
         if running_count > item.replicas {
-            // Too many replicas: stop the lowest-ranked one in the most crowded zone. Only one is
-            // stopped at a time, so that the next decision sees the result.
+            // Too many replicas: stop the one on the youngest node of the most crowded zone. A node
+            // that has rejoined is the youngest, and has lost its names in the directory too. Only
+            // one is stopped at a time, so that the next decision sees the result.
             let running = holders
                 .iter()
                 .filter(|site| runs(site) && site.standing != Standing::Unreachable);
-            let worst =
-                running.max_by_key(|site| (crowd(site), std::cmp::Reverse(rank(&item.name, site))));
+            let worst = running.max_by_key(|site| {
+                (
+                    crowd(site),
+                    site.node.boot,
+                    std::cmp::Reverse(rank(&item.name, site)),
+                )
+            });
             if let Some(site) = worst {
                 stop(site);
             }

@@ -445,3 +445,26 @@ fn the_death_of_a_node_costs_no_more_starts_than_it_had_replicas() {
         }
     }
 }
+
+#[test]
+fn surplus_replica_on_the_node_that_has_rejoined_is_stopped() {
+    for rejoined in 0..2 {
+        let mut sites = [site("a1"), site("a2")];
+        sites[rejoined].node.boot = BootUid(2);
+        let placed = sites.iter().map(|site| ("x".to_owned(), site.node.clone()));
+        let wanted = Wanted {
+            name: "x".into(),
+            replicas: 1,
+        };
+
+        let mut planner = Planner::new(vec![wanted], pace());
+        let stop = Command::Stop {
+            item: "x".into(),
+            node: sites[rejoined].node.clone(),
+        };
+        assert_eq!(
+            planner.observe(Duration::ZERO, &sites, &placed.collect()),
+            [stop]
+        );
+    }
+}

@@ -8,7 +8,7 @@ use treewarden_cluster::membership::{DownReason, State};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Supervisor, Tree, run};
 use treewarden_test_node as test_node;
-use treewarden_test_support::until;
+use treewarden_test_support::{soon, until};
 
 const LEFT: State = State::Down(DownReason::Left);
 
@@ -78,4 +78,21 @@ async fn node_leaves_after_a_failed_start() {
 
     assert_eq!(code.await, ExitCode::FAILURE);
     until_program_is(LEFT, &observer).await;
+}
+
+#[tokio::test]
+async fn program_fails_when_its_node_is_declared_down_permanently() {
+    let observer = test_node::start("observer", &[]).await;
+    let code = run(async {
+        let node = test_node::start("program", &[&observer]).await;
+        node.joined().await?;
+        until_program_is(State::Alive, &observer).await;
+        observer.agent().down(&node.id().name).await?;
+
+        let work = Child::future("work", std::future::pending::<()>);
+        let supervisor = Supervisor::one_for_one("app").child(work);
+        Ok(supervisor.start(node.system()).await?)
+    });
+
+    assert_eq!(soon(code).await, ExitCode::FAILURE);
 }

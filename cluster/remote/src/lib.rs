@@ -71,6 +71,8 @@ pub use lane::Lane;
 #[doc(hidden)]
 pub use links::Shared as LinksShared;
 pub use links::directory::{Directory, Location};
+#[doc(hidden)]
+pub use links::status::LinkStatus;
 pub use links::{LinkIdentity, Links, LinksError};
 pub use message::RemoteMessage;
 pub use outbound::monitor::RemoteMonitor;

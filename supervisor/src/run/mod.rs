@@ -70,7 +70,8 @@ pub(crate) fn begins(tree: &Tree) {
 ///
 /// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
 /// if the program drops it. That applies to each node that `start` starts, and to those that the
-/// system of the first tree already has.
+/// system of the first tree already has. If such a node is declared down and will never rejoin, the
+/// trees are stopped and the exit code is 1, so that the program can be started again.
 ///
 /// The reason for the exit is written to standard error. A `start` that returns `Ok(None)` has
 /// nothing to run: the exit code is 0.
@@ -184,18 +185,22 @@ where
     let mut trees = std::mem::take(&mut *begun.locked());
     match started {
         Ok(Some(tree)) => {
-            tokio::select! {
-                _ = tree.wait() => {}
+            let failure = tokio::select! {
+                _ = tree.wait() => None,
                 // An error is impossible here, because it would have failed the start.
-                _ = first_signal => {}
-            }
+                _ = first_signal => None,
+                failure = nodes.failed() => Some(failure),
+            };
 
             // `BEGUN` is task-local, so it lacks a tree that another task started.
             let is_known = trees
                 .iter()
                 .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
             trees.extend((!is_known).then_some(tree));
-            stop(trees, &nodes, &signal).await
+            End {
+                failure,
+                ..stop(trees, &nodes, &signal).await
+            }
         }
         // A signal interrupted the start, or the program has no tree to wait for.
         Ok(None) => stop(trees, &nodes, &signal).await,

@@ -93,6 +93,12 @@ impl AgentHandle {
         lock(&self.view).my_state
     }
 
+    /// Returns whether this node was declared down, and its process will never rejoin.
+    #[doc(hidden)]
+    pub fn stays_down(&self) -> bool {
+        lock(&self.view).stays_down
+    }
+
     /// Returns the metadata that this node publishes.
     pub fn metadata(&self) -> Metadata {
         lock(&self.view).my_metadata.clone()
@@ -300,6 +306,14 @@ impl AgentHandle {
     pub async fn is_in_touch(&self, within: Duration) -> bool {
         let asked = self.call(|reply| Command::InTouch(within, reply)).await;
         asked.unwrap_or(false)
+    }
+
+    /// Returns whether a majority and `witness` have confirmed within `within` that this node is not
+    /// down. Otherwise it pings them, so call it repeatedly.
+    #[doc(hidden)]
+    pub async fn is_confirmed(&self, within: Duration, witness: Option<NodeId>) -> bool {
+        let asked = self.call(|reply| Command::IsConfirmed(within, witness, reply));
+        asked.await.unwrap_or(false)
     }
 
     /// Returns whether the boot has not responded within `within`. See [`Machine::is_silent`].

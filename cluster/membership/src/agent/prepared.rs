@@ -12,7 +12,9 @@ use super::{
 };
 use crate::datagram::{OVERHEAD_BYTES_MAX, SecureSessions};
 use crate::partition::Lease;
-use crate::swim::{BootUid, Identity, Machine, NodeId, NodeName, canonical};
+use crate::swim::{
+    BootUid, CommandError, ConfigError, Identity, Machine, NodeId, NodeName, canonical,
+};
 
 /// The number of contact intervals after which a node logs that it has found no other member.
 const ALONE_INTERVALS: u32 = 6;
@@ -65,9 +67,12 @@ impl Prepared {
             Security::Keyring(keyring) => {
                 // The configured limit applies to the sealed datagram, so the state machine must
                 // leave space for the encryption.
-                membership.packet_bytes_max = membership
-                    .packet_bytes_max
-                    .saturating_sub(OVERHEAD_BYTES_MAX);
+                let bytes = membership.packet_bytes_max;
+                membership.packet_bytes_max = bytes.saturating_sub(OVERHEAD_BYTES_MAX);
+                if let Err(ConfigError::PacketSize { .. }) = membership.validate() {
+                    let error = CommandError::Config(ConfigError::PacketSize { bytes });
+                    return Err(AgentError::Settings(error));
+                }
                 Some(SecureSessions::new(
                     &config.cluster,
                     id.boot,

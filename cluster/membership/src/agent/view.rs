@@ -18,7 +18,9 @@ pub(super) struct DownOnPanic(pub(super) SharedView);
 impl Drop for DownOnPanic {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            lock(&self.0).my_state = State::Down(DownReason::Policy);
+            let mut view = lock(&self.0);
+            view.my_state = State::Down(DownReason::Policy);
+            view.stays_down = true;
         }
     }
 }
@@ -27,6 +29,8 @@ impl Drop for DownOnPanic {
 pub(super) struct View {
     pub(super) me: NodeId,
     pub(super) my_state: State,
+    /// Whether this member was declared down, and its process will never rejoin.
+    pub(super) stays_down: bool,
     pub(super) my_metadata: Metadata,
     /// Signals a change of `my_metadata`, for which there is no event.
     pub(super) my_metadata_changed: watch::Sender<()>,
@@ -44,6 +48,7 @@ impl View {
         Self {
             me: machine.id().clone(),
             my_state: machine.state(),
+            stays_down: false,
             my_metadata: machine.record().metadata.clone(),
             my_metadata_changed: watch::Sender::new(()),
             epoch_seen: machine.epoch_seen(),

@@ -1,7 +1,7 @@
 //! The singletons for which a member is a candidate, as its record publishes them.
 
 use super::metadata::Record;
-use super::wire::candidacies_of;
+use super::wire::{candidacies_of, spares_holders};
 
 /// A member's participation in the election of one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,5 +23,11 @@ impl Candidacy {
     /// release 0.1.5, and if they do not fit beside the metadata.
     pub fn all_of(record: &Record) -> Option<impl Iterator<Item = Self>> {
         candidacies_of(record)
+    }
+
+    /// Returns whether a candidate leaves a singleton with a younger holder, and waits for the margin
+    /// when that holder goes down. Candidates up to release 0.1.6 expect the holder to step down.
+    pub fn spares_holders(record: &Record) -> bool {
+        spares_holders(record)
     }
 }

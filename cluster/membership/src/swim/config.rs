@@ -10,7 +10,8 @@ use treewarden_base::duration::{LONGEST, capped};
 use super::wire::{VERSION_MAX, VERSION_MIN, Versions};
 
 /// The smallest allowed [`Config::packet_bytes_max`]. It fits the largest record beside any header
-/// and body.
+/// and body. An agent that encrypts its datagrams needs
+/// [`OVERHEAD_BYTES_MAX`](crate::datagram::OVERHEAD_BYTES_MAX) more.
 pub const PACKET_BYTES_MIN: usize = 1100;
 
 /// The lowest [`Config::pause_threshold`]. Tokio's timers are routinely a few milliseconds late. If
@@ -317,7 +318,9 @@ pub enum ConfigError {
     #[error("probe_timeout has to be below probe_interval, or no time is left for indirect probes")]
     TimeoutNotBelowInterval,
     /// The packet size is outside the range of [`PACKET_BYTES_MIN`] to 65,000.
-    #[error("packet_bytes_max is {bytes}; it must be between {PACKET_BYTES_MIN} and 65000")]
+    #[error(
+        "packet_bytes_max is {bytes}; it must be between {PACKET_BYTES_MIN} and 65000, plus 74 bytes if datagrams are encrypted"
+    )]
     PacketSize {
         /// The configured size.
         bytes: usize,

@@ -36,6 +36,10 @@ pub struct Metadata {
 /// for operators.
 pub const CORDON: &str = "cordon";
 
+/// The key in a member's [values](Metadata::values) by which it reports that its links are broken.
+#[doc(hidden)]
+pub const CUT_OFF: &str = "~cut-off";
+
 impl Metadata {
     /// Returns whether the member is draining, which means that its health is 0.
     pub fn is_draining(&self) -> bool {
@@ -46,6 +50,12 @@ impl Metadata {
     /// no new work.
     pub fn is_cordoned(&self) -> bool {
         self.values.contains_key(CORDON)
+    }
+
+    /// Returns whether the member reports that it has no links to most other nodes, although it
+    /// takes part in gossip. Its singletons, names and placed items then move to other nodes.
+    pub fn is_cut_off(&self) -> bool {
+        self.values.contains_key(CUT_OFF)
     }
 }
 

@@ -97,7 +97,7 @@ pub use identity::{BootUid, Identity, NAME_BYTES_MAX, NameError, NodeId, NodeNam
 #[doc(hidden)]
 pub use machine::check_record;
 pub use machine::{CommandError, Machine};
-pub use metadata::{CORDON, Metadata, MetadataError, RECORD_BYTES_MAX, Record};
+pub use metadata::{CORDON, CUT_OFF, Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 pub use notice::{
     NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, NOTICES_OF_ONES_OWN_MAX, Notice, NoticeError,
 };

@@ -14,8 +14,10 @@ use treewarden_membership::agent::{
     Agent, AgentConfig, AgentError, AgentHandle, CallError, DatagramTransport, Events, Preset,
     ResolveFuture, Resolver, Security, Seed,
 };
-use treewarden_membership::datagram::{NONCE_BYTES, opening};
-use treewarden_membership::swim::{CommandError, DownReason, Event, Metadata, NodeName, State};
+use treewarden_membership::datagram::{NONCE_BYTES, OVERHEAD_BYTES_MAX, opening};
+use treewarden_membership::swim::{
+    CommandError, DownReason, Event, Metadata, NodeName, PACKET_BYTES_MIN, State,
+};
 use treewarden_test_support::{temp_dir, until};
 
 use super::key;
@@ -546,4 +548,28 @@ async fn unauthenticated_tcp_stream_is_rejected() {
         .await;
     }
     assert_eq!(a.stats().await.unwrap().membership.packets_received, 0);
+}
+
+#[tokio::test]
+async fn error_for_a_packet_size_names_the_setting_and_the_overhead() {
+    let with_size = |bytes| {
+        let mut config = config("a", &[]);
+        config.membership.packet_bytes_max = bytes;
+        Agent::start(config)
+    };
+
+    let error = with_size(PACKET_BYTES_MIN).await.unwrap_err().to_string();
+    assert!(
+        error.contains(&format!("is {PACKET_BYTES_MIN};")),
+        "{error}"
+    );
+    assert!(
+        error.contains(&format!("plus {OVERHEAD_BYTES_MAX} ")),
+        "{error}"
+    );
+    assert!(
+        with_size(PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX)
+            .await
+            .is_ok()
+    );
 }

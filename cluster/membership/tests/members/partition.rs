@@ -3,13 +3,16 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use tokio::sync::watch;
 use treewarden_membership::agent::{
     Agent, AgentConfig, AgentError, AgentHandle, Events, Preset, Rejoin, Seed,
 };
 use treewarden_membership::partition::{
-    DownAfter, KeepMajority, Lease, LeaseAnswer, LeaseFuture, LeaseMajority, OfTwo, Undecided,
+    DownAfter, KeepMajority, Lease, LeaseAnswer, LeaseFuture, LeaseMajority, OfTwo,
+    PartitionPolicy, Undecided, Verdict, View,
 };
 use treewarden_membership::swim::{DownReason, Event, NodeId, State};
+use treewarden_test_support::{soon, until};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -183,4 +186,39 @@ async fn boots_increase_for_agents_started_in_quick_succession() {
         agents.push(Agent::start(config("a", &[])).await.expect("it starts"));
     }
     assert!(agents.is_sorted_by(|first, second| first.id().boot < second.id().boot));
+}
+
+/// Waits indefinitely, and publishes the number of members on its side.
+#[derive(Debug)]
+struct Patient(watch::Sender<usize>);
+
+impl PartitionPolicy for Patient {
+    fn decide(&self, view: &View) -> Verdict {
+        let side = view.reachable.len() + view.silent.len() + view.newcomers.len();
+        self.0.send_replace(side);
+        Verdict::WaitFor(Duration::MAX)
+    }
+}
+
+#[tokio::test]
+async fn waiting_policy_is_consulted_when_a_member_joins_or_leaves() {
+    let (sender, mut side) = watch::channel(0);
+    let mut first = config("a", &[]);
+    first.policy = Box::new(Patient(sender));
+    let a = Agent::start(first).await.unwrap();
+    let mut until_side_has = async |size: usize| {
+        soon(side.wait_for(|side| *side == size)).await.unwrap();
+    };
+
+    let b = Agent::start(config("b", &[&a])).await.unwrap();
+    until("the agents have met", || a.member("b").is_some()).await;
+    b.shutdown().await;
+    until_side_has(1).await;
+
+    let mut third = config("c", &[&a]);
+    third.policy = Box::new(DownAfter::new(Duration::MAX));
+    let c = Agent::start(third).await.unwrap();
+    until_side_has(2).await;
+    c.leave().await.unwrap();
+    until_side_has(1).await;
 }

@@ -16,7 +16,8 @@
 //!   becomes reachable again.
 //! * Every node that stays connected eventually sees every entry. Until then, views can differ.
 //! * The entries of an *unreachable* node stay and are marked. The entries of a node that is *down*
-//!   are removed.
+//!   are removed. So are those of a node that is [cut off](crate::membership::Metadata::is_cut_off),
+//!   until its links work again.
 //! * During a partition, each side keeps its known entries and can add new ones. The side that goes
 //!   down rejoins under new boots, and publishes its entries again.
 //! * A name has one holder. If two claims conflict, the older one wins, with the

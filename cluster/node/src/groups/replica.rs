@@ -41,6 +41,7 @@ pub(crate) struct Replica {
     /// The other members that are not down.
     members: BTreeMap<NodeId, Standing>,
     my_standing: Standing,
+    is_cut_off: bool,
     /// The last published holder of each name.
     holders: BTreeMap<String, Address>,
     /// The version of this node's entries up to which changes have been sent.
@@ -71,6 +72,7 @@ impl Replica {
             others: BTreeMap::new(),
             members: BTreeMap::new(),
             my_standing: Standing::default(),
+            is_cut_off: false,
             holders: BTreeMap::new(),
             told: 0,
             entries_max: ENTRIES_MAX,
@@ -414,6 +416,19 @@ impl Replica {
                     self.changes.push_back(Change::Joined { group, member });
                 }
                 Key::Name { name } => self.demote_claim(&name),
+            }
+        }
+    }
+
+    /// Records whether this node has no links. The other nodes drop its entries in the meantime, so
+    /// it loses the names that they register, as after a rejoin.
+    pub(crate) fn set_cut_off(&mut self, is_cut_off: bool) {
+        let was_cut_off = std::mem::replace(&mut self.is_cut_off, is_cut_off);
+        if is_cut_off && !was_cut_off {
+            for key in self.mine.keys().cloned().collect::<Vec<_>>() {
+                if let Key::Name { name } = key {
+                    self.demote_claim(&name);
+                }
             }
         }
     }

@@ -50,7 +50,12 @@ pub(crate) async fn run(
 
             // This does nothing unless the node has rejoined under a new boot.
             replica.begin_boot(me);
-            let alive = members.into_iter().filter(|member| !member.state.is_down());
+            replica.set_cut_off(metadata.is_cut_off());
+
+            // The entries of a node that is cut off could neither be used nor updated.
+            let alive = members
+                .into_iter()
+                .filter(|member| !member.state.is_down() && !member.record.metadata.is_cut_off());
             let alive = alive.map(|member| {
                 let is_reachable = member.state.is_reachable();
                 let standing = Standing::new(is_reachable, &member.record.metadata);

@@ -34,6 +34,7 @@ pub struct NodeConfig {
     pub(super) listen: SocketAddr,
     pub(super) advertise: Option<SocketAddr>,
     pub(super) seeds: Vec<Seed>,
+    pub(super) members_min: Option<usize>,
     pub(super) keyring: Option<Keyring>,
     pub(super) key_file: KeyFile,
     pub(super) preset: Preset,
@@ -80,6 +81,7 @@ impl NodeConfig {
             listen: SocketAddr::from(([127, 0, 0, 1], 0)),
             advertise: None,
             seeds: Vec::new(),
+            members_min: None,
             keyring: None,
             key_file: KeyFile(None),
             preset: Preset::Lan,
@@ -124,11 +126,23 @@ impl NodeConfig {
 
     /// Adds addresses at which to find the cluster. One live seed is enough.
     ///
-    /// Give every node the same list, which may include the node itself. A node with seeds runs no
-    /// singleton until it has met another member. A node without seeds is a cluster of its own until
-    /// another node contacts it, so after a restart it can run a second instance of a singleton.
+    /// Give every node the same list, which may include the node itself. A node with seeds has not
+    /// [joined](super::Node::joined) until it has met another member. A node without seeds is a
+    /// cluster of its own until another node contacts it, so after a restart it can run a second
+    /// instance of a singleton.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = impl Into<Seed>>) -> Self {
         self.seeds.extend(seeds.into_iter().map(Into::into));
+        self
+    }
+
+    /// Sets how many members, including itself, this node must reach before it has
+    /// [joined](super::Node::joined). Until then, it is not ready and runs no singleton.
+    ///
+    /// The default is 2 with seeds, and 1 without. Set a majority of the usual number of nodes, so
+    /// that nodes that start behind a partition cannot form a second cluster. Set 1 for a service with
+    /// one replica whose seeds lead only to itself. The node stays joined if the cluster shrinks.
+    pub fn members_min(mut self, members: usize) -> Self {
+        self.members_min = Some(members);
         self
     }
 
@@ -386,6 +400,12 @@ impl NodeConfig {
         if !(1..=ENTRIES_CEILING).contains(&entries) {
             return Err(NodeError::DirectoryEntries { entries });
         }
+        let membership = self.membership.clone();
+        let others_max = membership.unwrap_or(self.preset.membership()).members_max;
+        let most = others_max.saturating_add(1);
+        if let Some(members) = self.members_min.filter(|least| !(1..=most).contains(least)) {
+            return Err(NodeError::MembersMin { members, most });
+        }
         Ok((keyring, self.checked_security()?))
     }
 
@@ -547,6 +567,14 @@ pub enum NodeError {
     DirectoryEntries {
         /// The configured limit.
         entries: usize,
+    },
+    /// The [least number of members](NodeConfig::members_min) is out of range.
+    #[error("members_min counts this node too, and must be from 1 to {most}, not {members}")]
+    MembersMin {
+        /// The configured number.
+        members: usize,
+        /// The greatest number of members that this node can know, including itself.
+        most: usize,
     },
 }
 

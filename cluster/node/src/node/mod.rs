@@ -11,6 +11,7 @@ pub mod addresses;
 mod admission;
 mod bridge;
 mod config;
+mod connectivity;
 mod consensus;
 #[cfg(feature = "file")]
 mod environment;
@@ -18,6 +19,7 @@ mod environment;
 mod file;
 mod observe;
 mod operations;
+mod readiness;
 mod secrets;
 mod setup;
 
@@ -37,10 +39,13 @@ use treewarden_base::env::net::{TcpListener, UdpSocket};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::task;
 use treewarden_runtime::{
-    ActorRef, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot, keys,
+    ActorRef, Failure, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot, keys,
 };
 
-use self::bridge::{Members, look_at_suspects, tell_links};
+use self::{
+    bridge::{Members, look_at_suspects, tell_links},
+    readiness::Readiness,
+};
 use crate::{
     agent::{Agent, AgentHandle, CallError, Events, Incoming, SharedPort, check_runtime},
     datagram::Keyring,
@@ -128,6 +133,7 @@ struct Inner {
     /// See [`NodeConfig::secondary`].
     is_secondary: bool,
     seeds: setup::Seeds,
+    readiness: Readiness,
     elections: Elections,
     is_stopped_by_owner: bool,
     /// Whether `supervisor::run` keeps this node running, and will shut it down.
@@ -148,8 +154,7 @@ struct Inner {
 
 impl Node {
     /// Starts listening, and starts joining the cluster in the background.
-    /// [`Event::Joined`](crate::membership::Event::Joined) reports the first contact with another
-    /// member.
+    /// [`joined`](Self::joined) waits for that.
     ///
     /// # Errors
     ///
@@ -217,8 +222,11 @@ impl Node {
         let has_relays = config.has_relays;
         let admission = config.admission.clone();
 
-        // A node without seeds starts a cluster, so it runs singletons without having met a member.
-        let founds = config.seeds.is_empty();
+        let has_seeds = !config.seeds.is_empty();
+        let readiness = Readiness::new(config.members_min, has_seeds, is_stopped_by_owner);
+
+        // Such a node is a cluster by itself, so it runs singletons without having met a member.
+        let founds = readiness.members_min() == 1;
         let seeds = setup::Seeds::of(&config.seeds);
         let cluster = config.cluster.clone();
         let key = keyring.sealing().clone();
@@ -282,8 +290,10 @@ impl Node {
             .expect("nothing is exposed yet");
         groups::drain::serve(&links, &directory);
 
+        let has_joined = readiness.has_joined.subscribe();
         let inner = Arc::new(Inner {
-            elections: Elections::new(system, &cluster, &agent, founds),
+            elections: Elections::new(system, &cluster, &agent, founds, has_joined),
+            readiness,
             system: system.clone(),
             cluster,
             links,
@@ -320,7 +330,7 @@ impl Node {
         ));
         task::detach(tell_links(Arc::downgrade(&inner), events));
         observe::show_figures(Arc::downgrade(&inner));
-        observe::check_health(&inner);
+        readiness::start(&inner);
         actions::offer(&inner);
         secrets::watch(&inner, key_file, keyring);
         let events_to_report = inner.agent.subscribe();
@@ -704,6 +714,10 @@ impl Inner {
 impl Root for Inner {
     fn hold(&self) -> bool {
         !self.is_stopped_by_owner && !self.is_held.swap(true, Ordering::SeqCst)
+    }
+
+    fn failed(&self) -> Pin<Box<dyn Future<Output = Failure> + Send + '_>> {
+        Box::pin(self.until_down_permanently())
     }
 
     fn setups(self: Arc<Self>) -> Vec<Setup> {

@@ -1,4 +1,4 @@
-//! The metrics, health check and system events of a node.
+//! The metrics and system events of a node.
 
 use std::{
     sync::{Arc, Mutex, Weak},
@@ -8,12 +8,12 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
-use treewarden_runtime::{HealthProblem, MetricFamily, Severity, SystemEvent, keys};
+use treewarden_runtime::{MetricFamily, Severity, SystemEvent, keys};
 
 use super::{Inner, state_kind};
 use crate::{
     agent::{AgentStats, Events},
-    membership::{DownReason, Event, State},
+    membership::{DownReason, Event},
     remote::{LinkCount, LinkCounters, Refusal, Refused},
 };
 
@@ -79,41 +79,6 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         });
         Some(families)
     });
-}
-
-/// Registers a health check that fails while the node knows that it was declared down, and
-/// reports relayed links.
-pub(super) fn check_health(node: &Arc<Inner>) {
-    const REASON: &str = "this node was declared down and has not rejoined the cluster";
-    let weak = Arc::downgrade(node);
-    node.system.health().add(move || {
-        let node = weak.upgrade()?;
-        Some(match node.agent.state() {
-            // A program that leaves on purpose may have work that needs no cluster.
-            State::Down(DownReason::Left) => Vec::new(),
-            // The node's own cluster works without the second one.
-            State::Down(_) if node.is_secondary => {
-                let component = format!("membership/{}", node.cluster);
-                vec![HealthProblem::degraded(component, REASON)]
-            }
-            State::Down(_) => vec![HealthProblem::not_ready("membership", REASON)],
-            _ => relayed(&node).into_iter().collect::<Vec<_>>(),
-        })
-    });
-}
-
-fn relayed(node: &Inner) -> Option<HealthProblem> {
-    let routes = node.links.relayed().into_iter();
-    let routes: Vec<_> = routes
-        .map(|(to, via)| format!("{} through {}", to.name, via.name))
-        .collect();
-    routes.first()?;
-    let reason = format!(
-        "members that this node reaches only through a relay: {}",
-        routes.len()
-    );
-    let detail = format!("{}; check the network between the nodes", routes.join(", "));
-    Some(HealthProblem::degraded("links", reason).with_detail(detail))
 }
 
 fn members(node: &Inner) -> MetricFamily {

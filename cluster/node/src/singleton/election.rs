@@ -11,6 +11,7 @@ use treewarden_base::task;
 use super::candidates::{Candidacies, Participation};
 use super::claim::Claim;
 use super::elections::{ActiveWork, Elections};
+use super::line::{Candidate, Line};
 use super::machine::{Machine, SingletonCommand, Term, Voter, age};
 use super::options::SingletonOptions;
 use super::quorum_contact::{Part, QuorumContact};
@@ -56,6 +57,7 @@ pub struct SingletonElection {
     /// Until when membership events are deferred, if this node is not one of the oldest candidates.
     rests_until: Option<Instant>,
     founds: bool,
+    has_joined: watch::Receiver<bool>,
     started: Instant,
     /// The number of leaves of the node that are in progress.
     leaving: watch::Receiver<usize>,
@@ -92,6 +94,7 @@ impl SingletonElection {
             machine: Machine::new(config),
             rests_until: None,
             founds: node.founds,
+            has_joined: node.has_joined.clone(),
             started: Instant::now(),
             leaving: node.leaving.subscribe(),
             has_ended: false,
@@ -137,33 +140,44 @@ impl SingletonElection {
     /// Returns the member that runs the singleton according to this node's view, which can be this
     /// node.
     ///
-    /// This is the oldest candidate that is not down. It may not have started the work
-    /// yet. For an [exclusive](super::SingletonConfig::exclusive) singleton, another member may be
-    /// standing in, and only that member knows.
+    /// This is the holder. While there is none, it is the oldest candidate that is not down, which
+    /// has not started the work yet.
     #[must_use]
     pub fn host(&self) -> Option<NodeId> {
         if self.machine.stands_in() {
             return Some(self.agent.id());
         }
-        let [host, _] = self.first_in_line();
-        host
+        self.line().host
     }
 
-    /// Returns the two oldest candidates that are not down.
-    fn first_in_line(&self) -> [Option<NodeId>; 2] {
-        let me = self.agent.id();
-        let mine = (self.agent.state() == State::Alive && self.is_candidate()).then_some(me);
-        let mut line: Vec<NodeId> = self.agent.look_by_age(|members| {
+    fn line(&self) -> Line {
+        let mut candidates: Vec<_> = self.agent.look_by_age(|members| {
             let in_line = members.filter(|member| !member.state.is_down());
             let in_line = in_line.filter(|member| self.has_role(Some(member)));
-            let in_line =
-                in_line.filter(|member| self.participation(member) != Participation::Absent);
-            in_line.take(2).map(|member| member.id.clone()).collect()
+            let in_line = in_line.filter_map(|member| {
+                let participation = self.participation(member);
+                (participation != Participation::Absent).then(|| Candidate {
+                    id: member.id.clone(),
+                    is_running: participation == Participation::Running,
+                    spares_holders: Candidacy::spares_holders(&member.record),
+                })
+            });
+
+            // Behind the two oldest, a candidate that simply waits does not affect the order.
+            let relevant = in_line.enumerate().filter(|(place, candidate)| {
+                *place < 2 || candidate.is_running || !candidate.spares_holders
+            });
+            relevant.map(|(_, candidate)| candidate).collect()
         });
-        line.extend(mine);
-        line.sort_by(|a, b| age(a).cmp(&age(b)));
-        let mut line = line.into_iter();
-        [line.next(), line.next()]
+
+        if self.agent.state() == State::Alive && self.is_candidate() {
+            candidates.push(Candidate {
+                id: self.agent.id(),
+                is_running: self.is_running,
+                spares_holders: true,
+            });
+        }
+        Line::of(candidates)
     }
 
     /// Returns the next command, or `None` when the node has stopped.
@@ -232,6 +246,7 @@ impl SingletonElection {
                 // alive.
                 changed = self.leaving.changed() => changed.is_err(),
                 Ok(()) = self.metadata.changed() => false,
+                Ok(()) = self.has_joined.changed() => false,
                 () = self.contact.changed() => false,
                 () = sleep_until(due) => false,
                 () = claim_changed => false,
@@ -274,7 +289,7 @@ impl SingletonElection {
     }
 
     /// Returns whether the work stops in favor of a member that waits for it, because this node is
-    /// leaving or an older candidate has appeared.
+    /// leaving or is no longer a candidate.
     #[doc(hidden)]
     #[must_use]
     pub fn is_handing_over(&self) -> bool {
@@ -326,7 +341,7 @@ impl SingletonElection {
             singleton: self.hash,
             is_running: self.is_running,
         };
-        let takes_part = self.is_running || !self.hands_over_early();
+        let takes_part = self.is_running || !self.stands_aside();
         self.candidacies
             .set(self.number, takes_part.then_some(candidacy));
     }
@@ -339,24 +354,34 @@ impl SingletonElection {
     }
 
     fn is_candidate(&self) -> bool {
-        self.has_role(None) && !self.hands_over_early()
+        self.has_role(None) && !self.stands_aside()
+    }
+
+    /// Returns whether this node leaves the singleton to others, although it has an election.
+    fn stands_aside(&self) -> bool {
+        self.hands_over_early() || self.agent.metadata().is_cut_off()
     }
 
     fn participation(&self, member: &MemberInfo) -> Participation {
         Participation::of(&member.record, self.hash)
     }
 
-    /// Returns whether this boot has found other members, or this node has no seeds.
+    /// Returns whether this node has joined. After a rejoin, the new boot must also find a member.
     fn has_joined(&self) -> bool {
-        self.founds || self.agent.has_met_a_member()
+        *self.has_joined.borrow() && (self.founds || self.agent.has_met_a_member())
     }
 
-    /// Returns whether another member that is not down publishes that it runs the work.
-    fn runs_elsewhere(&self) -> bool {
+    /// Returns the other members that are not down, and publish that they run the work.
+    fn other_holders(&self) -> Vec<NodeId> {
         self.agent.look_by_age(|members| {
-            let mut up = members.filter(|member| !member.state.is_down());
-            up.any(|member| self.participation(member) == Participation::Running)
+            let up = members.filter(|member| !member.state.is_down());
+            let running = up.filter(|member| self.participation(member) == Participation::Running);
+            running.map(|member| member.id.clone()).collect()
         })
+    }
+
+    fn runs_elsewhere(&self) -> bool {
+        !self.other_holders().is_empty()
     }
 
     /// Returns why no member runs the singleton, or `None` if one does or may do so.
@@ -369,7 +394,7 @@ impl SingletonElection {
             return None;
         }
         if !self.has_joined() {
-            return Some("this node has found no other member through its seeds".to_owned());
+            return Some("this node has not joined a cluster through its seeds".to_owned());
         }
         let Some(first) = self.host() else {
             return Some(match self.role() {
@@ -418,11 +443,14 @@ impl SingletonElection {
         let me = self.agent.id();
         let state = self.agent.state();
 
-        let line = self.first_in_line();
-        let is_my_turn = line[0].as_ref() == Some(&me) || self.machine.stands_in();
-        let part = match line {
+        // The oldest candidate of an exclusive singleton requests the lease whoever holds it.
+        let Line { host, heir, oldest } = self.line();
+        let is_host = host.as_ref() == Some(&me);
+        let may_ask = self.claim.is_some() && oldest.as_ref() == Some(&me);
+        let is_my_turn = is_host || may_ask || self.machine.stands_in();
+        let part = match host {
             _ if is_my_turn => Part::Host,
-            [Some(host), heir] if heir.as_ref() == Some(&me) => Part::Heir(host),
+            Some(host) if heir.as_ref() == Some(&me) => Part::Heir(host),
             _ => Part::Bystander,
         };
         let rests = part == Part::Bystander && !self.machine.is_working();
@@ -430,6 +458,7 @@ impl SingletonElection {
 
         // Depending on the part, a background task monitors the contact with a majority, the
         // current host, or nothing.
+        self.contact.set_heir(heir.filter(|heir| *heir != me));
         self.contact.take(part);
 
         // Contact with a majority matters only for the member whose turn it is.
@@ -446,10 +475,17 @@ impl SingletonElection {
             true
         };
 
-        // A younger holder stops when it learns of this node, but may take long to do so. For an
-        // exclusive singleton, the lease covers that time.
-        let is_occupied = is_my_turn && self.claim.is_none() && self.runs_elsewhere();
-        self.machine.set_occupied(is_occupied);
+        // Another holder must stop before this member starts. For an exclusive singleton, the lease
+        // ensures that.
+        self.machine.set_spared(is_host && self.is_running);
+        if self.claim.is_none() {
+            let holders = self.other_holders();
+            self.machine
+                .set_occupied(!is_my_turn || !holders.is_empty());
+            let has_stopped = |holder: &NodeId| has_reported_a_stop(&self.agent, holder);
+            self.machine
+                .note_holders(self.started.elapsed(), holders, has_stopped);
+        }
 
         let is_candidate = self.is_candidate();
         let has_joined = self.has_joined();
@@ -527,6 +563,15 @@ impl fmt::Debug for SingletonElection {
     }
 }
 
+/// Returns whether a former holder has ended its work itself, and was not declared down or replaced.
+fn has_reported_a_stop(agent: &AgentHandle, holder: &NodeId) -> bool {
+    let member = agent.member(holder.name.as_str());
+    member.is_some_and(|member| {
+        let is_orderly = !member.state.is_down() || member.state == State::Down(DownReason::Left);
+        member.id == *holder && is_orderly
+    })
+}
+
 /// Returns the smallest epoch for a term that starts now.
 ///
 /// It is at least the wall-clock time in milliseconds, so that epochs increase across a restart of
@@ -554,6 +599,10 @@ mod tests {
 
     const LIMIT: Duration = Duration::from_secs(30);
 
+    fn joined() -> watch::Receiver<bool> {
+        watch::channel(true).1
+    }
+
     #[tokio::test]
     async fn singleton_starts_although_the_joined_event_was_missed() {
         let config = |node| {
@@ -568,7 +617,7 @@ mod tests {
             settling: Duration::ZERO,
             ..SingletonConfig::new(LIMIT)
         };
-        let node = Elections::new(&System::new("a"), "test", &a, false);
+        let node = Elections::new(&System::new("a"), "test", &a, false, joined());
         let mut election = SingletonElection::new(&node, "work", at_once.into());
 
         let mut later = config("b");
@@ -612,7 +661,13 @@ mod tests {
             settling: Duration::ZERO,
             ..SingletonConfig::new(Duration::from_secs(8))
         };
-        let node = Elections::new(&System::new(node), "test", &agent, seeds.is_empty());
+        let node = Elections::new(
+            &System::new(node),
+            "test",
+            &agent,
+            seeds.is_empty(),
+            joined(),
+        );
         let election = SingletonElection::new(&node, "work", at_once.into());
         (agent, election, node)
     }
@@ -623,12 +678,21 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn holder_stops_at_its_first_check_after_a_suspend() {
-        let (_agent, mut election, _node) = host("a", &[]).await;
+    async fn holder_stops_after_a_suspend_unless_it_is_confirmed() {
+        let (a, mut election, _node) = host("a", &[]).await;
         assert!(matches!(
             next(&mut election).await,
             SingletonCommand::Begin(_)
         ));
+
+        // In a cluster of two, the silence of the other member alone stops no holder.
+        let mut events = a.subscribe();
+        let (b, _waiting, _b) = host("b", &[&a]).await;
+        while a.member("b").is_none() {
+            events.next().await;
+        }
+        b.shutdown().await;
+
         skew::SUSPENDED.set(LIMIT);
         assert_eq!(next(&mut election).await, SingletonCommand::Stop);
     }

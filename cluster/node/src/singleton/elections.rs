@@ -20,8 +20,10 @@ pub(crate) struct Elections {
     pub(super) system: System,
     pub(super) cluster: String,
     pub(super) agent: AgentHandle,
-    /// Whether the node has no seeds, and so waits for other nodes to contact it.
+    /// Whether the node is a cluster by itself, and need not meet another member.
     pub(super) founds: bool,
+    /// Whether this process has [joined](crate::Node::joined) its cluster.
+    pub(super) has_joined: watch::Receiver<bool>,
     /// The number of leaves in progress. While it is above zero, the node runs no singletons.
     pub(super) leaving: watch::Sender<usize>,
     pub(super) candidacies: Candidacies,
@@ -33,12 +35,19 @@ pub(crate) struct Elections {
 }
 
 impl Elections {
-    pub(crate) fn new(system: &System, cluster: &str, agent: &AgentHandle, founds: bool) -> Self {
+    pub(crate) fn new(
+        system: &System,
+        cluster: &str,
+        agent: &AgentHandle,
+        founds: bool,
+        has_joined: watch::Receiver<bool>,
+    ) -> Self {
         Self {
             system: system.clone(),
             cluster: cluster.to_owned(),
             agent: agent.clone(),
             founds,
+            has_joined,
             leaving: watch::Sender::new(0),
             candidacies: Candidacies::publish(agent.clone()),
             active_work: Arc::default(),

@@ -23,8 +23,9 @@ pub struct SingletonConfig {
     /// How long a member waits after it joins, gets the role or regains contact, so that it and all
     /// older members know of each other.
     pub settling: Duration,
-    /// How long the holder continues while it is paused or has not reached a majority; see
-    /// [`is_in_touch`](crate::membership::Machine::is_in_touch).
+    /// How long the holder continues while it has not reached a majority; see
+    /// [`is_in_touch`](crate::membership::Machine::is_in_touch). After a longer pause, it continues
+    /// only if a majority and its successor confirm that it is not down, within a sixth of this time.
     ///
     /// It must be shorter than the margin by the time that the work needs to stop, so that the work
     /// has stopped before a successor starts. Values below 100 milliseconds count as 100
@@ -119,12 +120,16 @@ pub struct Machine {
     is_leaving: bool,
     /// Whether another member is known to still run the work.
     is_occupied: bool,
+    /// Whether this member runs the work, and the older candidates leave it here.
+    is_spared: bool,
+    /// The other members that ran the work at the last observation, whatever their age.
+    holders: Vec<NodeId>,
     /// Whether this member has the lease, and so runs the singleton although an older member
     /// exists.
     stands_in: bool,
     /// The older members that were not down at the last observation.
     elders: HashSet<NodeId>,
-    /// Older members that were declared down or left the view, and when this member learned that.
+    /// Older members and holders that were declared down or left the view, and when this member learned that.
     fell_at: HashMap<NodeId, Duration>,
     last_epoch: u64,
     wake_at: Option<Duration>,
@@ -141,6 +146,8 @@ impl Machine {
             me: None,
             is_leaving: false,
             is_occupied: false,
+            is_spared: false,
+            holders: Vec::new(),
             stands_in: false,
             elders: HashSet::new(),
             fell_at: HashMap::new(),
@@ -175,6 +182,26 @@ impl Machine {
     /// Records whether another member still runs the work, which keeps this one from starting.
     pub(super) fn set_occupied(&mut self, is_occupied: bool) {
         self.is_occupied = is_occupied;
+    }
+
+    /// Records whether this member may keep its work although older candidates exist.
+    pub(super) fn set_spared(&mut self, is_spared: bool) {
+        self.is_spared = is_spared;
+    }
+
+    /// Records the other members that run the work. One that disappears from them may still be
+    /// working for the length of the margin, unless it `has_stopped`.
+    pub(super) fn note_holders(
+        &mut self,
+        now: Duration,
+        holders: Vec<NodeId>,
+        has_stopped: impl Fn(&NodeId) -> bool,
+    ) {
+        for former in std::mem::replace(&mut self.holders, holders) {
+            if !self.holders.contains(&former) && !has_stopped(&former) {
+                self.fell_at.entry(former).or_insert(now);
+            }
+        }
     }
 
     /// Returns whether this member could run the singleton if it were the oldest.
@@ -241,8 +268,9 @@ impl Machine {
             .iter()
             .filter(|other| !other.state.is_down())
             .all(|other| age(&other.id) > age(me));
+        let keeps_work = is_eldest || self.is_spared || self.stands_in;
         match self.phase {
-            Phase::Working if may_work && (is_eldest || self.stands_in) && in_touch => None,
+            Phase::Working if may_work && keeps_work && in_touch => None,
             Phase::Working => {
                 self.phase = Phase::Stopping;
                 Some(SingletonCommand::Stop)
@@ -316,7 +344,7 @@ impl Machine {
 }
 
 /// Returns a key that orders members by age. A smaller boot is an older process.
-pub(super) fn age(id: &NodeId) -> (u64, &str) {
+pub(crate) fn age(id: &NodeId) -> (u64, &str) {
     (id.boot.0, id.name.as_str())
 }
 
@@ -493,6 +521,23 @@ mod tests {
             assert_eq!(member.0.poll_timeout(), Some(S * lost_at + MARGIN));
         }
         assert_eq!(member.sees(23, &[]), begin(23_000));
+    }
+
+    #[test]
+    fn margin_applies_when_a_younger_holder_goes_down() {
+        for has_stopped in [false, true] {
+            let mut member = Member::new();
+            member.0.set_occupied(true);
+            member
+                .0
+                .note_holders(Duration::ZERO, vec![id(7)], |_| false);
+            assert_eq!(member.sees(0, &[]), None);
+
+            member.0.set_occupied(false);
+            member.0.note_holders(S * 10, Vec::new(), |_| has_stopped);
+            let begun_at = (10..20).find(|at_s| member.sees(*at_s, &[]).is_some());
+            assert_eq!(begun_at, Some(if has_stopped { 10 } else { 13 }));
+        }
     }
 
     #[test]

@@ -1,12 +1,11 @@
 //! Cluster singletons: work that runs on one member at a time, and fails over to another.
 //!
 //! A *candidate* is a node that has a [`SingletonElection`] for the singleton, and the configured
-//! role. The *holder* is the **oldest** candidate, which is the one with the smallest boot. New
-//! members are younger, so they do not take the singleton. It moves when its holder leaves, resigns
-//! or is declared down. The election tells the application when to start and stop the work.
-//!
-//! Age depends on clocks. A member that started while its clock was behind counts as older than it
-//! is, and the singleton moves to it.
+//! role. The **oldest** candidate, which is the one with the smallest boot, starts the work and
+//! becomes the *holder*. A holder keeps the singleton even if an older candidate appears. It moves
+//! when its holder leaves, resigns, is declared down or is
+//! [cut off](crate::membership::Metadata::is_cut_off). The election tells the application when to
+//! start and stop the work. A node starts no work before it has [joined](crate::Node::joined).
 //!
 //! # Guarantees
 //!
@@ -25,7 +24,8 @@
 //! * The work stops within the rest of the margin. That is a quarter of the margin, less the
 //!   interval between contact checks, which is an eighth of the margin.
 //! * The old holder is not paused, for example by `SIGSTOP` or a suspended machine, when it should
-//!   stop. A holder that resumes later stops at its first check, and until then two are running.
+//!   stop. A holder that resumes later asks whether it was declared down, and stops unless it gets
+//!   a denial within one interval between checks. Until then, two are running.
 //!
 //! In a cluster of two, neither member has a majority, so the holder continues. The operator
 //! [configures](crate::partition::OfTwo) which member survives.
@@ -49,8 +49,7 @@
 //!
 //! # Design
 //!
-//! Choosing the oldest member needs no voting: every member sees who it is, and new members never
-//! take over.
+//! Choosing the oldest member needs no voting: every member sees who it is.
 //!
 //! The holder stops itself because an isolated member is slow to detect the loss of the others.
 //! No member confirms its suspicions, and Lifeguard makes it doubt itself first. A margin that
@@ -63,6 +62,7 @@ mod candidates;
 mod claim;
 mod election;
 mod elections;
+mod line;
 mod machine;
 mod options;
 mod quorum_contact;
@@ -71,6 +71,7 @@ mod vacancy;
 
 pub use election::SingletonElection;
 pub(crate) use elections::Elections;
+pub(crate) use machine::age;
 pub use machine::{SingletonCommand, SingletonConfig, Term};
 pub use options::SingletonOptions;
 // Internal API for the simulation.

@@ -3,6 +3,10 @@
 //! The task keeps running while the application starts or stops the work, and remembers any loss of
 //! contact in the meantime. On the successor, it monitors the holder instead. If the holder does
 //! not respond, the task checks whether its process is gone.
+//!
+//! A holder that was paused cannot know what has happened in the meantime. But a successor starts
+//! only after it has seen the holder down, and that state is final. So if the successor and a majority
+//! deny it after the pause, no other term has begun, and the work continues.
 
 use std::time::Duration;
 
@@ -29,6 +33,9 @@ const LOOKS: u32 = 6;
 /// The number of checks per period while contact is lost, so that a recovery is detected quickly.
 const LOOKS_WITHOUT: u32 = 30;
 
+/// How often a holder looks for its confirmation after a pause, within one interval between checks.
+const CONFIRMATION_LOOKS: u32 = 10;
+
 /// The minimum contact period. Members do not reliably respond faster, and constant checking would
 /// be useless.
 const CONTACT_LEAST: Duration = Duration::from_millis(100);
@@ -37,6 +44,7 @@ const CONTACT_LEAST: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub(super) struct QuorumContact {
     part: watch::Sender<Part>,
+    heir: watch::Sender<Option<NodeId>>,
     seen: watch::Receiver<Seen>,
     losses: u64,
 }
@@ -52,9 +60,17 @@ impl QuorumContact {
     pub(super) fn new(agent: AgentHandle, contact: Duration) -> Self {
         let (part, parts) = watch::channel(Part::Bystander);
         let (seeing, seen) = watch::channel(Seen::default());
-        task::detach(watch_over(agent, contact.max(CONTACT_LEAST), parts, seeing));
+        let heir = watch::Sender::new(None);
+        let checks = Checks {
+            agent,
+            contact: contact.max(CONTACT_LEAST),
+            heir: heir.subscribe(),
+            seeing,
+        };
+        task::detach(checks.run(parts));
         Self {
             part,
+            heir,
             seen,
             losses: 0,
         }
@@ -67,6 +83,11 @@ impl QuorumContact {
             *was = part;
             is_new
         });
+    }
+
+    /// Sets the member that would follow this one as the holder.
+    pub(super) fn set_heir(&self, heir: Option<NodeId>) {
+        self.heir.send_replace(heir);
     }
 
     /// Returns whether this member is in contact and has not lost contact since the last call, or
@@ -86,64 +107,98 @@ impl QuorumContact {
     }
 }
 
-async fn watch_over(
+/// The state of the task.
+struct Checks {
     agent: AgentHandle,
     contact: Duration,
-    mut parts: watch::Receiver<Part>,
+    heir: watch::Receiver<Option<NodeId>>,
     seeing: watch::Sender<Seen>,
-) {
-    loop {
-        let part = parts.borrow_and_update().clone();
-        tokio::select! {
-            // An error means that the election is gone.
-            changed = parts.changed() => if changed.is_err() {
-                return;
-            },
-            () = play(&part, &agent, contact, &seeing) => {}
-        }
-        if part == Part::Host && *parts.borrow() != part {
-            seeing.send_modify(|seen| seen.is_kept = None);
-        }
-    }
 }
 
-/// Runs the checks for this role. Never returns.
-async fn play(part: &Part, agent: &AgentHandle, contact: Duration, seeing: &watch::Sender<Seen>) {
-    match part {
-        Part::Bystander => std::future::pending().await,
-        Part::Heir(host) => watch_host(agent, host, contact).await,
-        Part::Host => watch_contact(agent, contact, seeing).await,
-    }
-}
-
-async fn watch_contact(agent: &AgentHandle, contact: Duration, seeing: &watch::Sender<Seen>) {
-    let mut looked_at = Moment::now();
-    loop {
-        let answer = timeout(contact, agent.is_in_touch(contact)).await;
-        let is_kept = answer.unwrap_or(false) && looked_at.elapsed() <= contact;
-        looked_at = Moment::now();
-        seeing.send_if_modified(|seen| {
-            let before = seen.is_kept.replace(is_kept);
-            seen.losses += u64::from(before == Some(true) && !is_kept);
-            before != Some(is_kept)
-        });
-        let looks = if is_kept { LOOKS } else { LOOKS_WITHOUT };
-        sleep(contact / looks).await;
-    }
-}
-
-async fn watch_host(agent: &AgentHandle, host: &NodeId, contact: Duration) {
-    let patience = contact / 2;
-    let begun = Instant::now();
-    loop {
-        let is_silent = agent.is_silent(host.clone(), patience).await;
-        if is_silent && begun.elapsed() > patience {
-            agent.look_whether_gone(host.clone()).await;
+impl Checks {
+    async fn run(self, mut parts: watch::Receiver<Part>) {
+        loop {
+            let part = parts.borrow_and_update().clone();
+            tokio::select! {
+                // An error means that the election is gone.
+                changed = parts.changed() => if changed.is_err() {
+                    return;
+                },
+                () = self.play(&part) => {}
+            }
+            if part == Part::Host && *parts.borrow() != part {
+                self.seeing.send_modify(|seen| seen.is_kept = None);
+            }
         }
+    }
 
-        // This keeps the responses of a majority fresh. Otherwise, the first check after a handover
-        // would fail, and the new holder would have to settle again.
-        agent.is_in_touch(contact).await;
-        sleep(patience / LOOKS).await;
+    /// Runs the checks for this role. Never returns.
+    async fn play(&self, part: &Part) {
+        match part {
+            Part::Bystander => std::future::pending().await,
+            Part::Heir(host) => self.watch_host(host).await,
+            Part::Host => self.watch_contact().await,
+        }
+    }
+
+    async fn watch_contact(&self) {
+        let contact = self.contact;
+        let interval = contact / LOOKS;
+        let mut looked_at = Moment::now();
+        loop {
+            let answer = timeout(contact, self.agent.is_in_touch(contact)).await;
+            let elapsed = looked_at.elapsed();
+            looked_at = Moment::now();
+            let mut is_kept = answer.unwrap_or(false) && elapsed <= contact;
+
+            // A process that has missed a check sent no pings either, so the lack of responses says
+            // nothing about the other members.
+            let was_paused = elapsed > 2 * interval;
+            let was_kept = self.seeing.borrow().is_kept == Some(true);
+            if was_kept && was_paused && !is_kept {
+                is_kept = self.is_confirmed_within(interval).await;
+            }
+
+            self.seeing.send_if_modified(|seen| {
+                let before = seen.is_kept.replace(is_kept);
+                seen.losses += u64::from(before == Some(true) && !is_kept);
+                before != Some(is_kept)
+            });
+            let looks = if is_kept { LOOKS } else { LOOKS_WITHOUT };
+            sleep(contact / looks).await;
+        }
+    }
+
+    /// Returns whether the heir and a majority confirm in time that this member is not down.
+    async fn is_confirmed_within(&self, limit: Duration) -> bool {
+        let began = Moment::now();
+        let confirmed = async {
+            loop {
+                let heir = self.heir.borrow().clone();
+                if self.agent.is_confirmed(began.elapsed(), heir).await {
+                    return;
+                }
+                sleep(limit / CONFIRMATION_LOOKS).await;
+            }
+        };
+
+        // Another pause would make the confirmation as stale as the contact was.
+        timeout(limit, confirmed).await.is_ok() && began.elapsed() <= limit
+    }
+
+    async fn watch_host(&self, host: &NodeId) {
+        let patience = self.contact / 2;
+        let begun = Instant::now();
+        loop {
+            let is_silent = self.agent.is_silent(host.clone(), patience).await;
+            if is_silent && begun.elapsed() > patience {
+                self.agent.look_whether_gone(host.clone()).await;
+            }
+
+            // This keeps the responses of a majority fresh. Otherwise, the first check after a
+            // handover would fail, and the new holder would have to settle again.
+            self.agent.is_in_touch(self.contact).await;
+            sleep(patience / LOOKS).await;
+        }
     }
 }

@@ -207,8 +207,8 @@ impl NameHolder {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
-                "the singleton stops at once, because this node was paused, or has lost its \
-                 majority or its lease; queued asks go to the next holder, and tells become dead letters"
+                "the singleton stops at once, because this node has lost its majority or its lease, \
+                 or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
             );
             return Ok(());
         }

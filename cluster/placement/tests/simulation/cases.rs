@@ -31,10 +31,14 @@ fn older_members_without_the_singleton_are_not_candidates() {
 }
 
 #[test]
-fn older_node_that_adds_the_singleton_waits_for_the_cleanup() {
+fn older_node_that_adds_the_singleton_waits_for_the_holder_to_stop() {
     let mut cluster = formed(0, &[Kind::Plain, Candidate, Candidate], 8 * SECOND);
     cluster.on(0, Program::add_singleton);
-    cluster.run_for(SECOND);
+    cluster.run_for(20 * SECOND);
+    assert_eq!(cluster.until_serving(), 1);
+    assert_eq!(cluster.journal.terms.locked().len(), 1);
+
+    cluster.stop(1, Stop::NodeFirst);
     assert_eq!(cluster.until_serving(), 0);
 }
 
@@ -56,10 +60,11 @@ fn singleton_without_a_holder_is_reported_until_it_has_one() {
     cluster.run_for(40 * SECOND);
 
     let problems = cluster.on(0, health);
-    assert_eq!(problems.len(), 1, "{problems:?}");
-    assert_eq!(problems[0].component, "singleton/leader");
-    assert!(problems[0].detail.as_ref().unwrap().contains("seeds"));
-    assert!(!problems[0].blocks_readiness);
+    assert_eq!(problems.len(), 2, "{problems:?}");
+    assert_eq!(problems[0].component, "membership");
+    assert_eq!(problems[1].component, "singleton/leader");
+    assert!(problems[1].detail.as_ref().unwrap().contains("seeds"));
+    assert!(!problems[1].blocks_readiness);
 
     cluster.start(1, Candidate);
     cluster.run_for(40 * SECOND);

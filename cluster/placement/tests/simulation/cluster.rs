@@ -60,6 +60,7 @@ pub(super) struct Cluster {
     pub(super) journal: Arc<Journal>,
     /// The settings of the nodes that start from now on.
     pub(super) links: LinkConfig,
+    pub(super) members_min: Option<usize>,
     network: Arc<Network>,
     addresses: Vec<SocketAddr>,
     members: Vec<Option<Member>>,
@@ -81,6 +82,7 @@ impl Cluster {
                 ..Journal::default()
             }),
             links: LinkConfig::default(),
+            members_min: None,
             addresses: (0..machines).map(address).collect(),
             members: (0..machines).map(|_| None).collect(),
             network,
@@ -200,12 +202,15 @@ impl Cluster {
         // A node that has seeds runs no singleton while it is alone.
         let has_peers = self.addresses.len() > 1;
         let seeds = self.addresses.iter().copied().filter(|_| has_peers);
-        let config = NodeConfig::new("test", format!("n{machine}"))
+        let mut config = NodeConfig::new("test", format!("n{machine}"))
             .listen(address)
             .seeds(seeds)
             .links(self.links.clone())
             .key(Key::from_bytes([7; 32]))
             .plaintext_links_on_loopback();
+        if let Some(members) = self.members_min {
+            config = config.members_min(members);
+        }
 
         let seed = self.random.next_u64();
         let process = Process::start(&self.network, address.ip(), self.now, seed);
@@ -288,6 +293,14 @@ impl Cluster {
             let from = self.addresses[machine].ip();
             self.network.set_tcp_cut(from, to.ip(), is_stalled);
         }
+    }
+
+    /// Cuts or repairs the path between two machines. Gossip finds a way around it, and links do not.
+    pub(super) fn cut_path(&mut self, machines: [usize; 2], is_cut: bool) {
+        self.note(format!("the path {machines:?} is cut: {is_cut}"));
+        let [one, other] = machines.map(|machine| self.addresses[machine].ip());
+        self.network.set_cut(one, other, is_cut);
+        self.network.set_cut(other, one, is_cut);
     }
 
     /// Holds back the TCP traffic of a machine for `time`, and returns at once.

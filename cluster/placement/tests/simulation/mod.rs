@@ -12,6 +12,8 @@
 //! | `leaves` | Tells through remote references, from and to a node that leaves |
 //! | `scale` | Many names, members and monitors on one node |
 //! | `histories` | Random sequences of operations and faults |
+//! | `holders` | Which nodes are ready and hold work, under broken links, pauses and failing starts |
+//! | `rooms` | Items that a keeper places, for those tests |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
 //! The network is that of the simulation of `App`. It is included by path, so that these tests do
@@ -21,6 +23,7 @@ mod calls;
 mod cases;
 mod cluster;
 mod histories;
+mod holders;
 mod keyed;
 mod leaves;
 mod ledger;
@@ -29,6 +32,7 @@ mod ledger;
 mod network;
 mod process;
 mod program;
+mod rooms;
 mod routes;
 mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]

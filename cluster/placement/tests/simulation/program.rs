@@ -13,7 +13,7 @@ use treewarden_cluster::singleton::SingletonConfig;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_placement::singleton;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure, Reply, System};
-use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
+use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, Tree};
 
 use super::process::now;
 
@@ -41,6 +41,8 @@ pub(super) struct Journal {
     /// How long the singleton's actor takes to stop.
     pub(super) cleanup: Duration,
     pub(super) terms: Mutex<Vec<Term>>,
+    /// The machines on which the singleton's actor fails to start.
+    pub(super) failing: Mutex<Vec<usize>>,
     /// The number of `Job::Count` messages that workers have handled.
     pub(super) counted: AtomicU64,
 }
@@ -59,7 +61,8 @@ struct Leader {
     machine: usize,
     groups: ClusterGroups,
     journal: Arc<Journal>,
-    term: usize,
+    /// `None` until the actor has started.
+    term: Option<usize>,
 }
 
 impl Actor for Leader {
@@ -67,8 +70,12 @@ impl Actor for Leader {
     type Error = Failure;
 
     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        if self.journal.failing.locked().contains(&self.machine) {
+            return Err(Failure::msg("no such file"));
+        }
+
         let mut terms = self.journal.terms.locked();
-        self.term = terms.len();
+        self.term = Some(terms.len());
         terms.push(Term {
             machine: self.machine,
             started_at: now(),
@@ -81,14 +88,17 @@ impl Actor for Leader {
     }
 
     async fn handle(&mut self, request: WhichTerm, _: &mut Context<Self>) -> Result<(), Failure> {
-        request.0.send(self.term);
+        request.0.send(self.term.unwrap());
         Ok(())
     }
 
     async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
-        self.journal.terms.locked()[self.term].is_stopping = true;
+        let Some(term) = self.term else {
+            return;
+        };
+        self.journal.terms.locked()[term].is_stopping = true;
         sleep(self.journal.cleanup).await;
-        self.journal.terms.locked()[self.term].ended_at = Some(now());
+        self.journal.terms.locked()[term].ended_at = Some(now());
     }
 }
 
@@ -134,7 +144,8 @@ impl Program {
     pub(super) async fn start(machine: usize, config: NodeConfig, journal: Arc<Journal>) -> Self {
         let system = System::new("test");
         let node = Arc::new(Node::start(&system, config).await.unwrap());
-        let tree = Supervisor::one_for_one("app").start(&system).await.unwrap();
+        let tree = Supervisor::one_for_one("app").intensity(u32::MAX, Duration::from_secs(1));
+        let tree = tree.start(&system).await.unwrap();
 
         let worker = system.spawn(Worker(journal.clone()));
         node.expose(WORKERS, &worker).unwrap();
@@ -152,7 +163,7 @@ impl Program {
             machine: self.machine,
             groups: self.node.groups(),
             journal: self.journal,
-            term: 0,
+            term: None,
         };
         let child = singleton::child(LEADER, self.node, SingletonConfig::default(), move |_| {
             let leader = leader.clone();
@@ -160,7 +171,8 @@ impl Program {
             let actor = actor.shutdown(Shutdown::Timeout(Duration::from_secs(30)));
             Supervisor::one_for_one(LEADER).child(actor)
         });
-        self.tree.start_child(child).await.unwrap();
+        let backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10));
+        self.tree.start_child(child.backoff(backoff)).await.unwrap();
     }
 
     /// Calls the singleton by its name. Returns `None` if the name is not found.

@@ -13,6 +13,7 @@ mod exposing;
 mod membership;
 mod relay;
 mod shutdown;
+pub(crate) mod status;
 
 use std::{
     fmt, io,

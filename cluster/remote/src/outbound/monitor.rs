@@ -7,6 +7,7 @@ use std::{
     task::{Poll, Waker},
 };
 
+use treewarden_membership::swim::BootUid;
 use treewarden_runtime::{ExitReason, Failure, MonitorEvent, Panic, plumbing::MonitorFeed};
 
 use super::{peer::Target, ticket::Unsent};
@@ -24,7 +25,9 @@ use treewarden_base::{sync::MutexExt, task};
 ///   next call of [`next`](Self::next) reconnects. Exits in between are missed unless the address
 ///   is gone.
 /// * [`Gone`](MonitorEvent::Gone) with [`NodeDown`](ExitReason::NodeDown) when that boot of the
-///   node is declared down.
+///   node is declared down. The same event follows when *this* node rejoins after it was declared
+///   down, because the other node has then reported this node's actors as gone. The monitored actor
+///   may still run, and can be monitored again.
 /// * [`Gone`](MonitorEvent::Gone) with [`Failed`](ExitReason::Failed) and an [`UnknownTarget`] if
 ///   the name is not exposed when the request arrives. Another failure reports that the actor's
 ///   node has reached its [limit](crate::LinkConfig::channels_max) of monitors.
@@ -38,6 +41,8 @@ pub struct RemoteMonitor {
     inbox: Arc<MonitorInbox>,
     /// The number of the monitor on the current link.
     number: Option<u64>,
+    /// The boot of this node that created the monitor.
+    boot: Option<BootUid>,
 }
 
 /// The slot in which the link stores the events of one monitor.
@@ -67,6 +72,7 @@ impl RemoteMonitor {
             state: Mutex::default(),
         });
         let mut monitor = Self {
+            boot: target.peer.local_boot(),
             target,
             inbox,
             number: None,
@@ -102,6 +108,13 @@ impl RemoteMonitor {
         match self.target.peer.monitor(&self.target.key.name, &self.inbox) {
             Ok(number) => self.number = Some(number),
             Err(cause) => self.inbox.ended(cause),
+        }
+
+        // The other node has told its monitors that this boot is gone, so this side must learn of
+        // the loss too. A new boot breaks the link, so a rejoin after this check leads here again.
+        let boot = self.target.peer.local_boot();
+        if boot.is_some() && boot != self.boot {
+            self.inbox.ended(Unsent::NodeDown);
         }
     }
 

@@ -1,10 +1,15 @@
 //! Roots that a program keeps alive until its trees have stopped, such as a cluster node.
 
-use std::sync::{Arc, Mutex};
+use std::{
+    future::poll_fn,
+    sync::{Arc, Mutex},
+    task::Poll,
+};
 
 use treewarden_base::sync::MutexExt;
 
 use super::{Root, System};
+use crate::Failure;
 
 tokio::task_local! {
     static STARTING: HeldRoots;
@@ -25,6 +30,17 @@ impl HeldRoots {
         for root in system.inner.roots.all() {
             self.offer(root);
         }
+    }
+
+    /// Resolves when one of the roots that are held now has [failed](Root::failed).
+    pub async fn failed(&self) -> Failure {
+        let roots = self.0.locked().clone();
+        let mut failures: Vec<_> = roots.iter().map(|root| root.failed()).collect();
+        poll_fn(|cx| {
+            let mut polls = failures.iter_mut().map(|failure| failure.as_mut().poll(cx));
+            polls.find(Poll::is_ready).unwrap_or(Poll::Pending)
+        })
+        .await
     }
 
     /// Shuts the roots down, newest first.

@@ -10,6 +10,7 @@ use std::{
 
 use super::{HeldRoots, System};
 use crate::{
+    Failure,
     actor::{
         cell::{Cell, command},
         host::{HostHandle, Hosted},
@@ -39,6 +40,12 @@ pub trait Root: Inspect {
     #[doc(hidden)]
     fn hold(&self) -> bool {
         false
+    }
+
+    /// Resolves if a held root has failed permanently, so that the program must end.
+    #[doc(hidden)]
+    fn failed(&self) -> Pin<Box<dyn Future<Output = Failure> + Send + '_>> {
+        Box::pin(std::future::pending())
     }
 
     /// Returns the [`ActorRef`] at this path and the name of its message type. The path may be

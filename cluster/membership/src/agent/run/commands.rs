@@ -37,6 +37,7 @@ pub(in crate::agent) enum Command {
     /// Requests the keyring, for a gossip stream.
     Keyring(oneshot::Sender<Option<Keyring>>),
     InTouch(Duration, oneshot::Sender<bool>),
+    IsConfirmed(Duration, Option<NodeId>, oneshot::Sender<bool>),
     IsSilent(NodeId, Duration, oneshot::Sender<bool>),
     Refused(NodeId),
     /// Publishes the epoch of a singleton term that starts on this node.
@@ -91,6 +92,9 @@ impl<T: DatagramTransport> Driver<T> {
             Command::Stats(answer) => drop(answer.send(self.stats())),
             Command::InTouch(within, answer) => {
                 let _ = answer.send(self.machine.is_in_touch(now, within));
+            }
+            Command::IsConfirmed(within, witness, answer) => {
+                let _ = answer.send(self.machine.is_confirmed(now, within, witness.as_ref()));
             }
             Command::IsSilent(id, within, answer) => {
                 let _ = answer.send(self.machine.is_silent(now, &id, within));

@@ -272,7 +272,13 @@ impl<T: DatagramTransport> Driver<T> {
             | Event::MemberReachable { id }
             | Event::MemberDown { id, .. }
             | Event::MemberForgotten { id } => self.refresh(&id.name.clone()),
-            Event::SelfDown { .. } => lock(&self.view).my_state = self.machine.state(),
+            Event::SelfDown { reason, .. } => {
+                let state = self.machine.state();
+                let mut view = lock(&self.view);
+                view.my_state = state;
+                view.stays_down =
+                    state.is_down() && *reason != DownReason::Left && !self.wants_to_rejoin();
+            }
             Event::RejoinPossible => self.rejoin_if_wanted(),
             Event::LeaveComplete => {
                 lock(&self.view).my_state = self.machine.state();
@@ -314,13 +320,18 @@ impl<T: DatagramTransport> Driver<T> {
         view.set(name, row);
     }
 
-    fn rejoin_if_wanted(&mut self) {
-        let is_wanted = match self.machine.state() {
+    fn wants_to_rejoin(&self) -> bool {
+        match self.machine.state() {
             State::Down(DownReason::Policy) => self.conduct.rejoin == Rejoin::Automatically,
             // This process never joined, and the process that kept it out is gone.
             _ => self.machine.is_kept_out(),
-        };
-        if is_wanted && let Ok(boot) = fresh_boot(self.machine.boot_seen()) {
+        }
+    }
+
+    fn rejoin_if_wanted(&mut self) {
+        if self.wants_to_rejoin()
+            && let Ok(boot) = fresh_boot(self.machine.boot_seen())
+        {
             let rejoined = self.machine.rejoin(self.clock.now(), boot);
             debug_assert!(rejoined.is_ok(), "it is down, and the boot is greater");
         }

@@ -442,7 +442,8 @@ mod tests {
         assert_eq!(published(&machine), None);
 
         machine.set_candidacies(Duration::ZERO, vec![candidacy]);
-        assert_eq!(*machine.record().unknown, [7, 4, 0x2d, 0x29, 0x0c, 0xe4]);
+        assert_eq!(*machine.record().unknown, [7, 4, 0x2d, 0x29, 0x0c, 0xe4, 1]);
+        assert!(Candidacy::spares_holders(machine.record()));
         assert_eq!(published(&machine), Some(vec![candidacy]));
 
         machine.set_candidacies(Duration::ZERO, vec![candidacy; 128]);

@@ -12,7 +12,7 @@ use crate::swim::health::Sign;
 use crate::swim::identity::NodeName;
 use crate::swim::metadata::Record;
 use crate::swim::suspicion::Suspicion;
-use crate::swim::table::RowIndex;
+use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::epoch_of;
 
@@ -93,6 +93,7 @@ impl Machine {
             }
             self.probes.add(slot, &mut self.rng);
             self.follow_claim(slot, State::Alive);
+            self.side_changed();
         }
         // During its initial sync, a member does not gossip rows that the others already have.
         if !self.sync.is_fresh() {
@@ -280,7 +281,23 @@ impl Machine {
         let after = self.table.get(slot).map(|member| member.state());
         if (before == State::Unreachable) != (after == Some(State::Unreachable)) {
             self.unreachable_changed();
+        } else if after.is_some_and(State::is_down) {
+            self.side_changed();
         }
+    }
+
+    /// Consults a waiting policy again, because a member has joined or left this side. The delay
+    /// lets one call cover many such changes.
+    fn side_changed(&mut self) {
+        if self.table.group(Group::Unreachable).is_empty() {
+            return;
+        }
+        let soon = self.now + self.config.gossip_interval;
+        let due = self
+            .timers
+            .get(Timer::Policy)
+            .map_or(soon, |due| due.min(soon));
+        self.timers.set(Timer::Policy, due);
     }
 
     fn unreachable_changed(&mut self) {

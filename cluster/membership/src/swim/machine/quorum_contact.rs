@@ -112,6 +112,51 @@ impl Machine {
         in_contact >= needed
     }
 
+    /// Returns whether a majority and `witness` have all responded to pings that were sent within
+    /// `within`, and pings those that are missing. Call it repeatedly.
+    ///
+    /// A member that has declared this one down states that in its response. So `true` proves that
+    /// none of them had done so when the period began. Unlike [`is_in_touch`](Self::is_in_touch),
+    /// this counts only responses, and needs one in a cluster of two.
+    pub(crate) fn is_confirmed(
+        &mut self,
+        now: Duration,
+        within: Duration,
+        witness: Option<&NodeId>,
+    ) -> bool {
+        self.observe(now);
+        if !matches!(self.life, Life::Up) {
+            return false;
+        }
+
+        let since = self.now.saturating_sub(within);
+        let has_answered = |slot: &RowIndex| {
+            let member = self.table.get(*slot);
+            member.is_some_and(|member| member.answered_at > Some(since.into()))
+        };
+        let live = self.table.group(Group::Live);
+        let mut silent: Vec<_> = live
+            .iter()
+            .copied()
+            .filter(|slot| !has_answered(slot))
+            .collect();
+
+        let cluster_size = 1 + live.len() + self.table.group(Group::Unreachable).len();
+        let needed = (cluster_size.max(self.electorate) / 2).min(ENOUGH);
+        let missing = needed.saturating_sub(live.len() - silent.len());
+        let witness = witness.map(|id| self.table.find_boot(id));
+        let lacks_witness =
+            witness.is_some_and(|slot| !slot.is_some_and(|slot| has_answered(&slot)));
+
+        self.rng.shuffle(&mut silent);
+        silent.truncate(missing * ASKED_FOR_EACH);
+        silent.extend(witness.flatten().filter(|_| lacks_witness));
+        for slot in silent {
+            self.ping(slot);
+        }
+        missing == 0 && !lacks_witness
+    }
+
     /// Returns whether a boot that counts as working has responded to no ping that was sent within
     /// `within`.
     ///

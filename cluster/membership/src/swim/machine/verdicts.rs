@@ -70,7 +70,7 @@ impl Machine {
         let view = self.view();
 
         // Only `Ask` and `WaitFor` set the timer. After the other verdicts, the policy runs again
-        // when the set of unreachable members changes or the result of the lease request arrives.
+        // when the members or the unreachable ones change, or the result of the lease request arrives.
         match self.policy.decide(&view) {
             // The policy needs more members to confirm the current view. `call_the_roll` pings
             // those that have not, and the policy runs again after they had time to respond.

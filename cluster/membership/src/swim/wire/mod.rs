@@ -38,7 +38,7 @@ mod versions;
 pub use packet::{Body, Header, Packet, PacketWriter, Phase};
 pub use primitives::PacketError;
 pub use update::record_bytes;
-pub(crate) use update::{candidacies_of, epoch_of, trailing_bytes};
+pub(crate) use update::{candidacies_of, epoch_of, spares_holders, trailing_bytes};
 pub use versions::Versions;
 
 /// The oldest version this build reads and writes.

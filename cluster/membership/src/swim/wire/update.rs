@@ -25,6 +25,9 @@ const TAG_WITH_RECORD: u8 = 0x80;
 
 const RECORD_HAS_STREAM_ADDR: u8 = 1;
 
+/// A flag in the byte that follows a record's candidacies. Release 0.1.6 has no such byte.
+const SPARES_HOLDERS: u8 = 1;
+
 /// Returns the encoded size of a record in bytes.
 pub fn record_bytes(record: &Record) -> usize {
     let mut out = Vec::with_capacity(RECORD_BYTES_MAX);
@@ -54,6 +57,17 @@ pub(crate) fn candidacies_of(record: &Record) -> Option<impl Iterator<Item = Can
     }))
 }
 
+/// Returns whether the record's candidacies are followed by [`SPARES_HOLDERS`].
+pub(crate) fn spares_holders(record: &Record) -> bool {
+    let mut trailing = Reader::new(&record.unknown);
+    let mut flags = || {
+        let _epoch = trailing.varint()?;
+        let _candidacies = trailing.part(RECORD_BYTES_MAX)?;
+        trailing.u8()
+    };
+    flags().is_ok_and(|flags| flags & SPARES_HOLDERS != 0)
+}
+
 /// Encodes an epoch and candidacies as the trailing bytes of a record.
 pub(crate) fn trailing_bytes(epoch: u64, candidacies: Option<&[Candidacy]>) -> Box<[u8]> {
     let mut bytes = Vec::new();
@@ -66,6 +80,9 @@ pub(crate) fn trailing_bytes(epoch: u64, candidacies: Option<&[Candidacy]>) -> B
         for candidacy in candidacies {
             let word = candidacy.singleton << 1 | u32::from(candidacy.is_running);
             bytes.extend_from_slice(&word.to_le_bytes());
+        }
+        if !candidacies.is_empty() {
+            bytes.push(SPARES_HOLDERS);
         }
     }
     bytes.into()

@@ -112,6 +112,7 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
             other => other,
         });
     }
+    config.members_min = whole.integer("members_min", 1..=1 << 24)?;
     let rejoin = [
         ("automatically", Rejoin::Automatically),
         ("never", Rejoin::Never),

@@ -158,6 +158,21 @@ impl Peer {
         self.links.upgrade()
     }
 
+    /// Returns the current boot of this node, unless its links were dropped.
+    pub(crate) fn local_boot(&self) -> Option<BootUid> {
+        Some(self.links()?.id().boot)
+    }
+
+    /// Dials unless there is a link or a dial.
+    pub(crate) fn dial(self: &Arc<Self>) {
+        self.want_link(&mut self.locked());
+    }
+
+    /// Returns whether the last link or dial has failed, and no link has opened since.
+    pub(crate) fn is_broken(&self) -> bool {
+        self.locked().is_broken
+    }
+
     /// Returns whether membership has declared the other node down. Call it with no lock held.
     pub(crate) fn is_down(&self) -> bool {
         self.links().is_some_and(|links| links.is_down(&self.id))

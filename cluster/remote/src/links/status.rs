@@ -1,0 +1,46 @@
+//! The state of the links to one node, from which a node derives its health.
+
+use treewarden_base::sync::MutexExt;
+use treewarden_membership::swim::NodeId;
+
+use super::Links;
+use crate::lane::Lane;
+
+/// The state of the links between this node and another.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LinkStatus {
+    /// Whether this node has an open link to the other.
+    pub is_open: bool,
+    /// Whether it has none, and the last link or dial on the control lane has failed.
+    pub is_broken: bool,
+    /// Whether the other node has an open link to this one.
+    pub is_called: bool,
+}
+
+impl Links {
+    /// Returns the state of the links to and from a node.
+    #[doc(hidden)]
+    pub fn status(&self, node: &NodeId) -> LinkStatus {
+        let peers = self.shared.peers_of(node);
+        let is_open = peers.iter().any(|peer| peer.is_open());
+
+        // Nothing may need another lane again, so its last failure can be arbitrarily old.
+        let control = peers.iter().find(|peer| peer.lane == Lane::Control);
+        let is_broken = !is_open && control.is_some_and(|peer| peer.is_broken());
+
+        let callers = self.shared.callers.locked();
+        let is_caller = |lane| callers.contains_key(&(node.clone(), lane));
+        LinkStatus {
+            is_open,
+            is_broken,
+            is_called: Lane::ALL.into_iter().any(is_caller),
+        }
+    }
+
+    /// Opens a link to a node on the control lane, unless there is one.
+    #[doc(hidden)]
+    pub fn dial(&self, node: &NodeId) {
+        self.shared.peer(node, Lane::Control).dial();
+    }
+}
