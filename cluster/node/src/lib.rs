@@ -3,8 +3,8 @@
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! For one stateful actor per key, use [`treewarden::app`][app-guide],
-//! which starts its node itself.
+//! For one actor per key, use `treewarden::keyed::Keyed`. If its state must survive, use
+//! [`treewarden::app`][app-guide], which starts its node itself.
 //!
 //! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
 //!
@@ -55,6 +55,9 @@
 //! | Start a node | `Node::from_env`, or [`Node::start`] |
 //! | Call an actor by name | [`register`](groups::ClusterGroups::register), [`named`](groups::ClusterGroups::named) |
 //! | Balance load over nodes | [`join`](groups::ClusterGroups::join), [`router`](groups::ClusterGroups::router) |
+//! | Run one actor for each key | `treewarden::keyed::Keyed` |
+//! | Publish to subscribers on all nodes | [`Node::topic`] |
+//! | List or watch names and groups | [`snapshot`](groups::ClusterGroups::snapshot), [`watch`](groups::ClusterGroups::watch) |
 //! | Run an actor on one node at a time | `treewarden::singleton::Singleton` |
 //! | Notice failed actors and nodes | [`ActorHandle::monitor`], [`Node::events`] |
 //!
@@ -65,6 +68,7 @@
 //! | [`node`] | [`Node`] and its configuration |
 //! | [`groups`] | Cluster-wide names, groups and routers |
 //! | [`singleton`] | Work that runs on one member at a time, with failover |
+//! | [`topic`] | Publish and subscribe across nodes |
 //! | [`agent`], [`datagram`], [`membership`], [`partition`] | Membership, from `treewarden-membership` |
 //! | [`remote`], [`transport`] | Remote references and their transports, from `treewarden-remote` |
 //!
@@ -88,6 +92,7 @@ pub mod internal;
 pub mod node;
 mod server;
 pub mod singleton;
+pub mod topic;
 
 pub use groups::calls::ActorHandle;
 #[cfg(feature = "fuzzing")]

@@ -50,7 +50,7 @@ pub(super) struct State {
     singleton_trees: Vec<String>,
     /// The targets of the local singletons that have withdrawn their names and still run, by name.
     former_holders: HashMap<String, String>,
-    subscribers: Subscribers,
+    pub(super) subscribers: Subscribers,
 }
 
 impl State {
@@ -524,7 +524,7 @@ impl ClusterGroups {
         }
     }
 
-    pub(super) fn reference<M: RemoteMessage>(&self, found: &Found) -> Option<ClusterRef<M>> {
+    pub(crate) fn reference<M: RemoteMessage>(&self, found: &Found) -> Option<ClusterRef<M>> {
         let links = self.directory.links()?;
         let address = &found.address;
         if links.id() == address.node {

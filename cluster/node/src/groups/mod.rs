@@ -40,6 +40,7 @@ mod reference;
 mod replica;
 mod route_error;
 mod router;
+mod snapshot;
 mod subscription;
 mod task;
 #[cfg(test)]
@@ -63,5 +64,6 @@ pub use route_error::{GroupAskError, GroupRouteError};
 pub use router::{
     GroupAsk, GroupGather, GroupGathered, GroupRouter, GroupRouterBuilder, GroupTooFew, MemberLoad,
 };
+pub use snapshot::{DirectorySnapshot, DirectoryUpdate, DirectoryWatch};
 pub use subscription::Changes;
 pub(crate) use task::{Look, SYNC_INTERVAL, TARGET, run, server};

@@ -14,6 +14,7 @@ use super::entry::{
     Standing, check_topic,
 };
 use super::gossip::Gossip;
+use super::snapshot::{DirectorySnapshot, is_internal};
 use super::versioned_entries::{
     Applied, CHANGES_PER_BATCH, CHANGES_PER_DELTA, Delta, VersionedEntries,
 };
@@ -249,6 +250,23 @@ impl Replica {
         }
         all.sort_by(|one, other| one.address.cmp(&other.address));
         all
+    }
+
+    pub(super) fn snapshot(&self) -> DirectorySnapshot {
+        let names = self.holders.iter().filter(|(name, _)| !is_internal(name));
+        let names = names.map(|(name, holder)| (name.clone(), holder.clone()));
+        let mut snapshot = DirectorySnapshot {
+            names: names.collect(),
+            ..DirectorySnapshot::default()
+        };
+        for (node, entries) in self.all() {
+            for key in entries.keys() {
+                if let Key::Group { group, target } = key {
+                    snapshot.add_member(group, node, target);
+                }
+            }
+        }
+        snapshot
     }
 
     /// Returns all groups, each with the node name of each of its actors.

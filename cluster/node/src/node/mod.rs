@@ -56,6 +56,7 @@ use crate::{
         RemoteMessage, RemoteRef,
     },
     singleton::{Elections, SingletonElection, SingletonOptions},
+    topic::Topics,
     transport::{Credentials, Gate, GatedLinks, Tcp, Tls, Transport},
 };
 
@@ -141,6 +142,7 @@ struct Inner {
     /// Keeps a held node attached to its system after its handle was dropped.
     attachment: OnceLock<RootAttachment>,
     directory: Arc<Directory>,
+    topics: Topics,
     consensus: Option<consensus::Kept>,
     /// `None` if the links are not encrypted.
     credentials: Option<Credentials>,
@@ -305,6 +307,7 @@ impl Node {
             is_held: AtomicBool::new(false),
             attachment: OnceLock::new(),
             directory: directory.clone(),
+            topics: Topics::default(),
             consensus,
             credentials,
             #[cfg(feature = "file")]
@@ -562,6 +565,10 @@ impl Node {
     /// ```
     pub fn groups(&self) -> ClusterGroups {
         ClusterGroups::new(self.inner.directory.clone())
+    }
+
+    pub(crate) fn topics(&self) -> &Topics {
+        &self.inner.topics
     }
 
     // Singletons and consensus.

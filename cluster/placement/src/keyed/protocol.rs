@@ -85,5 +85,5 @@ pub(super) fn host_on(node: &Node, there: &NodeId, name: &str) -> RemoteRef<Requ
 
 /// Returns the name of the singleton for which only the host on this node is a candidate.
 pub(super) fn host_singleton(name: &str, node: &NodeId) -> String {
-    format!("{name}@{}", node.name)
+    format!("~{name}@{}", node.name)
 }

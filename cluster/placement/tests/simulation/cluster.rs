@@ -61,6 +61,8 @@ pub(super) struct Cluster {
     /// The settings of the nodes that start from now on.
     pub(super) links: LinkConfig,
     pub(super) members_min: Option<usize>,
+    /// Whether the next node starts without seeds, and so founds the cluster.
+    pub(super) founds: bool,
     network: Arc<Network>,
     addresses: Vec<SocketAddr>,
     members: Vec<Option<Member>>,
@@ -83,6 +85,7 @@ impl Cluster {
             }),
             links: LinkConfig::default(),
             members_min: None,
+            founds: false,
             addresses: (0..machines).map(address).collect(),
             members: (0..machines).map(|_| None).collect(),
             network,
@@ -200,7 +203,7 @@ impl Cluster {
         self.note(format!("start {machine} as {kind:?}"));
         let address = self.addresses[machine];
         // A node that has seeds runs no singleton while it is alone.
-        let has_peers = self.addresses.len() > 1;
+        let has_peers = self.addresses.len() > 1 && !std::mem::take(&mut self.founds);
         let seeds = self.addresses.iter().copied().filter(|_| has_peers);
         let mut config = NodeConfig::new("test", format!("n{machine}"))
             .listen(address)

@@ -8,6 +8,7 @@
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
+//! | `topics`, `directory` | Topics across nodes; snapshots and watches of names and groups |
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
 //! | `leaves` | Tells through remote references, from and to a node that leaves |
 //! | `scale` | Many names, members and monitors on one node |
@@ -22,6 +23,7 @@
 mod calls;
 mod cases;
 mod cluster;
+mod directory;
 mod histories;
 mod holders;
 mod keyed;
@@ -37,6 +39,7 @@ mod routes;
 mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
+mod topics;
 
 mod trace {
     /// The network reports each packet here. These tests have no use for that.

@@ -14,7 +14,7 @@ use treewarden_runtime::{Actor, ActorRef, Context, DeadLetterReason, Failure, Re
 use treewarden_supervisor::{Child, Supervisor};
 
 use super::Plan;
-use super::book::{Book, End};
+use super::book::{Book, End, Severity};
 use super::callers::{Handles, Route};
 use crate::simulation::program::Program;
 
@@ -36,6 +36,10 @@ pub(super) enum Handling {
     Defer(Duration),
     /// Passes the reply on in a tell, and answers only if that is returned.
     Forward(Route),
+    /// Asks another actor, and answers after that.
+    Relay(Route),
+    /// Answers, and stops the actor.
+    Stop,
     Drop,
     Crash,
 }
@@ -91,6 +95,14 @@ impl Clerk {
         }
     }
 
+    /// Creates a clerk whose own calls do not count as those of its process.
+    pub(super) fn of_key(site: &Site) -> Self {
+        Self {
+            site: site.clone(),
+            party: site.book.new_party(),
+        }
+    }
+
     fn answer(&self, call: Call) {
         if let Some((id, reply)) = call.reply {
             self.site.book.change(id, |entry| entry.was_answered = true);
@@ -113,10 +125,25 @@ impl Clerk {
         self.site
             .book
             .change(id, |entry| entry.end = Some(End::Abandoned));
-        let may_wait = id.is_multiple_of(2);
+
+        // An actor that waits in a partition would not stop within the margin.
+        let must_stop_in_time =
+            matches!(route, Route::Key(_)) && self.site.plan.severity == Severity::Fatal;
+        let may_wait = id.is_multiple_of(2) && !must_stop_in_time;
         if let Some(returned) = self.site.tell(route, forwarded, may_wait).await {
             self.answer(returned);
         }
+    }
+
+    async fn relay(&self, call: Call, route: Route) {
+        let is_ask = true;
+        let id = self
+            .site
+            .book
+            .open(self.party, route, Handling::Answer, is_ask);
+        let question = Call::new(id, Handling::Answer, call.bytes);
+        self.site.clone().ask(route, question, None).await;
+        self.answer(call);
     }
 }
 
@@ -144,6 +171,11 @@ impl Actor for Clerk {
                 cx.send_after(time, call);
             }
             Handling::Forward(route) => self.forward(call, route).await,
+            Handling::Relay(route) => self.relay(call, route).await,
+            Handling::Stop => {
+                self.answer(call);
+                cx.stop();
+            }
             Handling::Drop => {}
             Handling::Crash => return Err(Failure::msg("asked to crash")),
         }

@@ -111,6 +111,10 @@ impl Book {
         change(&mut self.entries.locked()[id]);
     }
 
+    pub(super) fn route_of(&self, id: usize) -> Route {
+        self.entries.locked()[id].route
+    }
+
     pub(super) fn change_from(&self, first: usize, change: impl FnMut(&mut Entry)) {
         self.entries.locked()[first..].iter_mut().for_each(change);
     }
@@ -134,6 +138,10 @@ impl Book {
 
         // Each ask has its own task, so only tells have an order.
         if !entry.is_ask {
+            // A key keeps the order when it moves, unless its previous holder was paused.
+            let spans_moves =
+                matches!(entry.route, Route::Key(_)) && self.severity < Severity::Fatal;
+            let address = if spans_moves { 0 } else { address };
             let pair = (entry.sender, entry.route, address);
             let earlier = self.last_tells.locked().insert(pair, id);
             if earlier > Some(id) {
@@ -215,13 +223,14 @@ impl Entry {
 
     fn may_fail_gracefully(&self, error: &RemoteAskError) -> bool {
         let is_awaited = match self.handling {
-            Handling::Answer | Handling::Busy(_) => true,
+            Handling::Answer | Handling::Busy(_) | Handling::Relay(_) | Handling::Stop => true,
             // A handover waits for deferred replies, but a drain only empties the mailbox.
-            Handling::Defer(_) => self.route == Route::Singleton,
+            Handling::Defer(_) => matches!(self.route, Route::Singleton | Route::Key(_)),
             Handling::Forward(_) | Handling::Drop | Handling::Crash => false,
         };
         let has_no_receiver = match error {
-            RemoteAskError::NoReceiver { .. } => true,
+            // Calls to keys wait for 30 seconds, which is longer than any graceful move.
+            RemoteAskError::NoReceiver { .. } => !matches!(self.route, Route::Key(_)),
             // The holder of a name can stay stopped, and keep the name.
             RemoteAskError::Ask(AskError::Dead) => matches!(self.route, Route::Name(_)),
             _ => false,

@@ -14,6 +14,7 @@ use treewarden_runtime::{Router, Routing};
 
 use super::actors::{BACK, BACKS, Call, FRONT, FRONTS, Handling, SINGLETON, Site};
 use super::book::{End, Severity};
+use super::keys::ROOMS;
 use crate::simulation::cluster::SECOND;
 
 /// A way to reach an actor. The numbers are those of machines.
@@ -29,6 +30,8 @@ pub(super) enum Route {
     Backs,
     Name(usize),
     Singleton,
+    /// The actor of a key.
+    Key(usize),
     /// A remote reference to an actor that a fault has spawned.
     Temporary,
 }
@@ -38,6 +41,7 @@ impl Route {
     pub(super) fn avoids_stopped_actors(self) -> bool {
         match self {
             Self::Front(_) | Self::Back(_) | Self::Temporary => false,
+            Self::Key(_) => true,
             Self::Router | Self::Fronts | Self::Backs | Self::Name(_) | Self::Singleton => true,
         }
     }
@@ -93,6 +97,7 @@ impl Site {
             Route::Backs => groups.router(BACKS, Routing::RoundRobin).into(),
             Route::Name(machine) => groups.named_with(&format!("{FRONT}-{machine}"), limits),
             Route::Singleton => groups.named_with(SINGLETON, limits),
+            Route::Key(key) => groups.keyed(ROOMS).of(key),
             Route::Temporary => unreachable!("its fault sets the handle"),
         }
     }
@@ -169,10 +174,10 @@ pub(super) async fn call_at_random(site: Site, mut random: Random) {
 }
 
 /// The route, the handling and the size of a tell, and whether it may wait.
-type Order = (Route, Handling, usize, bool);
+pub(super) type Order = (Route, Handling, usize, bool);
 
 /// Starts a task that sends one tell after the other, so that they have an order.
-fn start_teller(site: Site) -> tokio::sync::mpsc::Sender<Order> {
+pub(super) fn start_teller(site: Site) -> tokio::sync::mpsc::Sender<Order> {
     let (orders, mut received) = tokio::sync::mpsc::channel::<Order>(4);
     let teller = site.new_party();
     treewarden_base::task::detach(async move {

@@ -166,6 +166,13 @@ impl Run {
 
     /// Closes the accounts of a process that has ended, and starts its successor.
     fn replace_process(&mut self, machine: usize) {
+        self.close_accounts(machine);
+        self.run_below(SECOND / 2);
+        self.start(machine);
+        self.start_caller(machine);
+    }
+
+    pub(super) fn close_accounts(&mut self, machine: usize) {
         let ended = self.sites[machine].take().expect("the machine ran");
         self.book.add_counted(ended.counted_losses());
         self.book.change_from(0, |entry| {
@@ -173,10 +180,6 @@ impl Run {
                 entry.end = Some(End::Abandoned);
             }
         });
-
-        self.run_below(SECOND / 2);
-        self.start(machine);
-        self.start_caller(machine);
     }
 
     pub(super) fn delay_packets(&mut self, machine: usize) {
@@ -188,7 +191,7 @@ impl Run {
     }
 
     /// Holds back the links of a machine. The next fault can begin in the meantime.
-    fn stall_links(&mut self, machine: usize) {
+    pub(super) fn stall_links(&mut self, machine: usize) {
         self.cluster.note(format!("stall the links of {machine}"));
         let time = self.cluster.random.duration_below(SECOND);
         self.cluster.stall_links_for(machine, time);

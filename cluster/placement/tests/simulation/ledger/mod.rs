@@ -7,11 +7,16 @@
 //! | `actors` | The message, its handler, and the actors of a node | The actors behind a new route |
 //! | `callers` | The routes, and the random calls | A variant of `Route` |
 //! | `faults` | What happens to the cluster in the meantime | A row of `FAULTS` |
+//! | `keys`, `topics` | The actors of a `Keyed` and the subscribers of a topic, with their own rules | |
+//! | `scaling` | Runs of those two, from one node to five and back, with pauses and partitions | |
 
 mod actors;
 mod book;
 mod callers;
 mod faults;
+mod keys;
+mod scaling;
+mod topics;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,7 +77,10 @@ struct Run {
 
 impl Run {
     fn new(seed: u64) -> Self {
-        let plan = Plan::new(seed, &mut Random::new(seed));
+        Self::with_plan(seed, Plan::new(seed, &mut Random::new(seed)))
+    }
+
+    fn with_plan(seed: u64, plan: Plan) -> Self {
         let mut cluster = Cluster::new(seed, plan.machines, Duration::ZERO);
         cluster.note(format!("{plan:?}"));
 

@@ -1,0 +1,149 @@
+//! Lists of all names and groups, and [`DirectoryWatch`], which keeps such a list current.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Address, Change, Changes, ClusterGroups, handle::State};
+use crate::membership::NodeId;
+
+/// The names and groups of the cluster at one moment, as one node sees them.
+///
+/// Names and groups that start with `~` belong to Treewarden, and are omitted.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DirectorySnapshot {
+    /// The holder of each name.
+    pub names: BTreeMap<String, Address>,
+    /// The members of each group that has any.
+    pub groups: BTreeMap<String, BTreeSet<Address>>,
+}
+
+impl DirectorySnapshot {
+    /// Applies a change that has followed this snapshot.
+    pub fn apply(&mut self, change: &Change) {
+        match change {
+            Change::Joined { group, member } => {
+                let members = self.groups.entry(group.clone()).or_default();
+                members.insert(member.clone());
+            }
+            Change::Left { group, member } => {
+                let Some(members) = self.groups.get_mut(group) else {
+                    return;
+                };
+                members.remove(member);
+                if members.is_empty() {
+                    self.groups.remove(group);
+                }
+            }
+            Change::Name { name, holder } => match holder {
+                Some(holder) => drop(self.names.insert(name.clone(), holder.clone())),
+                None => drop(self.names.remove(name)),
+            },
+            // A `Name` with the winner follows a lost claim. An unreachable node keeps its entries.
+            Change::NameLost { .. } | Change::Unreachable { .. } | Change::Reachable { .. } => {}
+        }
+    }
+
+    pub(super) fn add_member(&mut self, group: &str, node: &NodeId, target: &str) {
+        if !is_internal(group) {
+            let member = Address {
+                node: node.clone(),
+                target: target.to_owned(),
+            };
+            self.groups.entry(group.into()).or_default().insert(member);
+        }
+    }
+}
+
+pub(super) fn is_internal(name: &str) -> bool {
+    name.starts_with('~')
+}
+
+/// An item of a [`DirectoryWatch`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(clippy::exhaustive_enums, reason = "a reader must handle both")]
+pub enum DirectoryUpdate {
+    /// The whole directory, which replaces all earlier items.
+    Snapshot(DirectorySnapshot),
+    /// The next change after the earlier items.
+    Change(Change),
+}
+
+/// A snapshot of the directory followed by its changes, created by [`ClusterGroups::watch`].
+#[derive(Debug)]
+pub struct DirectoryWatch {
+    groups: ClusterGroups,
+    /// `None` before the first snapshot.
+    changes: Option<Changes>,
+}
+
+impl DirectoryWatch {
+    /// Returns the next item, or `None` when the node has stopped. Cancel safe.
+    ///
+    /// The first item is a snapshot. No change is missing after it, and none is repeated. A reader
+    /// that has [fallen behind](Changes::next) gets a new snapshot in place of the missed changes.
+    pub async fn next(&mut self) -> Option<DirectoryUpdate> {
+        while let Some(changes) = &mut self.changes {
+            let change = changes.next().await?;
+            if changes.missed() > 0 {
+                break;
+            }
+            let is_omitted = match &change {
+                Change::Joined { group, .. } | Change::Left { group, .. } => is_internal(group),
+                Change::Name { name, .. } | Change::NameLost { name, .. } => is_internal(name),
+                Change::Unreachable { .. } | Change::Reachable { .. } => false,
+            };
+            if !is_omitted {
+                return Some(DirectoryUpdate::Change(change));
+            }
+        }
+
+        // One lock covers both, so no change falls between them.
+        let subscribe =
+            |state: &mut State| (state.replica.snapshot(), state.subscribers.subscribe());
+        let (snapshot, changes) = self.groups.directory.with(subscribe);
+        self.changes = Some(changes);
+        Some(DirectoryUpdate::Snapshot(snapshot))
+    }
+}
+
+impl ClusterGroups {
+    /// Returns all names and groups, including the entries of unreachable nodes. It copies the whole
+    /// directory, so use [`watch`](Self::watch) instead of calling it often.
+    #[doc(alias = "registered_names", alias = "which_groups", alias = "list")]
+    #[must_use]
+    pub fn snapshot(&self) -> DirectorySnapshot {
+        self.directory.with(|state| state.replica.snapshot())
+    }
+
+    /// Returns a [snapshot](Self::snapshot) followed by its changes.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # use treewarden_cluster::groups::{DirectorySnapshot, DirectoryUpdate};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let (a, b) = two_nodes().await?;
+    /// # b.groups().register("counter", &b.system().spawn(Counter(0)))?;
+    /// let mut watch = a.groups().watch();
+    /// let mut directory = DirectorySnapshot::default();
+    /// while let Some(update) = watch.next().await {
+    ///     match update {
+    ///         DirectoryUpdate::Snapshot(snapshot) => directory = snapshot,
+    ///         DirectoryUpdate::Change(change) => directory.apply(&change),
+    ///     }
+    ///     println!("{:?}", directory.names.keys());
+    /// #   if directory.names.contains_key("counter") { break; }
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn watch(&self) -> DirectoryWatch {
+        DirectoryWatch {
+            groups: self.clone(),
+            changes: None,
+        }
+    }
+}
