@@ -21,6 +21,7 @@
 //! | serve TCP or Unix connections | [`Tree::serve`](supervisor/struct.Tree.html#method.serve) | `server` |
 //! | call an actor on another node | the client that `#[treewarden::actor(remote = "..")]` generates, as in [`cluster`](cluster/index.html) | `cluster`, `macros` |
 //! | protect a call to an outside service | [`Dependency`](resilience::dependency::Dependency), which combines a timeout, a circuit breaker, retries and limits | |
+//! | keep one actor for each key, such as a room, across a cluster and only in memory | [`Keyed`](keyed/struct.Keyed.html) | `cluster` |
 //! | keep one actor for each key, such as a user, and store its state | [`#[treewarden::entity]`](attr.entity.html) in an app, as [below](#a-durable-service) | `app` |
 //!
 //! These tasks usually come next:
@@ -40,7 +41,8 @@
 //! | handle several reads concurrently | [`Shared`](runtime::Shared) |
 //! | run an actor without restarts | [`System::spawn`](runtime::System::spawn) |
 //! | spread work over several workers | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
-//! | keep one actor for each key, without storing its state | [`entities`](entities/index.html) (feature `entities`) |
+//! | publish to subscribers | [`System::topic`](runtime::System::topic), or `Node::topic` for all nodes (feature `cluster`) |
+//! | keep one actor for each key in one process, without storing its state | [`entities`](entities/index.html) (feature `entities`) |
 //! | write and test an entity with a timer and an activity | the program in [`app`](app/index.html) (features `app` and `testkit`) |
 //! | stop on Ctrl-C or `SIGTERM` | `supervisor::run` or `supervisor::terminated` (feature `signal`) |
 //! | finish an operation after its client disconnects | [`steps`] |
@@ -168,8 +170,8 @@
 //!   [`Mailbox`](runtime::Mailbox), [`Router`](runtime::Router).
 //! - **Supervision:** [`Supervisor`](supervisor::Supervisor), [`Child`](supervisor::Child),
 //!   [`Tree`](supervisor::Tree), [`Pool`](supervisor::Pool).
-//! - **Clusters:** `Node`, `NodeConfig` and `ActorHandle` in [`cluster`](cluster/index.html), and
-//!   `Singleton` in [`singleton`](singleton/index.html).
+//! - **Clusters:** `Node`, `NodeConfig` and `ActorHandle` in [`cluster`](cluster/index.html),
+//!   `Singleton` in [`singleton`](singleton/index.html), and `Keyed` in [`keyed`](keyed/index.html).
 //! - **Durable services:** [`entity`](attr.entity.html), [`App`](app/struct.App.html),
 //!   [`Entities`](app/struct.Entities.html), [`app::Context`](app/struct.Context.html),
 //!   [`View`](app/struct.View.html).
@@ -340,6 +342,7 @@
 //! | `entities` | `entities` | Virtual actors that are addressed by key and passivated when idle |
 //! | `cluster` | `cluster` | SWIM membership and references to actors on other nodes |
 //! | `singleton` | `cluster` | A tree that runs on one node at a time, with failover |
+//! | `keyed` | `cluster` | One actor for each key across a cluster, without disks |
 //! | `placement` | `cluster` | Children on other nodes, kept at a number of replicas |
 //! | `leases` | `leases` | Leader election and distributed locks |
 //! | `consensus` | `consensus` | A built-in Raft store for leases and small values |

@@ -1,5 +1,5 @@
-//! Placement of supervised children on other nodes, and cluster [singletons](singleton) as
-//! children.
+//! Placement of supervised children on other nodes, cluster [singletons](singleton) as children, and
+//! [one actor for each key](keyed).
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!

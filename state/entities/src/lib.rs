@@ -3,7 +3,8 @@
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
 //! This is a building block, and the better choice if the state need not be stored, as for sessions
-//! and caches. For any other actor per key, use the durable entities of
+//! and caches in one process. In a cluster without disks, use `treewarden::keyed::Keyed`. For any
+//! other actor per key, use the durable entities of
 //! [`treewarden::app`][app-guide], instead of the persistent entities and reminders of this crate.
 //!
 //! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md

@@ -147,6 +147,7 @@ fn demonstrations_build_only_what_they_use() {
         ("service", "treewarden-persistence"),
         ("chat", "treewarden-app"),
         ("chat", "treewarden-consensus"),
+        ("game", "treewarden-consensus"),
         ("auction", "treewarden-consensus"),
         ("counter", "object_store"),
     ] {

@@ -7,9 +7,10 @@
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
+    time::Duration,
 };
 
-use tokio::time::{MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use treewarden_cluster::{
     internal::Server,
@@ -26,6 +27,10 @@ use super::{
     protocol::{Order, Report, Request, each, host_singleton, host_target, only},
 };
 
+/// How long a host that failed to open a bucket gets no further ones. Each attempt can take a bucket
+/// from a working host.
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(60);
+
 struct Host<M: RemoteMessage> {
     settings: Arc<Settings>,
     spawner: Spawner<M>,
@@ -35,8 +40,8 @@ struct Host<M: RemoteMessage> {
 struct State<M: RemoteMessage> {
     revision: u64,
     is_serving: bool,
-    /// Whether the last order could not be executed. The coordinator then chooses other hosts.
-    has_failed: bool,
+    /// When a bucket last failed to open.
+    failed_at: Option<Instant>,
     buckets: BTreeMap<usize, Arc<Bucket<M>>>,
 }
 
@@ -54,7 +59,7 @@ pub(super) async fn serve<M: RemoteMessage>(
             // An order for an earlier incarnation of this child must not match.
             revision: fresh_seed() / 2,
             is_serving: false,
-            has_failed: false,
+            failed_at: None,
             buckets: BTreeMap::new(),
         }),
     });
@@ -190,9 +195,12 @@ impl<M: RemoteMessage> Host<M> {
             let buckets = state.buckets.iter().filter(|(_, bucket)| is_meant(bucket));
             buckets.fold(0, |all, (number, _)| all | only(*number))
         };
+        let has_failed = state
+            .failed_at
+            .is_some_and(|at| at.elapsed() < PAUSE_AFTER_FAILURE);
         Report {
             revision: state.revision,
-            is_serving: state.is_serving && !state.has_failed,
+            is_serving: state.is_serving && !has_failed,
             open: those(Bucket::is_open),
             running: those(|_| true),
             in_use: those(|bucket| bucket.actors.count() > 0),
@@ -207,7 +215,6 @@ impl<M: RemoteMessage> Host<M> {
             }
         }
 
-        state.has_failed = false;
         for number in each(order.open) {
             if !state.is_serving || state.buckets.contains_key(&number) {
                 continue;
@@ -217,7 +224,7 @@ impl<M: RemoteMessage> Host<M> {
                 Err(error) => {
                     let keyed = &*self.settings.name;
                     tracing::warn!(keyed, %error, "failed to open a bucket of keys");
-                    state.has_failed = true;
+                    state.failed_at = Some(Instant::now());
                     break;
                 }
             }

@@ -42,6 +42,7 @@ pub(super) struct Entry {
     pub(super) route: Route,
     pub(super) handling: Handling,
     pub(super) is_ask: bool,
+    pub(super) has_timeout: bool,
     pub(super) end: Option<End>,
     /// When each handler began.
     pub(super) handled_at: Vec<Duration>,
@@ -97,6 +98,7 @@ impl Book {
             route,
             handling,
             is_ask,
+            has_timeout: false,
             end: None,
             handled_at: Vec::new(),
             was_answered: false,
@@ -229,8 +231,10 @@ impl Entry {
             Handling::Forward(_) | Handling::Drop | Handling::Crash => false,
         };
         let has_no_receiver = match error {
-            // Calls to keys wait for 30 seconds, which is longer than any graceful move.
-            RemoteAskError::NoReceiver { .. } => !matches!(self.route, Route::Key(_)),
+            // Without a timeout, a call to a key waits longer than any graceful move takes.
+            RemoteAskError::NoReceiver { .. } => {
+                self.has_timeout || !matches!(self.route, Route::Key(_))
+            }
             // The holder of a name can stay stopped, and keep the name.
             RemoteAskError::Ask(AskError::Dead) => matches!(self.route, Route::Name(_)),
             _ => false,

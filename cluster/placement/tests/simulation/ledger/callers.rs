@@ -133,6 +133,7 @@ impl Site {
             ..call
         });
         if let Some(timeout) = timeout {
+            self.book.change(id, |entry| entry.has_timeout = true);
             ask = ask.timeout(timeout);
         }
 

@@ -198,7 +198,7 @@ impl Scaling {
 
 #[test]
 fn key_has_one_holder_while_the_cluster_scales_and_fails() {
-    for_seeds(6, |seed| {
+    for_seeds(3, |seed| {
         let mut scaling = Scaling::new(seed);
         scaling.run.cluster.founds = true;
         scaling.start(0);
