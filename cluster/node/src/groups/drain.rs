@@ -43,7 +43,7 @@ pub(super) const STOPPED: &str = "~stopped";
 /// The member of [`STOPPED`] that stands for all actors of its node.
 pub(super) const WHOLE_NODE: &str = "*";
 
-/// The endpoint that serves a [`Flush`], and the prefix of its name.
+/// The endpoint that serves a [`Request`], and the prefix of its name.
 const TARGET: &str = "~drain/flush";
 const PREFIX: &str = "~drain";
 
@@ -59,6 +59,18 @@ const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
+/// A request between the two sides of a stop.
+#[derive(Serialize, Deserialize)]
+enum Request {
+    Flush(Flush),
+    /// Asks the node of an actor whether that actor holds a name, and is not stopping.
+    IsServing {
+        name: String,
+        target: String,
+        reply: Reply<bool>,
+    },
+}
+
 /// Asks a member to deliver what it has accepted for some actors of `node`.
 #[derive(Serialize, Deserialize)]
 struct Flush {
@@ -72,18 +84,20 @@ struct Flush {
     confirmed: Reply<()>,
 }
 
-impl RemoteMessage for Flush {
+impl RemoteMessage for Request {
     const NAME: &'static str = "treewarden/flush";
     const VERSION: u32 = 1;
 }
 
 // The side of the callers.
 
-/// Makes this node answer the [`Flush`] requests of others.
+/// Makes this node answer the [`Request`]s of others.
 pub(crate) fn serve(links: &Links, directory: &Arc<Directory>) {
     let endpoint = Arc::new(FlushEndpoint(Arc::downgrade(directory)));
     let resolver = move |_: &str, message: &str, version: u32| match (message, version) {
-        (Flush::NAME, Flush::VERSION) => Ok(Entrance::new::<Flush, Flush>(endpoint.clone())),
+        (Request::NAME, Request::VERSION) => {
+            Ok(Entrance::new::<Request, Request>(endpoint.clone()))
+        }
         _ => Err(OpenRefusal::WrongType),
     };
     links
@@ -93,12 +107,21 @@ pub(crate) fn serve(links: &Links, directory: &Arc<Directory>) {
 
 struct FlushEndpoint(Weak<Directory>);
 
-impl Endpoint<Flush> for FlushEndpoint {
-    fn offer(&self, request: Flush, _: Option<&MessageContext>) -> Offered<Flush> {
+impl Endpoint<Request> for FlushEndpoint {
+    fn offer(&self, request: Request, _: Option<&MessageContext>) -> Offered<Request> {
         let Some(directory) = self.0.upgrade() else {
             return Offered::Gone(request);
         };
-        task::detach(confirm(directory, request));
+        match request {
+            Request::Flush(flush) => task::detach(confirm(directory, flush)),
+            Request::IsServing {
+                name,
+                target,
+                reply,
+            } => {
+                reply.send(directory.with(|state| state.is_serving(&name, &target)));
+            }
+        }
         Offered::Taken
     }
 
@@ -157,6 +180,39 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
     }
 }
 
+/// Returns whether the actor's node confirms that it holds `name` and is not stopping. A node of an
+/// earlier release cannot.
+pub(super) fn is_serving<'a>(
+    directory: &'a Directory,
+    name: &'a str,
+    Address { node, target }: &'a Address,
+) -> Pin<Box<dyn Future<Output = bool> + Send + 'a>> {
+    Box::pin(async move {
+        let Some(links) = directory.links() else {
+            return false;
+        };
+        if links.id() == *node {
+            return directory.with(|state| state.is_serving(name, target));
+        }
+        if directory.with(|state| state.without_flush.contains(node)) {
+            return false;
+        }
+
+        let there = links.remote::<Request>(node, TARGET).on(Lane::Control);
+        drop(links);
+        let question = |reply| Request::IsServing {
+            name: name.to_owned(),
+            target: target.clone(),
+            reply,
+        };
+        let answer = there.ask(question).run().await;
+        if let Err(RemoteAskError::NotOpened(_)) = answer {
+            note_without_flush(directory, node);
+        }
+        answer == Ok(true)
+    })
+}
+
 // The side of the actor that stops.
 
 /// Waits until every reachable node has confirmed its messages to the local actors with these
@@ -188,13 +244,15 @@ async fn flush_member(
 
     let node = links.id();
     let version = directory.with(|state| state.replica.version_of(&node));
-    let there = links.remote::<Flush>(member, TARGET).on(Lane::Control);
-    let asking = there.ask(|confirmed| Flush {
-        node,
-        version,
-        names: names.map(<[String]>::to_vec),
-        awaits_replies: awaiting == Awaiting::Replies,
-        confirmed,
+    let there = links.remote::<Request>(member, TARGET).on(Lane::Control);
+    let asking = there.ask(|confirmed| {
+        Request::Flush(Flush {
+            node,
+            version,
+            names: names.map(<[String]>::to_vec),
+            awaits_replies: awaiting == Awaiting::Replies,
+            confirmed,
+        })
     });
 
     let mut asking = pin!(asking.run());

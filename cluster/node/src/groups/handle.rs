@@ -48,12 +48,25 @@ pub(super) struct State {
     pub(super) without_flush: Vec<NodeId>,
     /// The paths of the singleton trees that run on this node, each with a trailing slash.
     singleton_trees: Vec<String>,
-    /// The targets of the local singletons that have withdrawn their names and still run, by name.
-    former_holders: HashMap<String, String>,
+    /// The local singletons by name, for the time before and after they hold that name.
+    singletons: HashMap<String, LocalSingleton>,
     pub(super) subscribers: Subscribers,
 }
 
+struct LocalSingleton {
+    target: String,
+    /// Whether it has withdrawn its name, because it is about to stop.
+    has_withdrawn: bool,
+}
+
 impl State {
+    /// Returns whether a local actor holds this name and accepts messages.
+    pub(super) fn is_serving(&self, name: &str, target: &str) -> bool {
+        let local = self.locals.get(target);
+        self.replica.local_claimant(name) == Some(target)
+            && local.is_some_and(|local| !local.actor.is_gone() && !local.actor.is_stopped())
+    }
+
     /// Removes the entries of a local actor that is gone, and returns whether it is one.
     ///
     /// The task that watches the actor does the same and sends the change, but it may run later than
@@ -107,6 +120,12 @@ impl State {
     }
 }
 
+/// A local singleton that does not hold its name now.
+pub(super) struct Nameless<M> {
+    pub(super) actor: ActorRef<M>,
+    pub(super) has_withdrawn: bool,
+}
+
 /// Marks a tree as a running singleton until it is dropped.
 struct SingletonTree {
     directory: Arc<Directory>,
@@ -130,7 +149,7 @@ impl Directory {
                 locals: HashMap::new(),
                 without_flush: Vec::new(),
                 singleton_trees: Vec::new(),
-                former_holders: HashMap::new(),
+                singletons: HashMap::new(),
                 subscribers: Subscribers::default(),
             }),
             wake: Notify::new(),
@@ -189,7 +208,7 @@ impl Directory {
     pub(super) fn forget(&self, target: &str) {
         let forgotten = self.with(|state| {
             state.replica.withdraw(target);
-            state.former_holders.retain(|_, holder| holder != target);
+            state.singletons.retain(|_, one| one.target != target);
             state.locals.remove(target)
         });
         drop(forgotten);
@@ -362,6 +381,23 @@ impl ClusterGroups {
         self.take_back(|replica| replica.unregister(name))
     }
 
+    /// Records a singleton that is about to start. It gets its name only after that, so its own calls
+    /// to the name do not wait for a holder.
+    #[doc(hidden)]
+    pub fn expect_singleton<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
+        let record = |state: &mut State, target: &str| {
+            let singleton = LocalSingleton {
+                target: target.to_owned(),
+                has_withdrawn: false,
+            };
+            state.singletons.insert(name.to_owned(), singleton);
+            Ok(())
+        };
+
+        // The registration of the name reports the same error.
+        let _ = self.enter(actor, record);
+    }
+
     /// Removes the name of a singleton that is about to stop. The next holder waits for that stop, so
     /// the actor's own calls to the name do not wait for the next holder.
     #[doc(hidden)]
@@ -369,23 +405,29 @@ impl ClusterGroups {
         let target = target_of(actor);
         self.directory.with(|state| {
             if state.locals.contains_key(&target) {
-                state.former_holders.insert(name.to_owned(), target);
+                let singleton = LocalSingleton {
+                    target,
+                    has_withdrawn: true,
+                };
+                state.singletons.insert(name.to_owned(), singleton);
             }
         });
         self.unregister(name);
     }
 
-    /// Returns the local singleton that has withdrawn this name, unless it is gone.
-    pub(super) fn former_holder<M: RemoteMessage>(&self, name: &str) -> Option<ActorRef<M>> {
-        let local: Arc<dyn Any> = {
-            let state = self.directory.locked();
-            state
-                .locals
-                .get(state.former_holders.get(name)?)?
-                .actor
-                .clone()
-        };
-        local.downcast_ref().cloned()
+    /// Returns the local singleton that is about to get this name or has withdrawn it, unless it is
+    /// gone.
+    pub(super) fn local_singleton<M: RemoteMessage>(&self, name: &str) -> Option<Nameless<M>> {
+        let state = self.directory.locked();
+        let singleton = state.singletons.get(name)?;
+        let has_withdrawn = singleton.has_withdrawn;
+        let local: Arc<dyn Any> = state.locals.get(&singleton.target)?.actor.clone();
+        drop(state);
+
+        Some(Nameless {
+            actor: local.downcast_ref().cloned()?,
+            has_withdrawn,
+        })
     }
 
     /// Returns the addresses of a group's members, including those on unreachable nodes. Nodes with

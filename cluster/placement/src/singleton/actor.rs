@@ -15,7 +15,7 @@ use treewarden_cluster::{
     remote::RemoteMessage,
     singleton::{SingletonConfig, SingletonOptions, Term},
 };
-use treewarden_runtime::{Actor, AddressState, Failure};
+use treewarden_runtime::{Actor, AddressState, Failure, Init};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
 use super::{Deposed, tree_child};
@@ -36,6 +36,9 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///
 /// The actor's state does not move: each holder builds a new actor. An actor that fails, also at its
 /// start, is restarted with a backoff from 100 ms to 10 s, and never stops the enclosing tree.
+///
+/// The actor gets its name after it has started. In `started`, its own tell to that name is queued,
+/// and its own ask fails at once.
 ///
 /// # Calls during a failover
 ///
@@ -104,9 +107,17 @@ impl<M: RemoteMessage> Singleton<M> {
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let factory = Arc::new(factory);
+        let groups = node.groups();
+        let own_name: Arc<str> = name.into();
         let actor = move |term: Term| {
             let factory = factory.clone();
-            Child::actor("actor", move |_init| factory(term)).backoff(backoff())
+            let groups = groups.clone();
+            let name = own_name.clone();
+            let child = Child::actor("actor", move |init: Init<M>| {
+                groups.expect_singleton(&name, &init.myself());
+                factory(term)
+            });
+            child.backoff(backoff())
         };
 
         Self {

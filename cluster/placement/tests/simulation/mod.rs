@@ -10,6 +10,7 @@
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
 //! | `topics`, `directory` | Topics across nodes; snapshots and watches of names and groups |
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
+//! | `needless_waits` | Calls by name that no change of the directory could help |
 //! | `leaves` | Tells through remote references, from and to a node that leaves |
 //! | `scale` | Many names, members and monitors on one node |
 //! | `histories` | Random sequences of operations and faults |
@@ -29,6 +30,7 @@ mod holders;
 mod keyed;
 mod leaves;
 mod ledger;
+mod needless_waits;
 #[allow(dead_code, reason = "these tests use only some of its faults")]
 #[path = "../../../../app/src/testkit/simulation/network.rs"]
 mod network;

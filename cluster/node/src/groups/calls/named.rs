@@ -21,7 +21,7 @@ use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms}
 use super::ask::Question;
 use crate::{
     groups::{
-        Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
+        Address, ClusterGroups, ClusterRef, ClusterTellError, Found, drain,
         local::LocalAsks,
         watch::{Subject, Watch},
     },
@@ -100,7 +100,7 @@ struct Lookup<M> {
 
 struct Holder<M> {
     actor: ClusterRef<M>,
-    /// `None` for a holder that calls itself at the end of its handover.
+    /// `None` for a singleton that calls itself while it does not hold its name.
     address: Option<Arc<Address>>,
     /// Whether its node has announced that it is draining or stopped. A local holder refuses
     /// messages itself, so this is set only for one that calls itself at the end of its handover.
@@ -310,13 +310,13 @@ impl<M: RemoteMessage> Named<M> {
             return Ok(holder);
         }
 
-        // The next holder waits for this handler. A handover lasts while the mailbox has messages, so
-        // a further one is still handled then.
-        let former = self.groups.former_holder::<M>(&self.name);
-        if let Some(myself) = former.filter(|actor| actor.is_current()) {
+        // The name gets no holder while this start or handler waits. A handover lasts while the
+        // mailbox has messages, so a further one is still handled then.
+        let singleton = self.groups.local_singleton::<M>(&self.name);
+        if let Some(myself) = singleton.filter(|singleton| singleton.actor.is_current()) {
             return Ok(Holder {
-                is_stopped: myself.queue_depth() == 0,
-                actor: ClusterRef::Local(myself),
+                is_stopped: myself.has_withdrawn && myself.actor.queue_depth() == 0,
+                actor: ClusterRef::Local(myself.actor),
                 address: None,
                 asks: None,
             });
@@ -419,12 +419,22 @@ impl<M: RemoteMessage> Named<M> {
         let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
         let is_unchanged =
             |now: Holder<M>| now.actor == holder.actor && (now.is_stopped || !holder.is_stopped);
+
+        // A handler can refuse an ask with `Dead` too, and then the directory never changes.
+        let mut is_serving = Box::pin(async {
+            let directory = &self.groups.directory;
+            if holder.is_stopped || !drain::is_serving(directory, &self.name, address).await {
+                pending().await
+            }
+        });
+
         while self.look_up().is_some_and(is_unchanged) {
             let changed = async {
                 tokio::select! {
                     biased;
                     change = name.changed() => change,
                     change = stop.changed() => change,
+                    () = &mut is_serving => None,
                 }
             };
             if !matches!(timeout_at(deadline, changed).await, Ok(Some(()))) {

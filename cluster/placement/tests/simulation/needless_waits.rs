@@ -1,0 +1,95 @@
+//! Calls by name that no change of the directory could help. They end at once.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+use treewarden_cluster::ActorHandle;
+use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
+use treewarden_placement::singleton::Singleton;
+use treewarden_runtime::{Actor, AskError, Context, Failure, Reply};
+
+use super::cluster::{Cluster, Kind, SECOND};
+
+const NAME: &str = "desk";
+
+#[derive(Serialize, Deserialize)]
+enum Msg {
+    Note(String),
+    Notes(Reply<Vec<String>>),
+    /// Is refused as if it had been forwarded to an actor that has stopped.
+    Refuse(Reply<()>),
+}
+
+impl RemoteMessage for Msg {
+    const NAME: &'static str = "test/desk";
+    const VERSION: u32 = 1;
+}
+
+struct Desk {
+    by_name: ActorHandle<Msg>,
+    notes: Vec<String>,
+}
+
+impl Actor for Desk {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
+        let asked = self.by_name.ask(Msg::Notes).await;
+        let note = Msg::Note(format!("{asked:?}"));
+        assert!(self.by_name.tell(note).await.is_ok());
+        Ok(())
+    }
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        match message {
+            Msg::Note(note) => self.notes.push(note),
+            Msg::Notes(reply) => reply.send(self.notes.clone()),
+            Msg::Refuse(reply) => reply.refuse(AskError::Dead),
+        }
+        Ok(())
+    }
+}
+
+/// Starts two nodes, of which the first has the singleton.
+fn started() -> Cluster {
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.start(1, Kind::Plain);
+    cluster.on(0, async |program| {
+        let by_name = program.node.groups().named(NAME);
+        let singleton = Singleton::new(NAME, &program.node, move |_| {
+            std::future::ready(Ok(Desk {
+                by_name: by_name.clone(),
+                notes: Vec::new(),
+            }))
+        });
+        program.tree.start_child(singleton).await.unwrap();
+    });
+    cluster.run_for(3 * SECOND);
+    cluster
+}
+
+#[test]
+fn singleton_that_calls_its_name_at_its_start_does_not_wait() {
+    let notes = started().on(1, async |program| {
+        let desk = program.node.groups().named(NAME);
+        desk.ask(Msg::Notes).timeout(SECOND).await
+    });
+    assert_eq!(notes, Ok(vec!["Err(Ask(SelfAsk))".to_owned()]));
+}
+
+#[test]
+fn refusal_of_a_running_holder_is_returned_at_once() {
+    let mut cluster = started();
+    for machine in [0, 1] {
+        cluster.on(machine, async |program| {
+            let desk = program.node.groups().named(NAME);
+            let began = Instant::now();
+            let refused = desk.ask(Msg::Refuse).await;
+            assert_eq!(refused, Err(RemoteAskError::Ask(AskError::Dead)));
+            assert!(began.elapsed() < SECOND / 2, "{:?}", began.elapsed());
+        });
+    }
+}
