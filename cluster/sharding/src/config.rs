@@ -59,6 +59,10 @@ impl ShardingConfig {
     /// The nodes keep the assignment in memory. If all of them stop at the same time, the ranges
     /// are assigned again from scratch. The names of the leases start with `sharding/NAME/`, so
     /// clusters that share a provider need different names.
+    ///
+    /// A node that has not [joined](treewarden_cluster::Node::joined) coordinates only after no
+    /// other node has done so for a whole session. Give every node seeds, because a node without
+    /// them would assign the ranges of a running cluster again.
     pub fn by_leases(name: impl Into<String>, leases: Arc<dyn Lease>) -> Self {
         Self {
             name: name.into(),

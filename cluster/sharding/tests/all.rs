@@ -15,6 +15,7 @@ mod ledger;
 mod missing_stores;
 mod moves;
 mod names;
+mod newcomers;
 mod reminders;
 mod replicated;
 mod seen;

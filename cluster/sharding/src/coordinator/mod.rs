@@ -10,6 +10,7 @@
 //! The coordinator does not infer the loss of a node from timeouts. It acquires the lease of the
 //! node's session, which succeeds only after that session has ended.
 
+mod newcomer;
 mod outage;
 mod probation;
 mod roster;
@@ -65,6 +66,13 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
 
     loop {
         let name = format!("sharding/{}/planner", config.name);
+
+        if config.assignment.is_none() {
+            tokio::select! {
+                () = newcomer::wait_for_turn(&shared, &name) => {}
+                () = &mut stop => return,
+            }
+        }
 
         // Each term needs a new holder name, or it could get the lease of the previous term back.
         let holder = unique_holder(&state.node.id());
