@@ -179,3 +179,16 @@ fn database_of_the_shell_is_never_used() {
         "{text}"
     );
 }
+
+#[test]
+fn each_voter_has_its_own_directory() {
+    let dir = temp_dir();
+    let script = "echo \"file $TREEWARDEN__NODE_FILE\"";
+    let (text, _) = said(&dev(&dir, script).output().unwrap());
+
+    let (_, file) = text.split_once("| file ").expect(&text);
+    let file = std::path::Path::new(file.lines().next().unwrap());
+    let config = treewarden_cluster::NodeConfig::from_file(file).unwrap();
+    let own = file.with_file_name(config.name()).join("consensus");
+    assert_eq!(config.consensus_settings().unwrap().dir(), own);
+}

@@ -154,7 +154,10 @@ impl Layout {
              plaintext_links_on_loopback = true\n"
         );
         if self.storage == Storage::Voters {
-            settings.push_str("\n[consensus]\nvoters = [\"n1\", \"n2\", \"n3\"]\n");
+            // The default directory is beside the file, where all voters would share it.
+            settings += &format!(
+                "\n[consensus]\nvoters = [\"n1\", \"n2\", \"n3\"]\ndir = \"n{node}/consensus\"\n"
+            );
         }
         settings
     }
