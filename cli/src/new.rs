@@ -1,4 +1,4 @@
-//! `treewarden new`: generates a small service with tests, a Dockerfile and a systemd unit.
+//! `treewarden new`: generates a small service with tests and the files that deploy it.
 //!
 //! The files are written to a temporary directory that is then renamed, so the service appears
 //! completely or not at all.
@@ -67,8 +67,68 @@ const DURABLE_FILES: [(&str, &str); 16] = [
     ("my-service.service", include_str!("../template/service.unit")),
 ];
 
+/// The files of the template for a cluster of plain actors.
+#[rustfmt::skip]
+const CLUSTER_FILES: [(&str, &str); 11] = [
+    ("Cargo.toml", include_str!("../template/cluster/manifest.toml")),
+    ("README.md", include_str!("../template/cluster/README.md")),
+    ("src/lib.rs", include_str!("../template/cluster/src/lib.rs")),
+    ("src/room.rs", include_str!("../template/cluster/src/room.rs")),
+    ("src/http.rs", include_str!("../template/cluster/src/http.rs")),
+    ("src/main.rs", include_str!("../template/cluster/src/main.rs")),
+    ("tests/service.rs", include_str!("../template/cluster/tests/service.rs")),
+    ("Dockerfile", include_str!("../template/cluster/Dockerfile")),
+    ("kubernetes.yaml", include_str!("../template/cluster/kubernetes.yaml")),
+    (".dockerignore", include_str!("../template/durable/dockerignore")),
+    (".gitignore", include_str!("../template/durable/gitignore")),
+];
+
 /// The longest name of an app.
 const DURABLE_NAME_MAX: usize = 48;
+
+/// The longest name of a cluster. A Deployment adds 17 characters to it, and a node's name has at
+/// most 64.
+const CLUSTER_NAME_MAX: usize = 47;
+
+/// The kinds of service.
+#[derive(Clone, Copy)]
+enum Template {
+    Plain,
+    Durable,
+    Cluster,
+}
+
+impl Template {
+    /// Returns the names and texts of the files.
+    ///
+    /// The templates need different crate names to be built in one workspace.
+    fn files(self) -> Vec<(&'static str, String)> {
+        match self {
+            Self::Plain => FILES.map(|(file, text)| (file, text.to_owned())).into(),
+            // An app shares the systemd unit, but takes no settings file as its argument.
+            Self::Durable => Vec::from(DURABLE_FILES.map(|(file, text)| {
+                let text = text.replace("my_durable_service", "my_service");
+                (file, text.replace(" /etc/my-service.toml", ""))
+            })),
+            Self::Cluster => Vec::from(
+                CLUSTER_FILES
+                    .map(|(file, text)| (file, text.replace("my_cluster_service", "my_service"))),
+            ),
+        }
+    }
+
+    fn check_name(self, name: &str) -> Result<(), &'static str> {
+        match self {
+            Self::Durable if name.len() > DURABLE_NAME_MAX => {
+                Err("the name of a durable service has at most 48 characters")
+            }
+            Self::Cluster if name.len() > CLUSTER_NAME_MAX => {
+                Err("the name of a cluster has at most 47 characters")
+            }
+            _ => check_name(name),
+        }
+    }
+}
 
 /// The source of the new service's dependency on Treewarden.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -288,7 +348,7 @@ fn is_in_workspace(folder: &Path) -> bool {
 /// Fails if the name or the source is invalid, or if the directory exists or cannot be written.
 /// Nothing is left behind.
 pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
-    generate(folder, source, false)
+    generate(folder, source, Template::Plain)
 }
 
 /// Like [`write()`], for a service with durable entities that runs alone or as a cluster.
@@ -297,26 +357,21 @@ pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
 ///
 /// See [`write()`]. The name has at most 48 characters.
 pub fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError> {
-    generate(folder, source, true)
+    generate(folder, source, Template::Durable)
 }
 
-/// Returns the names and texts of a template's files.
-fn template(is_durable: bool) -> Vec<(&'static str, String)> {
-    if is_durable {
-        // The two templates need different crate names to be built in one workspace. They share
-        // the systemd unit, but an app takes no settings file as its argument.
-        Vec::from(DURABLE_FILES.map(|(file, text)| {
-            let text = text.replace("my_durable_service", "my_service");
-            (file, text.replace(" /etc/my-service.toml", ""))
-        }))
-    } else {
-        FILES.map(|(file, text)| (file, text.to_owned())).into()
-    }
+/// Like [`write()`], for a cluster of identical nodes with one actor for each key.
+///
+/// # Errors
+///
+/// See [`write()`]. The name has at most 47 characters.
+pub fn write_cluster(folder: &Path, source: &Source) -> Result<String, NewError> {
+    generate(folder, source, Template::Cluster)
 }
 
-/// Validates the name and the source, and writes the files of the plain or the durable template.
+/// Validates the name and the source, and writes the files of the template.
 /// Returns the instructions to print.
-fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, NewError> {
+fn generate(folder: &Path, source: &Source, template: Template) -> Result<String, NewError> {
     // The absolute path gives `.` a name too.
     let whole = std::path::absolute(folder).unwrap_or_default();
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
@@ -325,14 +380,7 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
         return Err(NewError::Exists(folder.to_owned()));
     }
 
-    // A durable service uses its name as that of its app, which has a lower limit.
-    let check = |name: &str| {
-        if is_durable && name.len() > DURABLE_NAME_MAX {
-            Err("the name of a durable service has at most 48 characters")
-        } else {
-            check_name(name)
-        }
-    };
+    let check = |name: &str| template.check_name(name);
     check(&name).map_err(|wrong| NewError::Name {
         name: name.clone().into_owned(),
         wrong,
@@ -340,7 +388,7 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
     })?;
     let mut files: Vec<(String, String)> = {
         let words = Words::of(&name, source)?;
-        let files = template(is_durable).into_iter();
+        let files = template.files().into_iter();
         files
             .map(|(file, text)| (words.put_into(file), words.put_into(&text)))
             .collect()

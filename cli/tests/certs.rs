@@ -1,4 +1,4 @@
-//! Tests of `treewarden certs`.
+//! Tests of `treewarden certs` and `treewarden secret`.
 
 use std::{fs, path::Path, process::Output};
 
@@ -206,4 +206,15 @@ fn unusable_ca_key_is_rejected_with_exit_code_two() {
         assert!(said.contains(complaint), "{said}");
         assert!(!dir.join("b-key.pem").exists() && !dir.join("b.pem").exists());
     }
+}
+
+#[test]
+fn each_secret_is_new_and_long_enough() {
+    let secret = || {
+        let (text, code) = common::said(&common::command().arg("secret").output().unwrap());
+        assert_eq!(code, Some(0), "{text}");
+        treewarden_certs::ClusterSecret::parse(&text).unwrap();
+        text
+    };
+    assert_ne!(secret(), secret());
 }

@@ -22,6 +22,7 @@ fn new_service_uses_the_git_revision_and_has_no_placeholders() {
     let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let line = format!("git = \"file://{}\", rev = \"v1\"", checkout.display());
     assert!(manifest.contains(&line), "{manifest}");
+    assert!(shop.join("my-shop.service").exists());
     assert_has_no_placeholders(&shop);
 }
 
@@ -36,10 +37,50 @@ fn durable_service_uses_app_and_has_its_own_name() {
     assert!(manifest.contains("treewarden = { path = "), "{manifest}");
     let main = fs::read_to_string(shop.join("src/main.rs")).unwrap();
     assert!(main.contains("App::run(\"my-shop\""), "{main}");
+    assert!(shop.join("my-shop.service").exists());
     assert_has_no_placeholders(&shop);
 
     let refused = new(scratch.path(), &[&"s".repeat(49), "--durable"]);
     assert_eq!(refused.status.code(), Some(2), "{refused:?}");
+}
+
+#[tokio::test]
+async fn deployment_of_a_cluster_configures_a_node_and_finds_unready_pods() {
+    let scratch = temp_dir();
+    let written = new(scratch.path(), &["my_game", "--cluster"]);
+    assert!(written.status.success(), "{written:?}");
+    let game = scratch.path().join("my_game");
+    assert_has_no_placeholders(&game);
+
+    let manifest = fs::read_to_string(game.join("kubernetes.yaml")).unwrap();
+    let objects = yaml_rust2::YamlLoader::load_from_str(&manifest).unwrap();
+    let is_deployment = |object: &&yaml_rust2::Yaml| object["kind"].as_str() == Some("Deployment");
+    let deployment = objects.iter().find(is_deployment).unwrap();
+    let variables = &deployment["spec"]["template"]["spec"]["containers"][0]["env"];
+    let variables = variables.as_vec().unwrap().iter().map(|variable| {
+        // Kubernetes inserts the secret, the pod's name and its address.
+        let field = variable["valueFrom"]["fieldRef"]["fieldPath"].as_str();
+        let value = variable["value"].as_str().unwrap_or(match field {
+            Some("metadata.name") => "my-game-5d8f7c9b6d-x2x9q",
+            Some(_) => "192.0.2.7",
+            None => "0123456789abcdef0123456789abcdef",
+        });
+        (variable["name"].as_str().unwrap(), value)
+    });
+    let variables: Vec<_> = variables.collect();
+
+    let headless = &objects[0];
+    let seed = format!("{}:7946", headless["metadata"]["name"].as_str().unwrap());
+    assert!(variables.contains(&("TREEWARDEN__CLUSTER_SEEDS", &seed)));
+    assert_eq!(
+        headless["spec"]["publishNotReadyAddresses"].as_bool(),
+        Some(true)
+    );
+
+    let config = treewarden_cluster::NodeConfig::from_variables("my_game", variables);
+    let config = config.await.unwrap();
+    assert_eq!(config.name(), "my-game-5d8f7c9b6d-x2x9q");
+    config.check().unwrap();
 }
 
 #[cfg(unix)]
@@ -72,7 +113,11 @@ fn container_listens_on_the_port_of_its_platform() {
 #[test]
 fn image_has_ca_certificates_and_copies_no_build_output_or_keys() {
     let scratch = temp_dir();
-    for args in [&["plain"][..], &["durable", "--durable"]] {
+    for args in [
+        &["plain"][..],
+        &["durable", "--durable"],
+        &["cluster", "--cluster"],
+    ] {
         assert!(new(scratch.path(), args).status.success());
         let file = fs::read_to_string(scratch.path().join(args[0]).join("Dockerfile")).unwrap();
         let (_, last_stage) = file.rsplit_once("\nFROM ").unwrap();
@@ -98,13 +143,14 @@ fn assert_has_no_placeholders(shop: &Path) {
         .iter()
         .flat_map(|folder| fs::read_dir(folder).unwrap());
     let files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
-    assert!(files.contains(&shop.join("my-shop.service")), "{files:?}");
+    assert!(files.contains(&shop.join("Dockerfile")), "{files:?}");
     for file in files.iter().filter(|file| file.is_file()) {
         let text = fs::read_to_string(file).unwrap();
         for word in [
             "my-service",
             "my_service",
             "my_durable_service",
+            "my_cluster_service",
             "MY_SERVICE",
             "__treewarden",
             "__docker",

@@ -1,5 +1,7 @@
-//! The tests of both services that `treewarden new` writes.
+//! The tests of the services that `treewarden new` writes.
 
+#[path = "../../cli/template/cluster/tests/service.rs"]
+mod cluster;
 #[path = "../../cli/template/durable/tests/service.rs"]
 mod durable;
 #[path = "../../cli/template/tests/service.rs"]

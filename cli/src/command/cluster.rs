@@ -1,4 +1,4 @@
-//! The commands that set up a cluster: `certs`, `check` and `member`.
+//! The commands that set up a cluster: `secret`, `certs`, `check` and `member`.
 
 use std::{io, net::SocketAddr, path::PathBuf};
 
@@ -11,6 +11,21 @@ use crate::{
     certs, check,
     member::{self, MemberError},
 };
+
+/// Print a new secret for a cluster without certificate files
+///
+/// Give it to all nodes in the variable TREEWARDEN__CLUSTER_SECRET. They derive
+/// the gossip key and their certificates from it.
+#[derive(Args)]
+#[command(verbatim_doc_comment)]
+pub(crate) struct Secret {}
+
+impl Secret {
+    pub(super) fn run(self) -> Result<(), Failure> {
+        let secret = certs::ClusterSecret::generate().map_err(|error| Failure::of(false, error))?;
+        print(format!("{secret}\n"))
+    }
+}
 
 /// Create a cluster's CA, node certificates and gossip key
 ///

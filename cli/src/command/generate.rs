@@ -11,7 +11,7 @@ use crate::new::{self, Source};
 /// Generate a new service
 ///
 /// The service is an actor behind HTTP, with configuration, tests, a Dockerfile and
-/// a systemd unit. It is named after its directory.
+/// a systemd unit or a Kubernetes manifest. It is named after its directory.
 #[derive(Args)]
 #[command(verbatim_doc_comment)]
 pub(crate) struct New {
@@ -20,6 +20,9 @@ pub(crate) struct New {
     /// Generate durable entities that run alone, on PostgreSQL or as a cluster
     #[arg(long)]
     durable: bool,
+    /// Generate a cluster of identical nodes with one actor for each key, and no disks
+    #[arg(long, conflicts_with = "durable")]
+    cluster: bool,
     /// Depend on this Git repository
     #[arg(long, value_name = "URL")]
     git: Option<String>,
@@ -48,6 +51,8 @@ impl New {
         };
         let written = if self.durable {
             new::write_durable(&self.dir, &source)
+        } else if self.cluster {
+            new::write_cluster(&self.dir, &source)
         } else {
             new::write(&self.dir, &source)
         };

@@ -39,6 +39,7 @@ pub(crate) enum Command {
     New(generate::New),
     #[cfg(unix)]
     Dev(crate::dev::Args),
+    Secret(cluster::Secret),
     Certs(cluster::Certs),
     Check(cluster::Check),
     Member(cluster::Member),
@@ -193,6 +194,7 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Dev(args) => {
             crate::dev::execute(&args).map_err(|error| Failure::of(error.is_invalid_input(), error))
         }
+        Command::Secret(args) => args.run(),
         Command::Certs(args) => args.run(),
         Command::Check(args) => args.run(),
         Command::Member(args) => args.run(),

@@ -11,6 +11,7 @@ use treewarden_testkit::LogCapture;
 
 const SECRET: &str = "TREEWARDEN__CLUSTER_SECRET";
 const SEEDS: &str = "TREEWARDEN__CLUSTER_SEEDS";
+const MEMBERS_MIN: &str = "TREEWARDEN__CLUSTER_MEMBERS_MIN";
 const NAME: &str = "TREEWARDEN__NODE_NAME";
 const LISTEN: &str = "TREEWARDEN__CLUSTER_LISTEN";
 const ADVERTISE: &str = "TREEWARDEN__CLUSTER_ADVERTISE";
@@ -78,6 +79,18 @@ async fn nodes_call_each_other_in_each_step_of_a_rotation() {
             soon(from.remote(&to.id(), "echo").ask(Ping)).await.unwrap();
         }
     }
+}
+
+#[tokio::test]
+async fn single_replica_joins_if_one_member_is_enough() {
+    let variables = [
+        (SECRET, OLD),
+        (SEEDS, "file:no-seeds"),
+        (LISTEN, "127.0.0.1:0"),
+        (MEMBERS_MIN, "1"),
+    ];
+    let node = Node::start(&System::new("game"), config(&variables).await.unwrap()).await;
+    soon(node.unwrap().joined()).await.unwrap();
 }
 
 #[tokio::test]
@@ -153,6 +166,7 @@ async fn mistake_in_the_variables_starts_no_cluster_of_one() {
         (&[(SECRET, OLD), (SEEDS, "127.0.0.1:7000,game")], "seed 2"),
         (&[(SECRET, OLD), seeds, (NAME, "a b")], NAME),
         (&[(SECRET, OLD), seeds, (LISTEN, "7000")], LISTEN),
+        (&[(SECRET, OLD), seeds, (MEMBERS_MIN, "0")], MEMBERS_MIN),
         (&[(SECRET, OLD), seeds, (ADVERTISE, "0.0.0.0")], ADVERTISE),
     ] {
         let error = error(variables).await;

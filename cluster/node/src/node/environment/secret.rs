@@ -2,6 +2,7 @@
 
 use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket},
+    num::NonZeroUsize,
     time::Duration,
 };
 
@@ -10,7 +11,7 @@ use treewarden_base::random::fresh_seed;
 use treewarden_certs::ClusterSecret;
 use treewarden_runtime::Failure;
 
-use super::variables::{ADVERTISE, LISTEN, NAME, SECRET, SEEDS, Variables};
+use super::variables::{ADVERTISE, LISTEN, MEMBERS_MIN, NAME, SECRET, SEEDS, Variables};
 use crate::{
     agent::Seed,
     node::{
@@ -38,11 +39,17 @@ pub(super) async fn config(
         Ok::<_, Failure>(text.filter(|text| !text.is_empty()))
     };
     let (seeds, name) = (given(SEEDS)?, given(NAME)?);
+    let members_min = given(MEMBERS_MIN)?;
     let (listen, advertise) = (given(LISTEN)?, given(ADVERTISE)?);
 
     // The errors below do not quote a value, which may be a secret in the wrong variable.
     let secret = ClusterSecret::parse(secret).map_err(|error| invalid(SECRET, error))?;
     let seeds = parse_seeds(&seeds.unwrap_or_default())?;
+    let members_min = members_min.map(|text| {
+        let members = text.parse::<NonZeroUsize>();
+        members.map_err(|_| invalid(MEMBERS_MIN, "write a number from 1 up"))
+    });
+    let members_min = members_min.transpose()?;
     let listen =
         listen.map(|text| address(&text).ok_or_else(|| invalid(LISTEN, "write IP:PORT or :PORT")));
     let advertise = advertise.map(|text| {
@@ -60,12 +67,14 @@ pub(super) async fn config(
         }
     })?;
 
-    Ok(NodeConfig::new(cluster, name)
+    let mut config = NodeConfig::new(cluster, name)
         .listen(addresses.listen)
         .advertise(addresses.advertise)
         .seeds(seeds)
         .keyring(secret.keyring(cluster))
-        .credentials(secret.credentials(&identity)?))
+        .credentials(secret.credentials(&identity)?);
+    config.members_min = members_min.map(NonZeroUsize::get);
+    Ok(config)
 }
 
 fn invalid(variable: &str, reason: impl std::fmt::Display) -> Failure {

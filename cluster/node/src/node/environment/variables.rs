@@ -14,11 +14,20 @@ const PREFIX: &str = "TREEWARDEN__";
 pub(super) const NODE_FILE: &str = "TREEWARDEN__NODE_FILE";
 pub(super) const SECRET: &str = "TREEWARDEN__CLUSTER_SECRET";
 pub(super) const SEEDS: &str = "TREEWARDEN__CLUSTER_SEEDS";
+pub(super) const MEMBERS_MIN: &str = "TREEWARDEN__CLUSTER_MEMBERS_MIN";
 pub(super) const NAME: &str = "TREEWARDEN__NODE_NAME";
 pub(super) const LISTEN: &str = "TREEWARDEN__CLUSTER_LISTEN";
 pub(super) const ADVERTISE: &str = "TREEWARDEN__CLUSTER_ADVERTISE";
 
-const ALL: [&str; 6] = [NODE_FILE, SECRET, SEEDS, NAME, LISTEN, ADVERTISE];
+const ALL: [&str; 7] = [
+    NODE_FILE,
+    SECRET,
+    SEEDS,
+    MEMBERS_MIN,
+    NAME,
+    LISTEN,
+    ADVERTISE,
+];
 
 /// The variables that have not been read yet. It has no `Debug`, because they include secrets.
 pub(super) struct Variables(BTreeMap<OsString, OsString>);

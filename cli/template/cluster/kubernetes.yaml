@@ -1,0 +1,128 @@
+# Identical nodes for Kubernetes 1.27 or later.
+#
+# Replace the image and the sizes. Then create the secret once, and apply the file.
+#
+#   $ kubectl create secret generic __dnsname__-cluster --from-literal=secret=$(treewarden secret)
+#   $ kubectl apply -f kubernetes.yaml
+
+# The nodes find each other through this name. It includes unready pods, because a pod is not ready
+# before it has joined.
+apiVersion: v1
+kind: Service
+metadata:
+  name: __dnsname__-nodes
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: __dnsname__}
+  ports:
+    - {name: links, port: 7946, protocol: TCP}
+    - {name: gossip, port: 7946, protocol: UDP}
+---
+# Clients send their requests to this service, which routes them to ready pods only.
+apiVersion: v1
+kind: Service
+metadata:
+  name: __dnsname__
+spec:
+  selector: {app: __dnsname__}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: __dnsname__
+spec:
+  # With three or more, the others have the majority that declares a crashed node down. If an
+  # autoscaler sets the number, delete this line, or each `kubectl apply` resets it.
+  replicas: 3
+  # A new pod is ready before an old one hands over its rooms.
+  strategy:
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  minReadySeconds: 5
+  selector:
+    matchLabels: {app: __dnsname__}
+  template:
+    metadata:
+      labels: {app: __dnsname__}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9464"
+    spec:
+      # Longer than the shutdown timeouts of all children of the program together.
+      terminationGracePeriodSeconds: 120
+      # The program does not call the Kubernetes API. Leases from Kubernetes would need the token.
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: __dnsname__}
+      containers:
+        - name: __dnsname__
+          image: registry.example/__dnsname__:1
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          ports:
+            - {name: http, containerPort: 8080}
+            - {name: links, containerPort: 7946, protocol: TCP}
+            - {name: gossip, containerPort: 7946, protocol: UDP}
+            - {name: ops, containerPort: 9464}
+          env:
+            - name: TREEWARDEN__CLUSTER_SECRET
+              valueFrom:
+                secretKeyRef: {name: __dnsname__-cluster, key: secret}
+            # A network policy must allow TCP and UDP to this port.
+            - {name: TREEWARDEN__CLUSTER_SEEDS, value: "__dnsname__-nodes:7946"}
+            # A majority of the replicas, so that pods behind a partition form no second cluster.
+            - {name: TREEWARDEN__CLUSTER_MEMBERS_MIN, value: "2"}
+            - name: TREEWARDEN__NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: TREEWARDEN__CLUSTER_ADVERTISE
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
+            # With IPv6 or both families, write [::] instead of 0.0.0.0 in the next two addresses.
+            - {name: TREEWARDEN__LISTEN, value: "0.0.0.0:8080"}
+            # The dashboard is reachable with `kubectl port-forward deployment/__dnsname__ 9465`.
+            - {name: TREEWARDEN__OPERATE, value: "0.0.0.0:9464"}
+          # The other two probes wait for this one.
+          startupProbe:
+            httpGet: {path: /startupz, port: ops}
+            periodSeconds: 2
+            failureThreshold: 300
+          # An unready pod gets no requests and halts a rolling update.
+          readinessProbe:
+            httpGet: {path: /readyz, port: ops}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 5
+          # Kubernetes restarts the container only if its runtime has run no task for a minute.
+          livenessProbe:
+            httpGet: {path: /livez, port: ops}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            requests: {cpu: 500m, memory: 256Mi}
+            limits: {memory: 256Mi}
+---
+# Draining machines evicts one pod at a time, and no ready pod while another one is unready.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: __dnsname__
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: __dnsname__}
