@@ -9,12 +9,16 @@ use serde_json::Value;
 
 use crate::escape;
 
+/// How many cluster-wide names are shown.
+const NAMES_MAX: usize = 8;
+
 pub(super) fn render(text: &mut String, service: &Value) {
     let sums = Some(&service["whole"]).filter(|whole| whole.is_object());
     scope(text, service);
     entities(text, sums.unwrap_or(service));
     work(text, sums.unwrap_or(service));
     cluster(text, service);
+    directory(text, &service["directory"]);
     backups(text, service);
 }
 
@@ -217,6 +221,33 @@ fn cluster(text: &mut String, service: &Value) {
     }
 }
 
+/// Renders the broken links, and where the singletons, the keys and the first names are.
+fn directory(text: &mut String, directory: &Value) {
+    let entries = list(&directory["entries"]).iter();
+    let (names, others): (Vec<_>, Vec<_>) = entries.partition(|entry| entry["kind"] == "name");
+    let shown = others.iter().chain(names.iter().take(NAMES_MAX));
+
+    for (index, entry) in shown.enumerate() {
+        if index == 0 {
+            let _ = writeln!(
+                text,
+                "\n{:<38} {:<10} node",
+                "SINGLETONS, NAMES, LINKS", "kind"
+            );
+        }
+        let title = name(&entry["name"]);
+        let kind = name(&entry["kind"]);
+        let place = Some(name(&entry["place"])).filter(|place| !place.is_empty());
+        let place = place.as_deref().unwrap_or("no holder");
+        let _ = writeln!(text, "{title:<38} {kind:<10} {place}");
+    }
+
+    let omitted = number(&directory["omitted"]) + names.len().saturating_sub(NAMES_MAX) as u64;
+    if omitted > 0 {
+        let _ = writeln!(text, "  more names: {omitted}");
+    }
+}
+
 fn backups(text: &mut String, service: &Value) {
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)
@@ -296,6 +327,33 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn singletons_and_broken_links_are_shown_before_the_first_names() {
+        let entry = |kind, name: &str, place| json!({ "kind": kind, "name": name, "place": place });
+        let mut entries = vec![
+            entry("link", "c", "broken"),
+            entry("singleton", "scores", "a"),
+            entry("singleton", "cron", ""),
+        ];
+        entries.extend((0..10).map(|number| entry("name", &format!("user-{number}"), "b")));
+        let mut text = String::new();
+        render(
+            &mut text,
+            &json!({ "directory": { "entries": entries, "omitted": 5 } }),
+        );
+
+        let words = |line: &str| Vec::from_iter(line.split_whitespace()).join(" ");
+        let lines: Vec<_> = text.lines().skip(2).map(words).collect();
+        let first = [
+            "c link broken",
+            "scores singleton a",
+            "cron singleton no holder",
+            "user-0 name b",
+        ];
+        assert_eq!(lines[..4], first);
+        assert_eq!(lines[10..], ["user-7 name b", "more names: 7"]);
+    }
 
     #[test]
     fn keys_cannot_control_the_terminal_and_empty_views_are_left_out() {

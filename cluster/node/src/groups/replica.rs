@@ -252,6 +252,11 @@ impl Replica {
         all
     }
 
+    /// Returns the holder of each name.
+    pub(super) fn holders(&self) -> &BTreeMap<String, Address> {
+        &self.holders
+    }
+
     pub(super) fn snapshot(&self) -> DirectorySnapshot {
         let names = self.holders.iter().filter(|(name, _)| !is_internal(name));
         let names = names.map(|(name, holder)| (name.clone(), holder.clone()));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Address, Change, Changes, ClusterGroups, handle::State};
+use super::{Address, Change, Changes, ClusterGroups, Directory, handle::State};
 use crate::membership::NodeId;
 
 /// The names and groups of the cluster at one moment, as one node sees them.
@@ -104,6 +104,37 @@ impl DirectoryWatch {
         self.changes = Some(changes);
         Some(DirectoryUpdate::Snapshot(snapshot))
     }
+}
+
+/// Bounded lists for operators, which do not copy the whole directory.
+impl Directory {
+    /// Returns the names that start with `prefix`, each with the node of its holder.
+    pub(crate) fn holders_with_prefix(&self, prefix: &str) -> Vec<(String, NodeId)> {
+        self.with(|state| with_prefix(state, prefix).map(with_node).collect())
+    }
+
+    /// Returns the first names that are not internal, and the number of further ones.
+    pub(crate) fn first_names(&self, count: usize) -> (Vec<(String, NodeId)>, usize) {
+        self.with(|state| {
+            let holders = state.replica.holders();
+            let names = holders.iter().filter(|(name, _)| !is_internal(name));
+            let first: Vec<_> = names.take(count).map(with_node).collect();
+            let omitted = holders.len() - with_prefix(state, "~").count() - first.len();
+            (first, omitted)
+        })
+    }
+}
+
+fn with_prefix<'s>(
+    state: &'s State,
+    prefix: &'s str,
+) -> impl Iterator<Item = (&'s String, &'s Address)> {
+    let from_prefix = state.replica.holders().range(prefix.to_owned()..);
+    from_prefix.take_while(move |(name, _)| name.starts_with(prefix))
+}
+
+fn with_node((name, holder): (&String, &Address)) -> (String, NodeId) {
+    (name.clone(), holder.node.clone())
 }
 
 impl ClusterGroups {

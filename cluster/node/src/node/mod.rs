@@ -19,6 +19,7 @@ mod environment;
 mod file;
 mod observe;
 mod operations;
+mod overview;
 mod readiness;
 mod secrets;
 mod setup;
@@ -335,6 +336,7 @@ impl Node {
         observe::show_figures(Arc::downgrade(&inner));
         readiness::start(&inner);
         actions::offer(&inner);
+        overview::offer(&inner);
         secrets::watch(&inner, key_file, keyring);
         let events_to_report = inner.agent.subscribe();
         task::detach(observe::tell_events(

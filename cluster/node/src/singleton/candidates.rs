@@ -81,6 +81,12 @@ impl Candidacies {
         });
     }
 
+    /// Returns whether this node runs the singleton with this hash.
+    pub(super) fn runs(&self, singleton: u32) -> bool {
+        let is_meant = |one: &Candidacy| one.singleton == singleton && one.is_running;
+        self.all.borrow().values().any(is_meant)
+    }
+
     /// Withdraws the candidacy of an election after a delay.
     pub(super) fn withdraw_after(&self, election: u64, delay: Duration) {
         if !self.all.borrow().contains_key(&election) {

@@ -84,7 +84,7 @@ impl SingletonElection {
         });
 
         let election = Self {
-            name: name.into(),
+            name: node.list(name),
             hash: Candidacy::hash(name),
             events: node.agent.subscribe(),
             metadata: node.agent.metadata_changes(),

@@ -1,7 +1,8 @@
 //! The state that all elections of one node share, and the handover before the node leaves.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -9,8 +10,9 @@ use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
 
-use super::candidates::Candidacies;
+use super::candidates::{Candidacies, Participation};
 use crate::agent::AgentHandle;
+use crate::membership::{Candidacy, NodeId};
 
 /// How long a leave waits for work that no supervisor stops.
 const HAND_OVER_TIME_MAX: Duration = Duration::from_secs(10);
@@ -32,6 +34,8 @@ pub(crate) struct Elections {
     /// Supervision trees, whose children have their own shutdown timeouts.
     pub(super) active_trees: Arc<ActiveWork>,
     created: AtomicU64,
+    /// The name of each election, for as long as that exists.
+    names: Mutex<Vec<Weak<str>>>,
 }
 
 impl Elections {
@@ -53,7 +57,41 @@ impl Elections {
             active_work: Arc::default(),
             active_trees: Arc::default(),
             created: AtomicU64::new(0),
+            names: Mutex::default(),
         }
+    }
+
+    /// Lists an election for operators until the result is dropped.
+    pub(super) fn list(&self, name: &str) -> Arc<str> {
+        let name = Arc::from(name);
+        let mut names = self.names.locked();
+        names.retain(|other| other.strong_count() > 0);
+        names.push(Arc::downgrade(&name));
+        name
+    }
+
+    /// Returns the members that run each singleton for which this node has an election. Internal
+    /// singletons, whose names start with `~`, are omitted.
+    pub(crate) fn holders(&self) -> BTreeMap<String, Vec<NodeId>> {
+        let names: Vec<_> = self
+            .names
+            .locked()
+            .iter()
+            .filter_map(Weak::upgrade)
+            .collect();
+        let members = self.agent.members();
+        let holders_of = |name: &Arc<str>| {
+            let singleton = Candidacy::hash(name);
+            let others = members.iter().filter(|member| {
+                let participation = Participation::of(&member.record, singleton);
+                !member.state.is_down() && participation == Participation::Running
+            });
+            let mut holders: Vec<_> = others.map(|member| member.id.clone()).collect();
+            holders.extend(self.candidacies.runs(singleton).then(|| self.agent.id()));
+            (name.to_string(), holders)
+        };
+        let public = names.iter().filter(|name| !name.starts_with('~'));
+        public.map(holders_of).collect()
     }
 
     pub(super) fn next_number(&self) -> u64 {

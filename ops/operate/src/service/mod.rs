@@ -6,6 +6,7 @@
 
 mod backups;
 mod cluster;
+mod directory;
 mod entities;
 mod overviews;
 pub(crate) mod peers;
@@ -34,6 +35,7 @@ pub(crate) struct Service {
     read_models: Vec<work::ReadModel>,
     #[serde(flatten)]
     cluster: cluster::Map,
+    directory: directory::Directory,
     backups: Vec<backups::Backup>,
     /// The entity types that have a page for each entity.
     entity_pages: Vec<String>,
@@ -99,6 +101,7 @@ impl Operate {
             queues: work::queues(&reading),
             read_models: work::read_models(&reading),
             cluster: cluster::Map::of(&reading, &overviews),
+            directory: directory::Directory::of(&overviews),
             backups,
             entity_pages: entities::with_pages(self).map(|(name, _)| name).collect(),
             whole: None,

@@ -3,9 +3,11 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use treewarden_cluster::singleton::SingletonConfig;
+use treewarden_runtime::ActionOrder;
 
 use super::*;
 use crate::simulation::cluster::Stop;
+use crate::simulation::program::Worker;
 
 impl Game {
     /// Starts `hosts` nodes with rooms, and a last one without. Waits until the hosts share the keys.
@@ -187,6 +189,43 @@ fn minority_stops_its_actors_before_the_majority_starts_them() {
         game.until_balanced(3);
         assert!(game.locate_all(3, 100).contains(&isolated));
     }
+}
+
+#[test]
+fn host_without_links_gives_up_its_keys_and_operators_see_both() {
+    let overview = async |program: Program| {
+        let actions = program.node.system().actions_at("directory");
+        actions[0].act(ActionOrder::by("test")).await.unwrap()
+    };
+    let mut game = Game::with_caller(2);
+    game.cluster.on(2, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal.clone()));
+        for number in 10..70 {
+            let name = format!("user\t{number}");
+            program.node.groups().register(&name, &worker).unwrap();
+        }
+    });
+    game.cluster.run_for(SECOND);
+    assert!(game.locate_all(2, 100).contains(&1));
+
+    for machine in 0..2 {
+        let text = game.cluster.on(machine, overview);
+        let lines: Vec<_> = text.lines().collect();
+        let first = [
+            "singleton\troom\tn0",
+            "keyed\troom\tn0 (64), n1 (64)",
+            "name\tuser\\t10\tn2",
+        ];
+        assert_eq!(lines[..3], first);
+        assert_eq!(lines[52..], ["omitted\tname\t10"]);
+    }
+
+    game.cluster.stall_links(1, true);
+    game.cluster.run_for(40 * SECOND);
+    assert_eq!(game.locate_all(2, 100), [0; 100]);
+    let text = game.cluster.on(0, overview);
+    let start = "link\tn1\tbroken\nsingleton\troom\tn0\nkeyed\troom\tn0 (128)\n";
+    assert!(text.starts_with(start), "{text}");
 }
 
 #[test]

@@ -24,6 +24,7 @@ function showService(service) {
   showEntities(entities);
   showWork(queues, readModels);
   showCluster(nodes, shardings, volumes, silent);
+  showDirectory(service.directory);
   showBackups(backups);
   showAges();
 }
@@ -176,6 +177,14 @@ function placementLine(path, total, problems, changes, calm) {
   const states = [problems.length ? badge(problems.join(", ")) : null, changes.length ? make("span", { class: "state" }, some(changes)) : null];
   return make("p", {}, `${total} `, make("span", { class: "quiet" }, `of ${path.replace(/^\w+\//, "")}`),
     ...(states.some(Boolean) ? states : [badge(calm, true)]), " ", actButton(path));
+}
+
+// Singletons, keys, names and broken links.
+
+function showDirectory({ entries, omitted }) {
+  const place = (entry) => entry.kind === "link" ? badge(entry.place) : entry.place || badge("no holder");
+  showRows($("#directory"), entries.map((entry) => [cell("", entry.name), cell("", entry.kind), cell("", place(entry))]));
+  $("#directory .quiet").textContent = omitted ? `and ${plural(omitted, "more name")}` : "";
 }
 
 // Backups.
