@@ -51,7 +51,8 @@ impl Machine {
     /// down, counting itself.
     ///
     /// A member counts if it has responded to a ping that was sent within `within`, or has become
-    /// known within that period. Four are always enough. In a cluster of two, where neither member
+    /// known within that period. A member that has gone down since its response counts as part of
+    /// the cluster for that time. Four are always enough. In a cluster of two, where neither member
     /// has a majority, the result is always `true`. After a rejoin, the size of the previous view
     /// also applies, until more than half that many members are known again.
     ///
@@ -109,7 +110,21 @@ impl Machine {
                 self.ping(slot);
             }
         }
-        in_contact >= needed
+
+        // A response stays valid for its period when its member fails or leaves. The pings above have
+        // only just gone to the members that take its place.
+        let responses_of = |group| {
+            let slots = self.table.group(group).iter();
+            let members = slots.filter_map(|slot| self.table.get(*slot));
+            let has_answered = |at: Option<_>| at >= Some(period_start.into());
+            members
+                .filter(|member| has_answered(member.answered_at))
+                .count()
+        };
+        let in_contact = in_contact + responses_of(Group::Unreachable);
+        let departed = responses_of(Group::Down);
+        let needed_with_departed = ((cluster_size + departed) / 2).min(ENOUGH);
+        in_contact >= needed || in_contact + departed >= needed_with_departed
     }
 
     /// Returns whether a majority and `witness` have all responded to pings that were sent within

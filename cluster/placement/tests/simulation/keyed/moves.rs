@@ -256,3 +256,35 @@ fn hung_actor_delays_the_move_of_no_other_key() {
     assert!((10 * SECOND..11 * SECOND).contains(&(game.cluster.now - began)));
     game.cluster.join(stopping);
 }
+
+/// Each host checks its contact as the holder of a singleton does, and stops its actors without it.
+#[test]
+fn loss_of_one_member_costs_no_other_its_contact() {
+    // In a short period, only the members that the check has pinged have responded.
+    const CONTACT: Duration = Duration::from_millis(600);
+    let mut cluster = Cluster::new(1, 5, Duration::ZERO);
+    (0..5).for_each(|machine| cluster.start(machine, Kind::Plain));
+
+    let has_lost = Arc::new(AtomicBool::new(false));
+    for machine in 0..4 {
+        let agent = cluster.program(machine).node.agent().clone();
+        let has_lost = has_lost.clone();
+        drop(cluster.spawn(machine, async move {
+            loop {
+                has_lost.fetch_or(!agent.is_in_touch(CONTACT).await, Ordering::Relaxed);
+                sleep(CONTACT / 6).await;
+            }
+        }));
+    }
+
+    for round in 0..10 {
+        cluster.run_for(2 * SECOND);
+        match round % 2 {
+            0 => cluster.stop(4, Stop::TreeFirst),
+            _ => cluster.kill(4),
+        }
+        cluster.run_for(2 * SECOND);
+        assert!(!has_lost.load(Ordering::Relaxed), "in round {round}");
+        cluster.start(4, Kind::Plain);
+    }
+}
