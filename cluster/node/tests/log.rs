@@ -9,6 +9,7 @@ use treewarden_cluster::{
     remote::{LinkCount, RemoteMessage},
 };
 use treewarden_test_node as test_node;
+use treewarden_test_support::until;
 use treewarden_testkit::LogCapture;
 
 #[derive(Serialize, Deserialize)]
@@ -34,4 +35,23 @@ async fn log_explains_why_messages_were_not_sent() {
     let warned = format!("{log:?}");
     let why = "the address of the node is unknown";
     assert!(warned.contains(why), "{warned}");
+}
+
+#[tokio::test]
+async fn update_of_names_for_a_node_that_is_leaving_is_no_warning() {
+    let log = LogCapture::start(Level::WARN);
+    let a = test_node::start("a", &[]).await;
+    let b = test_node::start("b", &[&a]).await;
+    until("both have a link", || a.links().status(&b.id()).is_open).await;
+
+    // This is the moment of a shutdown at which the links are closed, and the leave is not known.
+    b.links().shutdown().await;
+    until("the link has ended", || !a.links().status(&b.id()).is_open).await;
+
+    // Anti-entropy keeps sending to the member.
+    let unsent = || a.counters().count(LinkCount::MessagesUnsent);
+    let before = unsent();
+    until("a message was not sent", || unsent() > before).await;
+    let warned = format!("{log:?}");
+    assert!(!warned.contains("there is no link"), "{warned}");
 }

@@ -148,6 +148,19 @@ impl State {
         }
     }
 
+    /// Returns whether the other node has announced its end, and the link has only messages of
+    /// Treewarden's own protocols. Those are sent until the leave is known, and nothing depends on
+    /// them any longer.
+    pub(super) fn is_loss_expected(&self) -> bool {
+        let is_ending = self.read_at_shutdown.is_some() || self.leaves > 0;
+        let mut open = self
+            .slot_of_number
+            .values()
+            .filter_map(|slot| self.channels.get(*slot));
+        is_ending
+            && open.all(|channel| !channel.key.is_endpoint && !channel.key.is_of_application())
+    }
+
     /// If the other node has shut down, fails the messages that it has not read as never sent.
     pub(super) fn return_unread(&mut self, aftermath: &mut Aftermath) {
         let Some(read) = self.read_at_shutdown else {

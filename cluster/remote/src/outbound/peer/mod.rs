@@ -363,7 +363,7 @@ impl Peer {
         if let Phase::Ended(_) = state.phase {
             let messages = state.queue.end();
             drop(state);
-            self.note_unsent(messages, why);
+            self.note_unsent(messages, why, false);
             return;
         }
         state.failures = match state.phase {
@@ -375,13 +375,14 @@ impl Peer {
         state.phase = Phase::Idle;
         state.is_broken = true;
         self.counters.note_link_change();
+        let is_expected = state.is_loss_expected();
         let messages = state.queue.end();
         state.queue = Queue::default();
         let monitors = state.clear(Unsent::Disconnected, &mut aftermath);
         // Reset the signal under the lock, so that a stop request for the next link is not lost.
         self.stop.send_replace(None);
         drop(state);
-        self.note_unsent(messages, why);
+        self.note_unsent(messages, why, is_expected);
         aftermath.settle();
         for inbox in monitors {
             inbox.link_lost();
@@ -414,6 +415,7 @@ impl Peer {
         } else {
             0
         };
+        let is_expected = state.is_loss_expected();
         let monitors = state.clear(cause, &mut aftermath);
         let why = match cause {
             Unsent::NodeDown => LinkError::NodeDown,
@@ -423,7 +425,7 @@ impl Peer {
 
         // Failing an ask can run user code, which must not run under the lock.
         drop(state);
-        self.note_unsent(unsent_messages, &why);
+        self.note_unsent(unsent_messages, &why, is_expected);
         aftermath.settle();
         for inbox in monitors {
             inbox.ended(cause);
@@ -431,15 +433,15 @@ impl Peer {
     }
 
     /// Counts and logs queued messages that will not be written. Without the log, only counters
-    /// would reveal a link that never connects.
-    fn note_unsent(&self, messages: u64, why: &LinkError) {
+    /// would reveal a link that never connects. An expected loss is no warning.
+    fn note_unsent(&self, messages: u64, why: &LinkError, is_expected: bool) {
         if messages > 0 {
             self.counters.add(LinkCount::MessagesUnsent, messages);
             // Every failed dial ends here, so a lost node would fill the log.
             const WARN_EVERY: Duration = Duration::from_secs(60);
             const TEXT: &str = "messages were not sent: there is no link";
             let mut warned_at = self.warned_at.locked();
-            let is_due = warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY);
+            let is_due = !is_expected && warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY);
             if is_due {
                 *warned_at = Some(Instant::now());
             }
