@@ -288,3 +288,22 @@ fn loss_of_one_member_costs_no_other_its_contact() {
         cluster.start(4, Kind::Plain);
     }
 }
+
+#[test]
+fn keys_leave_a_node_without_links_and_return_after_the_repair() {
+    const KEYS: usize = 30;
+    for lost in [0, 2] {
+        let mut game = Game::new(3);
+        (0..3).for_each(|machine| game.start(machine));
+        game.cluster.run_for(10 * SECOND);
+        assert!(game.locate_all(1, KEYS).contains(&lost));
+
+        game.cluster.stall_links(lost, true);
+        game.cluster.run_for(30 * SECOND);
+        assert!(!game.locate_all(1, KEYS).contains(&lost));
+
+        game.cluster.stall_links(lost, false);
+        game.cluster.run_for(30 * SECOND);
+        assert!(game.locate_all(lost, KEYS).contains(&lost));
+    }
+}
