@@ -232,15 +232,18 @@ impl From<Failure> for Box<dyn Error + Send + Sync> {
 impl fmt::Display for Failure {
     /// The outermost error; with `{:#}` the whole chain on one line.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let error = self.error();
+        let outermost: &dyn fmt::Display = match &self.inner.text {
+            Some(text) => text,
+            None => &error,
+        };
         if f.alternate() {
-            return f.write_str(&treewarden_base::text::with_sources(
-                self.to_string(),
-                self.error(),
-            ));
-        }
-        match &self.inner.text {
-            Some(text) => f.write_str(text),
-            None => write!(f, "{}", self.error()),
+            f.write_str(&treewarden_base::text::with_sources(
+                outermost.to_string(),
+                error,
+            ))
+        } else {
+            write!(f, "{outermost}")
         }
     }
 }
