@@ -56,7 +56,12 @@ pub(super) struct Bucket<M: RemoteMessage> {
     ingress: ActorRef<KeyedCall<M>>,
     is_closed: AtomicBool,
     /// The keys for which successors wait. It is `None` when the bucket has ended.
-    awaited: Mutex<Option<Vec<(String, Reply<()>)>>>,
+    awaited: Mutex<Option<Vec<AwaitedStop>>>,
+}
+
+struct AwaitedStop {
+    key: String,
+    stopped: Reply<()>,
 }
 
 impl<M: RemoteMessage> Bucket<M> {
@@ -150,7 +155,7 @@ impl<M: RemoteMessage> Bucket<M> {
         }
 
         let awaited = self.awaited.locked().take();
-        for (_, stopped) in awaited.into_iter().flatten() {
+        for AwaitedStop { stopped, .. } in awaited.into_iter().flatten() {
             stopped.send(());
         }
     }
@@ -176,7 +181,7 @@ impl<M: RemoteMessage> Bucket<M> {
     pub(super) fn report_stop(&self, key: String, stopped: Reply<()>) {
         let mut awaited = self.awaited.locked();
         match &mut *awaited {
-            Some(awaited) => awaited.push((key, stopped)),
+            Some(awaited) => awaited.push(AwaitedStop { key, stopped }),
             None => {
                 drop(awaited);
                 stopped.send(());
@@ -185,12 +190,12 @@ impl<M: RemoteMessage> Bucket<M> {
     }
 
     fn report_stops(&self) {
-        let has_stopped = |(key, _): &mut (String, _)| !self.actors.contains(key);
+        let has_stopped = |stop: &mut AwaitedStop| !self.actors.contains(&stop.key);
         let stops: Vec<_> = match &mut *self.awaited.locked() {
             Some(awaited) => awaited.extract_if(.., has_stopped).collect(),
             None => Vec::new(),
         };
-        for (_, stopped) in stops {
+        for AwaitedStop { stopped, .. } in stops {
             stopped.send(());
         }
     }
