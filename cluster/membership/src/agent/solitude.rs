@@ -61,7 +61,7 @@ impl Solitude {
     fn reason(&self, before: &AgentStats, now: &AgentStats) -> Option<String> {
         let refused = |count: fn(&AgentStats) -> u64| count(now) - count(before);
         let reason = if refused(|stats| stats.refusals.unauthentic) > 0 {
-            "incoming datagrams were sealed with another key, or for a cluster with another name"
+            "incoming datagrams were sealed with another key or secret, or for a cluster with another name"
         } else if let Some(error) = &self.send_error {
             return Some(format!("datagrams cannot be sent: {error}"));
         } else if refused(|stats| stats.refusals.malformed + stats.membership.packets_refused) > 0 {
@@ -73,7 +73,8 @@ impl Solitude {
         } else if refused(|stats| stats.seeds_failed) > 0 {
             "seeds could not be resolved or read"
         } else {
-            "the seeds do not respond: they are not running yet, their addresses or ports are wrong, or a firewall drops UDP"
+            // A member never responds to a datagram that it cannot open, so these look the same.
+            "the seeds do not respond: they ignore this node because it has another key, secret or cluster name, they are not running yet, their addresses or ports are wrong, or a firewall drops UDP"
         };
         Some(reason.to_owned())
     }
@@ -92,6 +93,7 @@ mod tests {
         assert_eq!(solitude.look(PATIENCE / 2, stats), None, "too soon");
         let reason = solitude.look(PATIENCE, stats).unwrap();
         assert!(reason.contains("the seeds do not respond"), "{reason}");
+        assert!(reason.contains("another key, secret"), "{reason}");
         assert_eq!(solitude.look(PATIENCE * 9, stats), None, "once");
 
         stats.refusals.malformed = 7;
