@@ -18,7 +18,7 @@ use treewarden_runtime::{ActionOrder, Failure};
 use treewarden_supervisor::{Child, Supervisor};
 use treewarden_test_support::temp_dir;
 
-use super::watch::{Watch, figures_when, system};
+use super::watch::{Watch, figures_of_component_when, figures_when, system};
 use crate::operate::common::{
     app::{MailServer, build},
     counter::Count,
@@ -55,6 +55,10 @@ async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
         let retried = operate.act("app/shop/outbox/mail", "retry", order).await;
         assert_eq!(retried.unwrap(), "retried: 1");
     };
+    let scrape_when = async |name, value: f64| {
+        let outbox = "app/shop/outbox/mail";
+        figures_of_component_when(&system, outbox, &series(name), |count| count == value).await
+    };
     let firing = |watch: &Watch| {
         [
             "DeliveriesFailing",
@@ -66,11 +70,11 @@ async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
     };
 
     carts.of("alice").add().await.unwrap();
-    figures_when(&system, &series("pending"), |count| count == 1.0).await;
+    scrape_when("pending", 1.0).await;
     tokio::time::pause();
     tokio::time::sleep(Duration::from_secs(120)).await;
     tokio::time::resume();
-    let text = figures_when(&system, &series("stuck"), |count| count == 1.0).await;
+    let text = scrape_when("stuck", 1.0).await;
     let mut watch = Watch::new();
     watch.pass(2, &text);
     assert_eq!(firing(&watch), [true, false, false, false]);
@@ -78,13 +82,13 @@ async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
     assert_eq!(firing(&watch), [true, true, false, false]);
 
     retry(MailServer::Rejecting).await;
-    figures_when(&system, &series("pending"), |count| count == 0.0).await;
-    let text = figures_when(&system, &series("dead_letters"), |count| count == 1.0).await;
+    scrape_when("pending", 0.0).await;
+    let text = scrape_when("dead_letters", 1.0).await;
     watch.pass(30, &text);
     assert_eq!(firing(&watch), [false, false, true, true]);
 
     retry(MailServer::Up).await;
-    let text = figures_when(&system, &series("dead_letters"), |count| count == 0.0).await;
+    let text = scrape_when("dead_letters", 0.0).await;
     watch.pass(1, &text);
     assert_eq!(firing(&watch), [false; 4]);
     tree.shutdown().await;

@@ -7,7 +7,7 @@ use std::{
 };
 
 use treewarden_operate::{
-    Operate,
+    Operate, Reading,
     alerts::{Evaluator, Needs, rules},
     metrics,
 };
@@ -79,16 +79,40 @@ pub(super) async fn figures(system: &System) -> String {
 }
 
 /// Waits until `sample` satisfies `is_so`, and returns the text of `/metrics`.
+///
+/// A scrape reads its series one after the other, so the first one with the awaited value can have
+/// earlier values in other series. The text is therefore that of a second scrape.
 pub(super) async fn figures_when(
     system: &System,
     sample: &str,
     is_so: impl Fn(f64) -> bool,
 ) -> String {
+    let holds = |text: &str| samples(text).get(sample).copied().is_some_and(&is_so);
     let mut text = String::new();
     until_async(sample, async || {
+        if !holds(&figures(system).await) {
+            return false;
+        }
         text = figures(system).await;
-        samples(&text).get(sample).copied().is_some_and(&is_so)
+        holds(&text)
     })
     .await;
     text
+}
+
+/// Like [`figures_when`], for a drill that judges the alert `Degraded`. That alert counts every
+/// health problem, and an app also has one if the machine that runs the test is short of disk space.
+/// The text therefore counts only the problems of `component`.
+pub(super) async fn figures_of_component_when(
+    system: &System,
+    component: &str,
+    sample: &str,
+    is_so: impl Fn(f64) -> bool,
+) -> String {
+    figures_when(system, sample, is_so).await;
+    let mut reading = Reading::clone(&*Operate::attach(system).reading().await);
+    reading
+        .problems
+        .retain(|problem| problem.component == component);
+    metrics::text(&reading)
 }
