@@ -159,7 +159,20 @@ impl Shared {
         service: &str,
         request: &impl Serialize,
     ) -> Result<R, Failure> {
-        let querying = self.query_encoded(range, service, encode(request)?);
+        self.query_range_within(range, service, request, self.call_timeout)
+            .await
+    }
+
+    /// Like [`query_range`](Self::query_range), with another timeout for the service. A range that
+    /// stays unavailable still fails within the timeout of the app's calls.
+    pub(crate) async fn query_range_within<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<R, Failure> {
+        let querying = self.query_encoded(range, service, encode(request)?, timeout);
         decode(range, &querying.await?)
     }
 
@@ -195,12 +208,19 @@ impl Shared {
         })
     }
 
-    fn query_encoded<'a>(&'a self, range: Range, service: &'a str, request: Bytes) -> Calling<'a> {
+    fn query_encoded<'a>(
+        &'a self,
+        range: Range,
+        service: &'a str,
+        request: Bytes,
+        timeout: Duration,
+    ) -> Calling<'a> {
         Box::pin(async move {
-            let deadline = deadline(self.call_timeout);
+            let retries_end = deadline(self.call_timeout);
+            let deadline = deadline(timeout);
             let may_pass = |error: &Failure| {
                 let kinds = [RangeErrorKind::Interrupted, RangeErrorKind::StoreClosed];
-                let is_in_time = Instant::now() + QUERY_PAUSE < deadline;
+                let is_in_time = Instant::now() + QUERY_PAUSE < retries_end;
                 let is_awaited =
                     RangeErrorKind::Unavailable.matches(error) && self.agreement.expects_owners();
                 self.profile.repeats_calls

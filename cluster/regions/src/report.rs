@@ -230,9 +230,12 @@ fn register_action(system: &System, shared: &Arc<Shared>) {
         let effect =
             "Shows the replication lag of the other regions, and its cause. Changes nothing.";
         let weak = weak.clone();
-        Some(vec![Action::new(path, "report", effect, move |_| {
-            let text = weak.upgrade().map(|shared| report(&shared).to_string());
-            async move { text.ok_or_else(|| Failure::msg("this process has left the regions")) }
-        })])
+        Some(vec![
+            Action::new(path, "report", effect, move |_| {
+                let text = weak.upgrade().map(|shared| report(&shared).to_string());
+                async move { text.ok_or_else(|| Failure::msg("this process has left the regions")) }
+            })
+            .read_only(),
+        ])
     });
 }

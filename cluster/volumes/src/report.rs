@@ -171,7 +171,7 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
         };
         let effect = "Lists the leader and the replicas of each volume. Changes nothing.";
         Some(vec![
-            action("report", effect, Report::to_string),
+            action("report", effect, Report::to_string).read_only(),
             action("overview", "", overview).for_programs(),
         ])
     });

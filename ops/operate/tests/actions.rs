@@ -7,7 +7,7 @@ use treewarden_operate::{
     Cursor, Operate,
     logs::{Logs, Scope},
 };
-use treewarden_runtime::System;
+use treewarden_runtime::{Action, System};
 use treewarden_supervisor::Tree;
 
 use crate::common::{Answer, Order, ask, get, serve, shop, tell, worker};
@@ -272,5 +272,26 @@ async fn operator_changes_a_log_level_and_ends_the_change_early() {
         "/app=default",
     ] {
         assert!(act(wrong).await.is_err(), "{wrong}");
+    }
+}
+
+#[tokio::test]
+async fn description_of_an_action_does_not_make_it_read_only() {
+    let system = System::new("test");
+    system.actions().add(|| {
+        let effect = "Deletes the user named Changes nothing.";
+        let delete = Action::new("users", "delete", effect, async |_| Ok(String::new()));
+        Some(vec![delete])
+    });
+    let operate = Operate::attach(&system);
+    let (_server, _, page) = serve(&operate);
+
+    for (path, is_read_only) in [("users", false), ("/", true)] {
+        let offered = get(page, &format!("/api/actions?path={path}")).await;
+        let offered: Value = serde_json::from_str(&offered.body).expect("it is JSON");
+        assert_eq!(
+            offered["actions"][0]["is_read_only"], is_read_only,
+            "{path}"
+        );
     }
 }

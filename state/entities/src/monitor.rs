@@ -226,8 +226,10 @@ fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
     let shows = "Shows the number and state of the active entities. Changes nothing.";
     let finds = "Shows the location and state of the entity with a key. Changes nothing.";
     vec![
-        Action::new(&*path, "show", shows, show),
-        Action::new(&*path, "find", finds, find).input("its key", ""),
+        Action::new(&*path, "show", shows, show).read_only(),
+        Action::new(&*path, "find", finds, find)
+            .read_only()
+            .input("its key", ""),
         // This action is hidden from operators, so it needs no description.
         Action::new(&*path, "overview", "", overview).for_programs(),
     ]

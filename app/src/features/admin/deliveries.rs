@@ -218,7 +218,7 @@ pub(super) fn actions(admin: &Arc<Admin>) -> [Action; 3] {
     [
         action(admin, "deliveries", "pause", pauses, pause).input(FORMS, ""),
         action(admin, "deliveries", "resume", resumes, resume).input(FORMS, ""),
-        action(admin, "deliveries", "list", lists, list),
+        action(admin, "deliveries", "list", lists, list).read_only(),
     ]
 }
 

@@ -116,7 +116,7 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
 
 pub(super) fn action(admin: &Arc<Admin>) -> Action {
     let effect = "Counts the stored work of all nodes by entity type and command. Changes nothing.";
-    deliveries::action(admin, "pending", "list", effect, list)
+    deliveries::action(admin, "pending", "list", effect, list).read_only()
 }
 
 async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
@@ -125,7 +125,7 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
     let ask = |&range: &Range| {
         admin
             .shared
-            .call_range_within(range, PENDING_WORK, &(), RANGE_TIMEOUT)
+            .query_range_within(range, PENDING_WORK, &(), RANGE_TIMEOUT)
     };
     for ranges in Range::all().collect::<Vec<_>>().chunks(CONCURRENT_RANGES) {
         for counted in join_all(ranges.iter().map(ask)).await {

@@ -63,7 +63,7 @@ pub(super) fn actions(admin: &Arc<Admin>) -> [Action; 3] {
                    even if the cluster cannot afford to lose a node.";
     let input = "an ID from the list";
     [
-        action(admin, "quarantine", "list", lists, list),
+        action(admin, "quarantine", "list", lists, list).read_only(),
         action(admin, "quarantine", "release", releases, |admin, id| {
             release(admin, id, false)
         })

@@ -135,7 +135,8 @@ impl QueueActions {
         [
             Action::new(path.clone(), "list", lists, move |_| {
                 for_list.clone().list()
-            }),
+            })
+            .read_only(),
             Action::new(path.clone(), "retry", retries, move |_| {
                 for_retry.clone().retry()
             }),

@@ -102,6 +102,7 @@ impl Operate {
                 Ok(trees.await? + &entities)
             }
         })
+        .read_only()
     }
 
     /// Runs one of the available [actions](Self::actions), and returns its result as text.
@@ -188,11 +189,6 @@ impl Operate {
         let occurrence = SystemEvent::new(action.path.clone(), kind, text);
         self.system().emit_event(|| occurrence.severity(severity));
     }
-}
-
-/// An action declares with the last sentence of its effect that it needs no confirmation.
-fn is_read_only(action: &Action) -> bool {
-    action.effect.ends_with("Changes nothing.")
 }
 
 fn returns_stored_data(action: &Action) -> bool {

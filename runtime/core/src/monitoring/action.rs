@@ -90,6 +90,8 @@ pub struct Action {
     pub input: Option<ActionInput>,
     /// Whether only programs use the action; see [`for_programs`](Self::for_programs).
     pub is_for_programs: bool,
+    /// Whether the action changes nothing; see [`read_only`](Self::read_only).
+    pub is_read_only: bool,
     act: Arc<Act>,
     home: Home,
 }
@@ -115,6 +117,7 @@ impl Action {
             effect: effect.into(),
             input: None,
             is_for_programs: false,
+            is_read_only: false,
             act: Arc::new(move |order| Box::pin(act(order))),
         }
     }
@@ -125,6 +128,12 @@ impl Action {
             label: label.into(),
             now: now.to_string(),
         });
+        self
+    }
+
+    /// Marks the action as one that changes nothing, so that it runs without a confirmation.
+    pub fn read_only(mut self) -> Self {
+        self.is_read_only = true;
         self
     }
 

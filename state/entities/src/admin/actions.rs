@@ -47,12 +47,12 @@ pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 3]
     let name = kind.to_owned();
     let effect = "Lists the keys of the stored entities. Changes nothing.";
     let list = move |admin, value| keys(admin, name.clone(), value);
-    let list = action(admin, (&path, "keys", effect), list);
+    let list = action(admin, (&path, "keys", effect), list).read_only();
 
     let effect = "Shows the stored events of an entity. Changes nothing.";
     let name = kind.to_owned();
     let show = move |admin, value| events(admin, name.clone(), value);
-    let show = action(admin, (&path, "events", effect), show);
+    let show = action(admin, (&path, "events", effect), show).read_only();
 
     let effect = "Permanently deletes an entity, with its events, snapshots and timers.";
     let name = kind.to_owned();

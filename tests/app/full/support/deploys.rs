@@ -290,3 +290,18 @@ fn pause_of_an_alias_holds_attempts_that_wait_for_a_cluster_slot() {
         assert_eq!(world.effects().len(), 24);
     });
 }
+
+#[test]
+fn stored_work_is_counted_just_after_a_kill() {
+    simulate_small(async || {
+        let replicas = TestClusterBuilder::new(2).cluster_on_postgres("postgres://simulated");
+        let (mut app, _) = start(replicas, hourly()).await;
+        app.ready().await;
+        bill(&app, "k").pay().await.unwrap();
+        sleep(5 * SECOND).await;
+
+        app.kill(1);
+        let counted = act(&app, "app/test/pending", "list", "").await;
+        assert_has(counted.unwrap(), "charge");
+    });
+}

@@ -71,7 +71,9 @@ impl Reporter {
                       content. Changes nothing.";
         let reporter = self.clone();
         let report = move |order: ActionOrder| reporter.clone().report(entity_type, order.value);
-        Action::new(format!("entities/{entity_type}"), verb, effect, report).input("its key", "")
+        Action::new(format!("entities/{entity_type}"), verb, effect, report)
+            .input("its key", "")
+            .read_only()
     }
 
     /// Returns the report on the entity whose key an operator has entered, as JSON. It combines
