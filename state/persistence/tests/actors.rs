@@ -519,3 +519,35 @@ async fn snapshot_does_not_revive_the_state_of_a_deleted_actor() {
         tree.shutdown().await;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn no_run_of_failed_reads_makes_a_recovery_fail_permanently() {
+    for first in 0..4 {
+        for length in 1..12 {
+            let disk = SimulatedDisk::seeded(1);
+            let store = open(&disk).await;
+            let options = PersistentOptions::new().snapshots(Snapshots::every(5).delete_events());
+            let journal = store.journal("numbers");
+            let child = options.child("numbers", &journal, |_| async { Ok(Numbers) });
+            let tree = start(vec![child]).await;
+            let actor = find(&tree);
+            for _ in 0..22 {
+                actor.ask(|reply| Msg::Add(1, reply)).await.unwrap();
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+            assert!(journal.first_sequence() > 1);
+
+            // Each fault skips the same reads, so the failures are consecutive.
+            for _ in 0..length {
+                disk.inject(Operation::Read, first, Fault::Fails);
+            }
+            actor.ask(|reply| Msg::Fail(0, reply)).await.unwrap_err();
+            tokio::time::sleep(Duration::from_secs(60)).await;
+            let total = actor.ask(Msg::Total).await;
+            assert_eq!(total, Ok(22), "{length} reads from read {first} on");
+            if first == 0 && length <= 3 {
+                assert_eq!(actor.incarnation(), 2, "a short run fails no start");
+            }
+        }
+    }
+}

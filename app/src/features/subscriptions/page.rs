@@ -77,7 +77,7 @@ async fn read_journal(
 
     // `known` is the position to check, and `up_to` bounds the snapshot, with `u64::MAX` for the
     // newest. `Start::End` reads after the last event, which gives no records.
-    let (known, after, mut up_to) = match start {
+    let (known, after, up_to) = match start {
         Start::After(position) => (position, position.sequence, u64::MAX),
         Start::Snapshot(position, up_to) => (position, 0, up_to),
         Start::End => (Position::default(), last, u64::MAX),
@@ -90,18 +90,13 @@ async fn read_journal(
     let is_snapshot = !is_state && matches!(start, Start::Snapshot(..));
     let mut records = Vec::<Record>::new();
     if after < last && (is_state || is_snapshot) {
-        let snapshot = loop {
-            if is_state && let Some(state) = journal.recent_state() {
-                break Some(state);
-            }
-            match journal.snapshot(up_to).await {
-                // An older snapshot or the events can replace a damaged one. A storage error is
-                // temporary, so that read is repeated instead.
-                Err(it) if is_snapshot && !matches!(it.error, ReadError::Storage(_)) => {
-                    up_to = it.sequence.checked_sub(1).ok_or(it.error)?;
-                }
-                read => break read.map_err(|failure| failure.error)?,
-            }
+        let snapshot = if is_snapshot {
+            journal.intact_snapshot(up_to).await?
+        } else if let Some(state) = journal.recent_state() {
+            Some(state)
+        } else {
+            let state = journal.snapshot(up_to).await;
+            state.map_err(|failure| failure.error)?
         };
         records.extend(snapshot.map(Record::from));
 

@@ -1,6 +1,6 @@
 //! Reads and writes the journal of a [`Machine`].
 
-use treewarden_persistence::actor::{CodecError, RecoveryError};
+use treewarden_persistence::actor::RecoveryError;
 use treewarden_persistence::{AppendError, Appending, Expected, Journal, NewEvent, ReadError};
 use treewarden_runtime::Failure;
 
@@ -17,7 +17,8 @@ pub(super) async fn recover(
     // replay would otherwise miss.
     journal.store().transaction().commit().await?;
 
-    let snapshot_sequence = restore(journal, machine, now).await;
+    let restored = restore(journal, machine, now).await;
+    let snapshot_sequence = restored.map_err(|error| failed(journal, error))?;
     let mut replay = journal.replay(snapshot_sequence + 1..);
     while let Some(events) = replay
         .next()
@@ -51,32 +52,23 @@ pub(super) async fn recover(
 
 /// Applies the newest readable snapshot and returns its sequence, or 0. If a skipped snapshot was
 /// needed, the replay fails because its events are deleted.
-async fn restore(journal: &Journal, machine: &mut Machine, now: Now) -> u64 {
+async fn restore(journal: &Journal, machine: &mut Machine, now: Now) -> Result<u64, ReadError> {
     let mut up_to = u64::MAX;
-    loop {
-        let (sequence, error): (u64, CodecError) = match journal.snapshot(up_to).await {
-            Ok(None) => return 0,
-            Ok(Some(found)) => {
-                match record::decode_snapshot(&found.name, found.version, &found.payload) {
-                    Ok((last_id, events)) => {
-                        machine.restore(last_id, events, now);
-                        machine.log.recovered(found.sequence, found.payload.len());
-                        return found.sequence;
-                    }
-                    Err(error) => (found.sequence, error),
-                }
+    while let Some(found) = journal.intact_snapshot(up_to).await? {
+        match record::decode_snapshot(&found.name, found.version, &found.payload) {
+            Ok((last_id, events)) => {
+                machine.restore(last_id, events, now);
+                machine.log.recovered(found.sequence, found.payload.len());
+                return Ok(found.sequence);
             }
-            Err(error) => (error.sequence, error.into()),
-        };
-        tracing::warn!(
-            journal = %journal.name(), sequence, %error,
-            "failed to read a snapshot of the reminders; trying an older one"
-        );
-        let Some(before) = sequence.checked_sub(1) else {
-            return 0;
-        };
-        up_to = before;
+            Err(error) => tracing::warn!(
+                journal = %journal.name(), sequence = found.sequence, %error,
+                "failed to read a snapshot of the reminders; trying an older one"
+            ),
+        }
+        up_to = found.sequence - 1;
     }
+    Ok(0)
 }
 
 fn failed(journal: &Journal, error: ReadError) -> Failure {

@@ -191,7 +191,8 @@ async fn read_events<A: EventSourced>(
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
-    let (snapshot, missing) = options.snapshots.load(journal).await;
+    let loaded = options.snapshots.load(journal).await;
+    let (snapshot, missing) = loaded.map_err(|error| failed(journal, error))?;
     if let Some(field) = missing {
         // Only the events can give the new field its value.
         match Box::pin(replay(journal, Recovered::default(), cx)).await {

@@ -17,7 +17,7 @@ use super::recovery::Recovered;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::storage::closing;
-use crate::{Journal, NewEvent};
+use crate::{Journal, NewEvent, ReadError};
 
 /// The policy for saving snapshots of an actor's state. Without a snapshot, each recovery replays
 /// all events.
@@ -150,49 +150,44 @@ impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
 impl<S: Default> Snapshots<S> {
     /// Returns the state and the sequence number of the newest usable snapshot, or the initial
     /// state. The last part is a field of the state that the snapshot lacks.
-    pub(super) async fn load(&self, journal: &Journal) -> (Recovered<S>, Option<String>) {
+    pub(super) async fn load(
+        &self,
+        journal: &Journal,
+    ) -> Result<(Recovered<S>, Option<String>), ReadError> {
         // Each snapshot that is unusable lowers this bound, so the next read finds an older one.
         let mut up_to = u64::MAX;
         // A policy that saves no snapshots has no codec, and ignores the existing ones.
-        while let Some(codec) = &self.codec {
-            let error: CodecError = match journal.snapshot(up_to).await {
-                Ok(None) => break,
-                Ok(Some(snapshot)) => {
-                    up_to = snapshot.sequence - 1;
-                    // `discard_before_version` has asked for this, so there is no warning.
-                    if snapshot.version < self.version_min {
-                        continue;
-                    }
+        while let Some(codec) = &self.codec
+            && let Some(snapshot) = journal.intact_snapshot(up_to).await?
+        {
+            let sequence = snapshot.sequence;
+            up_to = sequence - 1;
+            // `discard_before_version` has asked for this, so there is no warning.
+            if snapshot.version < self.version_min {
+                continue;
+            }
 
-                    match (codec.decode)(&snapshot.name, snapshot.version, &snapshot.payload) {
-                        Ok(state) => {
-                            let missing =
-                                (codec.missing_field)(&state, snapshot.version, &snapshot.payload);
-                            let recovered = Recovered {
-                                state,
-                                last: snapshot.sequence,
-                                replayed: 0,
-                                bytes: snapshot.payload.len(),
-                            };
-                            return (recovered, missing);
-                        }
-                        Err(error) => error,
-                    }
+            match (codec.decode)(&snapshot.name, snapshot.version, &snapshot.payload) {
+                Ok(state) => {
+                    let missing =
+                        (codec.missing_field)(&state, snapshot.version, &snapshot.payload);
+                    let recovered = Recovered {
+                        state,
+                        last: sequence,
+                        replayed: 0,
+                        bytes: snapshot.payload.len(),
+                    };
+                    return Ok((recovered, missing));
                 }
-                Err(error) => {
-                    up_to = error.sequence - 1;
-                    error.into()
-                }
-            };
-
-            // A fallback loses nothing: the replay fails if the events that it needs are deleted.
-            tracing::warn!(
-                journal = %Abbreviated(journal.name()), sequence = up_to + 1, %error,
-                "failed to read a snapshot; recovering from an older one or from the events"
-            );
+                // A fallback loses nothing: the replay fails if the events that it needs are deleted.
+                Err(error) => tracing::warn!(
+                    journal = %Abbreviated(journal.name()), sequence, %error,
+                    "failed to read a snapshot; recovering from an older one or from the events"
+                ),
+            }
         }
 
-        (Recovered::default(), None)
+        Ok((Recovered::default(), None))
     }
 }
 

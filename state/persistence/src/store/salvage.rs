@@ -3,9 +3,14 @@
 use std::ops::RangeInclusive;
 
 use super::{Events, Journal};
+use crate::abbreviated::Abbreviated;
 use crate::common::error::ReadError;
 use crate::rows::Span;
 use crate::rows::read::ReadAhead;
+use crate::{Snapshot, SnapshotError};
+
+/// How often one search for a snapshot repeats a read after an error of the storage.
+const SNAPSHOT_RETRIES: u32 = 3;
 
 /// A batch of intact events, or the sequence number and the error of one unreadable event.
 type Piece<'a> = Result<&'a Events, (u64, ReadError)>;
@@ -23,6 +28,42 @@ impl ReadError {
 /// Not part of the public API.
 #[doc(hidden)]
 impl Journal {
+    /// Like [`snapshot`](Self::snapshot), but passes over unreadable snapshots, with a warning.
+    ///
+    /// An error of the storage may be temporary, so that read is repeated. If it keeps failing and
+    /// the journal has deleted events, the error is returned. A reader that fell back would miss
+    /// those events, and take an intact journal for a damaged one.
+    pub async fn intact_snapshot(&self, mut up_to: u64) -> Result<Option<Snapshot>, ReadError> {
+        let mut failures = 0;
+        loop {
+            let SnapshotError { sequence, error } = match self.snapshot(up_to).await {
+                Ok(snapshot) => return Ok(snapshot),
+                Err(failed) => failed,
+            };
+            match &error {
+                // The storage has already retried, and would not read any events either.
+                ReadError::Storage(cause) if cause.is_outage() => return Err(error),
+                ReadError::Storage(_) if failures < SNAPSHOT_RETRIES => {
+                    failures += 1;
+                    continue;
+                }
+                error if error.is_damage() => {}
+                _ if self.try_load() && self.first_sequence() <= 1 => {}
+                _ => return Err(error),
+            }
+            tracing::warn!(
+                journal = %Abbreviated(self.name()), sequence, %error,
+                "failed to read a snapshot; recovering from an older one or from the events"
+            );
+
+            // Sequence numbers start at 1.
+            if sequence <= 1 {
+                return Ok(None);
+            }
+            up_to = sequence - 1;
+        }
+    }
+
     /// Returns whether all rows of this loaded journal are missing. It then has one unreadable
     /// entry, and accepts only a state or a deletion.
     #[must_use]

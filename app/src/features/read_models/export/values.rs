@@ -243,7 +243,7 @@ pub(super) async fn recover(
     // As in a recovery, an unusable snapshot leaves the older one.
     let mut sequence = 0;
     let mut up_to = last;
-    while let Some(snapshot) = journal.snapshot(up_to).await? {
+    while let Some(snapshot) = journal.intact_snapshot(up_to).await? {
         if caught(|| Ok(state.load(&snapshot, is_trimmed))) == Ok(true) {
             sequence = snapshot.sequence;
             break;
