@@ -12,6 +12,7 @@ mod fates;
 mod floods;
 #[cfg(feature = "persistence")]
 mod light;
+mod limits;
 mod messages;
 #[cfg(feature = "persistence")]
 mod outages;

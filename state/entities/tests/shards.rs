@@ -373,7 +373,7 @@ async fn close_on_crowded_host(result: Result<(), Failure>, timeout: Duration) -
     tokio::time::sleep(2 * SECOND).await;
     entities.tell(&2, result).await.unwrap();
 
-    // The stop of entity 1 crowds the host, which defers the stop of entity 2.
+    // The stop of entity 1 crowds the host.
     tokio::join!(
         shards.close(ShardId::of(&1u32), Instant::now() + 20 * SECOND),
         shards.close(ShardId::of(&2u32), Instant::now() + timeout),
@@ -381,13 +381,21 @@ async fn close_on_crowded_host(result: Result<(), Failure>, timeout: Duration) -
     ["entities_awake", "entities_memory_bytes", "entities_down"].map(|name| metric(&system, name))
 }
 
+/// The handler returns after a second, and its hook then takes 10 seconds.
 #[tokio::test(start_paused = true)]
-async fn entity_cut_off_before_its_deferred_stop_leaves_no_counts() {
+async fn crowded_host_does_not_defer_the_stop_in_a_closing_shard() {
+    let begun = Instant::now();
+    assert_eq!(close_on_crowded_host(Ok(()), 15 * SECOND).await, [0.0; 3]);
+    assert_eq!(begun.elapsed().as_secs(), 2 + 11);
+}
+
+#[tokio::test(start_paused = true)]
+async fn entity_cut_off_on_a_crowded_host_leaves_no_counts() {
     assert_eq!(close_on_crowded_host(Ok(()), 5 * SECOND).await, [0.0; 3]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn entity_that_is_down_after_a_deferred_stop_leaves_no_counts() {
+async fn entity_that_is_down_on_a_crowded_host_leaves_no_counts() {
     let failed = Err(Failure::msg("as told"));
     assert_eq!(close_on_crowded_host(failed, 15 * SECOND).await, [0.0; 3]);
 }

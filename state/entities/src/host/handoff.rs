@@ -154,11 +154,10 @@ where
         let cut_off = self.lifecycle.handlers.cut_off(id);
         closing.so_far.cut_off = cut_off.len();
         for handler in cut_off {
-            self.lifecycle.note_wait_ended(handler.work);
             let found = self.shards.find(handler.hash, &handler.key);
-            if let Some((resident, _)) = found
-                && handler.work != Work::Starting
-            {
+            let (resident, _) = found.expect("an entity stays in its table while it waits");
+            self.lifecycle.note_wait_ended(resident, handler.work);
+            if handler.work != Work::Starting {
                 self.lifecycle.forget_state(resident);
             }
         }
@@ -169,8 +168,7 @@ where
                 self.lifecycle.note_dequeued(extra.queued());
                 self.lifecycle.gates().open(resident.hash);
             }
-            // A crowded host defers stops. The entity is then still active, or is down if it had
-            // failed and its deferred stop has run since.
+            // The messages of its timers can have activated the entity again.
             match resident.stage {
                 Stage::Idle(_) => self.lifecycle.forget_state(&mut resident),
                 Stage::Down => self.lifecycle.forget_failures(&mut resident),

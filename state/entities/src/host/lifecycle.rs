@@ -76,7 +76,9 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
     /// Whether an entity's memory has grown since then.
     pub(super) has_grown: bool,
     /// The number of evicted entities that are still stopping.
-    pub(super) leaving: usize,
+    leaving: usize,
+    /// The memory that they still use.
+    leaving_bytes: u64,
     /// The number of messages in the queues of all entities.
     pub(super) queued: usize,
     /// Whether the gate of the host is closed.
@@ -93,6 +95,8 @@ pub(super) enum Deferred<E: Entity> {
     Tick,
     /// Starts the periodic check of waiting requests.
     CheckBacklogs,
+    /// Repeats an eviction that has found no idle entity.
+    EvictLater,
 }
 
 impl<E: Entity, F, R> Lifecycle<E, F, R> {
@@ -219,6 +223,7 @@ where
             activated: Vec::new(),
             has_grown: false,
             leaving: 0,
+            leaving_bytes: 0,
             queued: 0,
             is_closed: false,
             now: 0,
@@ -463,6 +468,24 @@ where
         }
     }
 
+    /// Stops an idle entity that has no message left, or whose stop is pending. Unlike
+    /// [`serve`](Self::serve), it does so on a crowded host too.
+    pub(super) fn end_if_done(
+        &mut self,
+        resident: &mut Resident<E>,
+        token: Token,
+        reason: EndReason,
+    ) {
+        if !matches!(resident.stage, Stage::Idle(_)) {
+            return;
+        }
+        let pending = resident.extra.as_mut().and_then(|extra| extra.take_end());
+        if pending.is_some() || !resident.has_queue() {
+            self.end(resident, token, pending.unwrap_or(reason));
+            resident.tidy();
+        }
+    }
+
     /// Makes an entity stop before its next message.
     pub(super) fn end_later(&self, resident: &mut Resident<E>, reason: EndReason) {
         let replaced = resident.extra().ends.replace(reason);
@@ -509,6 +532,10 @@ where
             }
             None => {
                 self.metrics().waiting.set(self.handlers.waiting() as u64);
+                if work == Work::Evicting {
+                    self.leaving += 1;
+                    self.leaving_bytes += u64::from(resident.memory_bytes);
+                }
                 false
             }
         }
@@ -516,10 +543,11 @@ where
 
     /// Updates the counters after a suspended handler has completed or was cancelled.
     #[inline]
-    pub(super) fn note_wait_ended(&mut self, work: Work) {
+    pub(super) fn note_wait_ended(&mut self, resident: &Resident<E>, work: Work) {
         self.metrics().waiting.set(self.handlers.waiting() as u64);
         if work == Work::Evicting {
-            self.leaving = self.leaving.saturating_sub(1);
+            self.leaving -= 1;
+            self.leaving_bytes -= u64::from(resident.memory_bytes);
         }
     }
 
@@ -701,22 +729,24 @@ where
         self.has_limits && (self.has_grown || !self.activated.is_empty())
     }
 
-    /// Returns whether entities must be evicted to meet the limits.
+    /// Returns whether entities must be evicted to meet the limits. Those that are already stopping
+    /// do not count, so a slow or hung `stopped` hook delays no other eviction.
     pub(super) fn is_over(&self) -> bool {
         let config = &self.config;
         let metrics = self.metrics();
-        let leaving = self.leaving as u64;
-        let awake = metrics.awake.get().saturating_sub(leaving);
+        let awake = metrics.awake.get().saturating_sub(self.leaving as u64);
+        let staying = |bytes: u64| bytes.saturating_sub(self.leaving_bytes);
+        let memory = staying(metrics.memory_bytes.get());
+
+        // A host can exceed its share of the budget while the others leave theirs unused.
+        let budget = self.shared_host().memory_budget.load(Ordering::Relaxed);
+        let is_over_budget =
+            memory > budget && config.part(staying(self.entities.memory_bytes())) > budget;
+
         let is_above =
             |limit: Option<u64>, value| limit.is_some_and(|limit| value > config.part(limit));
         let has_others = awake > 1;
-        let memory = metrics.memory_bytes.get();
-        let budget = self.shared_host().memory_budget.load(Ordering::Relaxed);
-        // A host can exceed its share of the budget while the others leave theirs unused.
-        let is_over_budget = memory > budget && config.part(self.entities.memory_bytes()) > budget;
         is_above(config.active_max.map(|max| max as u64), awake)
-            || (has_others
-                && leaving == 0
-                && (is_over_budget || is_above(config.memory_max, memory)))
+            || (has_others && (is_over_budget || is_above(config.memory_max, memory)))
     }
 }

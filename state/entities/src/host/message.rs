@@ -51,6 +51,8 @@ pub enum Control<K, M> {
     CheckBacklogs,
     /// Evicts entities, because the memory budget has shrunk.
     Evict,
+    /// Repeats an eviction that has found no idle entity.
+    EvictAgain,
     /// Requests whether any message is queued or being handled.
     HasWork(Reply<bool>),
     /// A timer of an entity is due.

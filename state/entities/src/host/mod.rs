@@ -48,7 +48,7 @@ use self::lifecycle::{Deferred, Lifecycle};
 use self::pace::Pace;
 use self::passivation::Sweep;
 use self::requests::take_timer;
-use self::resident::Stage;
+use self::resident::{Resident, Stage};
 use self::shards::Shards;
 use crate::busiest::Busiest;
 use crate::config::Config;
@@ -82,6 +82,8 @@ pub(crate) struct Host<E: Entity, F, R> {
     pace: Pace,
     /// The number of messages since an entity last had its turn.
     since_turn: u32,
+    /// Whether the host handles no more messages, and only finishes the work of its entities.
+    is_stopping: bool,
 }
 
 impl<E, F, R> Host<E, F, R>
@@ -114,6 +116,7 @@ where
             busiest: Busiest::default(),
             pace: Pace::default(),
             since_turn: 0,
+            is_stopping: false,
         }
     }
 
@@ -218,6 +221,7 @@ where
                 }
             }
             Control::Evict => self.evict(),
+            Control::EvictAgain => self.evict_again(),
             Control::HasWork(reply) => {
                 reply.send(self.lifecycle.queued + self.lifecycle.handlers.waiting() > 0)
             }
@@ -451,11 +455,10 @@ where
 
     /// Applies the result of a suspended handler that has completed.
     fn resume(&mut self, handler: HandlerId<E::Key>, done: Result<Done<E>, Panic>) {
-        self.lifecycle.note_wait_ended(handler.work);
-
-        let is_closing = self.shards.of(handler.hash).closing.is_some();
         let found = self.shards.find(handler.hash, &handler.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
+        self.lifecycle.note_wait_ended(resident, handler.work);
+
         // `running` is the ID of the request in progress. From here on, a repetition of that
         // request is admitted like any other request.
         if let Some(extra) = &mut resident.extra {
@@ -477,10 +480,6 @@ where
             self.lifecycle.serve(resident, token, None);
         }
 
-        // Recorded failures would keep the entry in the table, and so the shard open.
-        if is_closing && !resident.has_queue() {
-            self.lifecycle.forget_failures(resident);
-        }
         // This removes the entity if it has no state left, which may finish closing its shard.
         self.after(handler.hash);
     }
@@ -515,8 +514,34 @@ where
 
     /// Removes an entity that has no state left, and closes a closing shard that has become empty.
     fn after(&mut self, hash: u64) {
+        if self.is_stopping || self.shards.of(hash).closing.is_some() {
+            self.end_finished(hash);
+        }
         self.shards.remove_gone(hash);
         self.finish_closing(ShardId::of_hash(hash));
+    }
+
+    /// Stops an entity of a closing shard or a stopping host as soon as its own work is done. If it
+    /// waited for other entities, one that hangs would keep it from running its `stopped` hook.
+    #[cold]
+    fn end_finished(&mut self, hash: u64) {
+        let is_closing = self.shards.of(hash).closing.is_some();
+        let is_settled = |resident: &Resident<E>| !matches!(resident.stage, Stage::Waiting);
+        let Some((resident, token)) = self.shards.find_by(hash, &is_settled) else {
+            return;
+        };
+        if !is_closing {
+            return self
+                .lifecycle
+                .end_if_done(resident, token, EndReason::Shutdown);
+        }
+
+        self.lifecycle
+            .end_if_done(resident, token, EndReason::Moved);
+        // Recorded failures would keep the entry in the table, and so the shard open.
+        if !resident.has_queue() {
+            self.lifecycle.forget_failures(resident);
+        }
     }
 
     /// Does the work that needs the host's context.
@@ -535,6 +560,7 @@ where
                     }
                 }
                 Deferred::CheckBacklogs => self.check_backlogs_later(cx),
+                Deferred::EvictLater => self.evict_later(cx),
                 Deferred::Tick => self.start_ticking(cx),
             }
         }
@@ -593,6 +619,7 @@ where
 
     /// Lets all entities finish their handlers and queues, and stops them.
     async fn end_all(&mut self) {
+        self.is_stopping = true;
         loop {
             for index in 0..self.shards.len() {
                 let (_, shard) = self.shards.at(index);
@@ -607,27 +634,29 @@ where
                         extra.cancel_rest_timer();
                     }
                     // `serve` handles a limited number of messages per call. It handles none while
-                    // too many handlers wait, and a later pass then continues.
+                    // too many handlers wait, and the run queue then continues.
                     while self.lifecycle.is_runnable(resident) && !self.lifecycle.is_crowded() {
                         self.lifecycle.serve(resident, token, None);
                     }
-                    if matches!(resident.stage, Stage::Idle(_)) && !resident.has_queue() {
-                        self.lifecycle.end(resident, token, EndReason::Shutdown);
-                    }
+                    self.lifecycle
+                        .end_if_done(resident, token, EndReason::Shutdown);
                 }
                 shard.remove_all_gone();
                 // Lets other tasks run.
                 tokio::task::yield_now().await;
             }
 
-            // An entity whose handler completes here may still have to be stopped, so the loop ends
-            // only after a pass in which nothing was waiting.
+            // A handler may never end, so no entity is left for the next pass. That pass only
+            // confirms that nothing is waiting any more.
             let mut has_waited = false;
             while let Some(ended) = self.lifecycle.handlers.finish_one().await {
                 has_waited = true;
                 match ended {
                     Ended::Handler((handler, done)) => self.resume(handler, done),
                     Ended::Background(hash) => self.background_ended(hash),
+                }
+                while !self.lifecycle.run_queue.is_empty() && !self.lifecycle.is_crowded() {
+                    self.serve_run_queue();
                 }
             }
             if !has_waited {

@@ -12,6 +12,7 @@ use treewarden_runtime::{Context, Timer};
 
 use super::Host;
 use super::handlers::{Done, Task};
+use super::lifecycle::Deferred;
 use super::message::{Control, HostMessage};
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
@@ -24,12 +25,16 @@ const CHECKS_MAX: usize = 8 << 10;
 const WITHOUT_DATA_MAX: u64 = 16 << 10;
 /// One eviction skips at most this many of them because they are busy.
 const SKIPS_MAX: usize = 16;
+/// The pause before an eviction that has found no idle entity is repeated.
+const EVICTION_PAUSE: Duration = Duration::from_millis(250);
 
 /// The progress of the check for idle entities.
 #[derive(Debug, Default)]
 pub(super) struct Sweep {
     /// The timer of the next tick, while ticks are running.
     tick: Option<Timer>,
+    /// The timer of the next eviction, while busy entities exceed a limit.
+    eviction: Option<Timer>,
     /// The index of the next shard to check.
     next: Option<usize>,
     /// Whether the warning that all entities are busy has been logged.
@@ -57,10 +62,11 @@ where
         self.sweep.tick = Some(tick);
     }
 
-    /// Cancels the ticks when the host stops.
+    /// Cancels the ticks and the next eviction when the host stops.
     pub(super) fn stop_ticking(&mut self) {
-        if let Some(tick) = self.sweep.tick.take() {
-            tick.cancel();
+        let timers = [self.sweep.tick.take(), self.sweep.eviction.take()];
+        for timer in timers.into_iter().flatten() {
+            timer.cancel();
         }
     }
 
@@ -129,8 +135,7 @@ where
                 continue;
             }
             resident.has_no_data = false;
-            let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);
-            self.lifecycle.leaving += usize::from(!has_ended);
+            self.lifecycle.end(resident, token, EndReason::Displaced);
             self.after(hash);
         }
     }
@@ -152,6 +157,7 @@ where
                     let kind = self.lifecycle.entities().kind();
                     tracing::warn!(%kind, "the limit on active entities is exceeded until some of the busy ones finish");
                 }
+                self.lifecycle.deferred.push(Deferred::EvictLater);
                 return;
             };
             self.sweep.is_crowded = false;
@@ -159,10 +165,23 @@ where
             // started a handler. That handler finishes first.
             let found = self.shards.find_by(hash, &|resident| resident.is_at_rest());
             if let Some((resident, token)) = found {
-                let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);
-                self.lifecycle.leaving += usize::from(!has_ended);
+                self.lifecycle.end(resident, token, EndReason::Displaced);
                 self.after(hash);
             }
         }
+    }
+
+    /// Repeats an eviction after a pause, unless that is already planned. The host is not notified
+    /// of every way in which an entity becomes idle.
+    pub(super) fn evict_later(&mut self, cx: &mut Context<Self>) {
+        if self.sweep.eviction.is_none() {
+            let evict = HostMessage::control(Control::EvictAgain);
+            self.sweep.eviction = Some(cx.send_after(EVICTION_PAUSE, evict));
+        }
+    }
+
+    pub(super) fn evict_again(&mut self) {
+        self.sweep.eviction = None;
+        self.evict();
     }
 }
