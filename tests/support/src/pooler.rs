@@ -24,6 +24,16 @@ impl Pooler {
 
     /// Like [`start`](Self::start), with up to this many connections to the server.
     pub fn with_connections(server: &Server, role: &str, connections: usize) -> Option<Self> {
+        Self::with_setting(server, role, connections, "")
+    }
+
+    /// Like [`with_connections`](Self::with_connections), with a further line of configuration.
+    pub fn with_setting(
+        server: &Server,
+        role: &str,
+        connections: usize,
+        setting: &str,
+    ) -> Option<Self> {
         let places = [
             "/usr/sbin/pgbouncer",
             "/usr/bin/pgbouncer",
@@ -46,6 +56,7 @@ impl Pooler {
              auth_type = any
              pool_mode = transaction
              default_pool_size = {connections}
+             {setting}
              logfile = {directory}/pgbouncer.log\n",
             server.port
         );

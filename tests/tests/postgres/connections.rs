@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use treewarden_postgres::Address;
 use treewarden_postgres::pool::{Pool, Purpose};
 use treewarden_runtime::Failure;
 use treewarden_test_support::pooler::Pooler;
 use treewarden_test_support::{soon, until};
+use treewarden_testkit::LogCapture;
 
 use super::Session;
 use super::proxy::{Cut, Proxy};
@@ -54,6 +55,14 @@ async fn insert(pool: &Pool) -> Result<(), Failure> {
     transact(pool, Duration::ZERO, INSERT).await
 }
 
+/// Inserts outside a transaction, which the server would end after a pause. Returns whether the
+/// connection was given up.
+async fn is_abandoned(pool: &Pool) -> bool {
+    let connection = pool.get().await.unwrap();
+    let inserting = connection.watch(connection.batch_execute(INSERT));
+    inserting.await.is_err()
+}
+
 #[tokio::test]
 async fn silent_connection_is_replaced() {
     let Some((server, pooler)) = server_with_pooler() else {
@@ -88,6 +97,66 @@ async fn silent_connection_is_replaced_without_a_free_slot() {
 
     let slots = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'trusted'";
     until("the slot is free", || server.sql(slots) == "1").await;
+}
+
+#[tokio::test]
+async fn silent_connection_of_a_login_with_a_default_role_is_ended() {
+    let Some(server) = server() else { return };
+    server.sql(
+        "CREATE ROLE owners; GRANT owners TO trusted; GRANT ALL ON numbers TO owners;
+        ALTER ROLE trusted NOSUPERUSER; ALTER ROLE trusted SET role = owners",
+    );
+    let proxy = Proxy::to(server.port);
+    let pool = pool(&server.trusted_url_at(proxy.port), 1);
+    let backend = async {
+        let connection = pool.get().await.unwrap();
+        let row = connection.query_typed_one("SELECT pg_backend_pid()", &[]);
+        row.await.unwrap().get::<_, i32>(0)
+    };
+    let backend = backend.await;
+
+    proxy.cut(Cut::Silent);
+    let ended = timeout(5 * LONG, is_abandoned(&pool)).await;
+    assert_eq!(ended, Ok(true), "it needs no fixed limit");
+    soon(insert(&pool)).await.unwrap();
+    let orphans = format!("SELECT count(*) FROM pg_stat_activity WHERE pid = {backend}");
+    until("its process ends", || server.sql(&orphans) == "0").await;
+}
+
+#[tokio::test]
+async fn silent_connection_is_replaced_without_the_view_of_activity() {
+    let Some(server) = server() else { return };
+    server.sql(
+        "ALTER ROLE trusted NOSUPERUSER; GRANT ALL ON numbers TO trusted;
+        REVOKE SELECT ON pg_catalog.pg_stat_activity FROM PUBLIC",
+    );
+    let logs = LogCapture::start(tracing::Level::WARN);
+    let proxy = Proxy::to(server.port);
+    let dead = pool(&server.trusted_url_at(proxy.port), 1);
+    let live = pool(&server.trusted_url_at(server.port), 1);
+
+    proxy.cut(Cut::Silent);
+    let slow = format!("SELECT pg_sleep({})", LONG.as_secs());
+    let (dead, live) = tokio::join!(
+        soon(is_abandoned(&dead)),
+        transact(&live, Duration::ZERO, &slow)
+    );
+    assert!(dead);
+    live.unwrap();
+    let logs = format!("{:?}", logs.take());
+    assert!(logs.contains("permission denied"), "{logs}");
+}
+
+#[tokio::test]
+async fn slow_statement_completes_behind_a_pooler_that_adds_the_host() {
+    let Some(server) = server() else { return };
+    let setting = "application_name_add_host = 1";
+    let Some(pooler) = Pooler::with_setting(&server, "app", 2, setting) else {
+        return;
+    };
+    let pool = pool(&server.trusted_url_at(pooler.port), 1);
+    let slow = format!("SELECT pg_sleep({})", LONG.as_secs());
+    transact(&pool, Duration::ZERO, &slow).await.unwrap();
 }
 
 #[tokio::test]

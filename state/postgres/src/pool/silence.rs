@@ -9,6 +9,9 @@ use tokio::time::Instant;
 
 /// The silence after which the server is asked.
 pub(super) const LIMIT: Duration = Duration::from_secs(2);
+/// If the server refuses to tell what it is working on, a silence is fatal after this multiple of
+/// its limit.
+const UNCHECKED_FACTOR: u32 = 15;
 /// The tolerance for comparing the age of a statement on the server with its age here.
 const SLACK: Duration = Duration::from_secs(1);
 
@@ -32,7 +35,8 @@ pub(super) struct Working {
 /// What the server was doing at some time after `asked_at`.
 pub(super) struct Report {
     pub(super) asked_at: Instant,
-    pub(super) working: Vec<Working>,
+    /// The error is the reason why the server has refused to tell.
+    pub(super) working: Result<Vec<Working>, String>,
 }
 
 pub(super) struct Silence {
@@ -52,6 +56,10 @@ impl Silence {
             Some(pid) => process.pid == pid,
             None => process.is_alike && process.age.is_none_or(|age| own_ages.contains(&age)),
         };
-        report.asked_at >= self.since + self.limit && !report.working.iter().any(may_be_own)
+        let silent_for = report.asked_at.saturating_duration_since(self.since);
+        match &report.working {
+            Ok(working) => silent_for >= self.limit && !working.iter().any(may_be_own),
+            Err(_) => silent_for >= UNCHECKED_FACTOR * self.limit,
+        }
     }
 }

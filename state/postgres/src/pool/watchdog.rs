@@ -6,12 +6,13 @@
 //! | The network was interrupted | New TCP connections were ignored, and are answered again. |
 //! | One connection is dead | It is [silent](Silence), and the server is not working for it. |
 //!
-//! Probes run only while a statement is silent.
+//! Probes run only while a statement is silent. If the server refuses to show its processes, a
+//! silence has a fixed limit instead.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use deadpool::managed::WeakPool;
 use futures_util::StreamExt;
@@ -19,9 +20,7 @@ use futures_util::future::{BoxFuture, Either, select};
 use futures_util::stream::FuturesUnordered;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
-use tokio_postgres::error::SqlState;
-use tokio_postgres::types::Type;
-use tokio_postgres::{Client, Error};
+use tokio_postgres::{Client, Error, SimpleQueryMessage, SimpleQueryRow};
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 
@@ -29,7 +28,7 @@ use super::connector::Connector;
 use super::silence::{Backend, LIMIT, Report, Silence, Working};
 use super::{Abandoned, Pool, READY};
 use crate::socket::Socket;
-use crate::{Address, describe};
+use crate::{Address, describe, is_transient};
 
 /// The interval of warnings about slow requests.
 pub const SLOW: Duration = Duration::from_secs(10);
@@ -176,6 +175,16 @@ impl Watchdog {
 
     /// Explains a statement that has been running for longer than [`SLOW`].
     fn cause_of_delay(&self) -> String {
+        if let Some(Report {
+            working: Err(refusal),
+            ..
+        }) = &*self.server.report.locked()
+        {
+            return format!(
+                "a statement has not completed, and pg_stat_activity cannot be read to check it: {refusal}"
+            );
+        }
+
         match &*self.server.refusal.locked() {
             None => "a statement has not completed; check pg_stat_activity for a lock or a wait \
                      for a synchronous standby"
@@ -242,51 +251,47 @@ impl Server {
         self.instance.store(instance, Relaxed);
         self.terminate_orphans(client, instance).await?;
 
-        let select = "SELECT pid, \
-                (usename = session_user AND application_name = current_setting('application_name')) IS TRUE, \
-                date_part('epoch', clock_timestamp() - query_start) \
-            FROM pg_catalog.pg_stat_activity WHERE datname = current_database() \
-                AND pid <> pg_backend_pid() AND wait_event_type IS DISTINCT FROM 'Client'";
         let asked_at = Instant::now();
-        let mut working = Vec::new();
-        for row in client.query_typed(select, &[]).await? {
-            let seconds: Option<f64> = row.try_get(2)?;
-            working.push(Working {
-                pid: row.try_get(0)?,
-                is_alike: row.try_get(1)?,
-                age: seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()),
-            });
-        }
+        let working = match working_processes(client).await {
+            Ok(working) => Ok(working),
+            Err(error) if is_refusal(&error) => Err(describe(&error)),
+            Err(error) => return Err(error),
+        };
 
         // A statement may have ended just now, so its response gets time to arrive.
         sleep(RECHECK_EVERY).await;
-        *self.report.locked() = Some(Report { asked_at, working });
+        let refusal = working.as_ref().err().cloned();
+        let before = self.report.locked().replace(Report { asked_at, working });
+
+        if let Some(error) = refusal
+            && before.is_none_or(|before| before.working.is_ok())
+        {
+            tracing::warn!(
+                server = self.address.place(),
+                error,
+                "failed to read pg_stat_activity, so a statement that is silent for 30 seconds \
+                 counts as lost; grant SELECT on that view to the login role"
+            );
+        }
         Ok(())
     }
 
     /// An orphan is forgotten only after the server has responded, because the connection of a
     /// probe can fail too.
     async fn terminate_orphans(&self, client: &Client, instance: i64) -> Result<(), Error> {
-        let terminate = "SELECT pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity \
-                         WHERE pid = $1 AND backend_start <= $2";
         let oldest = || self.orphans.locked().front().copied();
         while let Some(orphan) = oldest() {
             // The processes of an earlier instance have ended with it.
             let mut outcome = Ok(());
             if orphan.instance == instance {
-                let values = [
-                    (&orphan.backend.pid as _, Type::INT4),
-                    (&orphan.backend.seen_at as _, Type::TIMESTAMPTZ),
-                ];
-                outcome = client.query_typed(terminate, &values).await.map(drop);
+                outcome = terminate(client, orphan.backend).await;
             }
 
             // A role without the privilege would be refused on each further attempt.
-            let is_denied = |error: &Error| error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE);
-            if outcome.as_ref().err().is_none_or(is_denied) {
-                self.orphans.locked().pop_front();
+            match outcome {
+                Err(error) if !is_refusal(&error) => return Err(error),
+                _ => drop(self.orphans.locked().pop_front()),
             }
-            outcome?;
         }
         Ok(())
     }
@@ -318,6 +323,56 @@ impl Server {
             }
         }
     }
+}
+
+/// Returns whether the server would reject the same statement again.
+fn is_refusal(error: &Error) -> bool {
+    error.code().is_some() && !is_transient(error)
+}
+
+/// Runs a query with the rights of the login role. A role that the login has switched to, as with
+/// `ALTER ROLE .. SET role`, can neither see nor terminate the login's processes.
+///
+/// Both statements are one transaction, so the session of a pooler does not change.
+async fn query_as_login(client: &Client, query: &str) -> Result<Vec<SimpleQueryRow>, Error> {
+    let statements = format!("SET LOCAL ROLE NONE; {query}");
+    let messages = client.simple_query(&statements).await?;
+    let rows = messages.into_iter().filter_map(|message| match message {
+        SimpleQueryMessage::Row(row) => Some(row),
+        _ => None,
+    });
+    Ok(rows.collect())
+}
+
+/// Returns the other processes of this database that are not waiting for their clients.
+async fn working_processes(client: &Client) -> Result<Vec<Working>, Error> {
+    // PgBouncer can append ` - ADDRESS:PORT` of each client to the application name.
+    let select = "SELECT pid, \
+            usename = session_user AND split_part(application_name, ' - ', 1) \
+                = split_part(current_setting('application_name'), ' - ', 1), \
+            date_part('epoch', clock_timestamp() - query_start) \
+        FROM pg_catalog.pg_stat_activity WHERE datname = current_database() \
+            AND pid <> pg_backend_pid() AND wait_event_type IS DISTINCT FROM 'Client'";
+    let working = |row: &SimpleQueryRow| {
+        let seconds = row.get(2).and_then(|seconds| seconds.parse().ok());
+        Some(Working {
+            pid: row.get(0)?.parse().ok()?,
+            is_alike: row.get(1) == Some("t"),
+            age: seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()),
+        })
+    };
+    let rows = query_as_login(client, select).await?;
+    Ok(rows.iter().filter_map(working).collect())
+}
+
+async fn terminate(client: &Client, Backend { pid, seen_at }: Backend) -> Result<(), Error> {
+    let since_epoch = seen_at.duration_since(UNIX_EPOCH).unwrap_or_default();
+    let terminate = format!(
+        "SELECT pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity WHERE pid = {pid} \
+         AND backend_start <= timestamptz 'epoch' + {} * interval '1 microsecond'",
+        since_epoch.as_micros()
+    );
+    query_as_login(client, &terminate).await.map(drop)
 }
 
 /// Why a statement will get no response.
@@ -387,7 +442,7 @@ impl Watched {
     /// Returns when the connection counts as dead. The caller then closes it.
     ///
     /// `begun` is when the request began, and `interruptions` is the number of network outages that
-    /// had ended by then. There is no fixed timeout, because a statement may only be slow.
+    /// had ended by then. A statement that the server is working on has no timeout.
     async fn until_lost(&self, begun: Instant, interruptions: u64) -> Loss {
         let watchdog = &*self.watchdog;
         let mut activity = self.socket.activity.load(Relaxed);
