@@ -164,6 +164,7 @@ impl Entity for Counter {
 pub(crate) struct OwnWay {
     leases: Memory,
     is_cut: Arc<AtomicBool>,
+    hangs_in_releases: bool,
 }
 
 impl OwnWay {
@@ -192,6 +193,9 @@ impl Lease for OwnWay {
     }
 
     fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()> {
+        if self.hangs_in_releases {
+            return Box::pin(std::future::pending());
+        }
         self.send(|| self.leases.release(name, owner, token))
     }
 }
@@ -225,6 +229,8 @@ pub(crate) struct Lab {
     pub(crate) record: Record,
     /// The name of the entity type.
     pub(crate) kind: &'static str,
+    /// Whether the provider never responds to the release of a lease.
+    pub(crate) hangs_in_releases: bool,
     session: Duration,
 }
 
@@ -257,6 +263,7 @@ impl Lab {
             leases: Memory::new(),
             record: Record::default(),
             kind: "counters",
+            hangs_in_releases: false,
             session,
         }
     }
@@ -265,6 +272,7 @@ impl Lab {
         let leases = OwnWay {
             leases: self.leases.clone(),
             is_cut: is_cut.clone(),
+            hangs_in_releases: self.hangs_in_releases,
         };
         ShardingConfig::by_leases("test", Arc::new(leases))
             .session(self.session)

@@ -111,3 +111,12 @@ async fn a_call_that_a_failover_wakes_does_not_go_to_the_lost_owner() {
     let result = soon(repeated.recv()).await.unwrap();
     assert!(matches!(result, Err(TellError::Full(_))));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn release_without_a_response_does_not_stop_the_next_coordinator() {
+    let mut lab = Lab::with_session(Duration::from_secs(2));
+    lab.hangs_in_releases = true;
+    let (old, new) = start(&lab).await;
+    old.kill();
+    takes_over(&new).await;
+}

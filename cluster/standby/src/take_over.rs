@@ -170,19 +170,23 @@ impl Replica {
         })
         .await?;
 
-        while LogEnd::of(&copy) < end {
+        let is_complete = loop {
+            if LogEnd::of(&copy) >= end {
+                break true;
+            }
             let piece;
             (copy, piece) = fetch_piece(copy, other, epoch).await;
             match piece {
                 Piece::Taken => {}
-                Piece::Nothing | Piece::Diverged(_) => return Ok(false),
+                Piece::Nothing | Piece::Diverged(_) => break false,
                 Piece::Failed(error) => {
                     tracing::warn!(%error, "failed to fetch the log of a later primary");
-                    return Ok(false);
+                    break false;
                 }
             }
-        }
-        Ok(true)
+        };
+        close(copy).await?;
+        Ok(is_complete)
     }
 
     /// Replaces the local files, which diverge at `position`, with the fetched ones.
@@ -247,7 +251,10 @@ impl Replica {
         mut copy: StoreReplica,
         epoch: u64,
     ) -> Result<StoreReplica, TakeOverError> {
-        let greeted = self.greet_others(epoch).await?;
+        let greeted = match self.greet_others(epoch).await {
+            Ok(greeted) => greeted,
+            Err(error) => return close(copy).await.and(Err(error)),
+        };
 
         // The latest log that could not be fetched. Another replica may have the same entries.
         let mut ahead = LogEnd::default();
@@ -267,7 +274,7 @@ impl Replica {
                     // The local replica may be in the middle of files that only the lost primary
                     // had. After reopening, it continues from its last complete entry.
                     Piece::Nothing if !was_opened_again => {
-                        drop(copy);
+                        close(copy).await?;
                         copy = self.open_copy().await?;
                         was_opened_again = true;
                     }
@@ -275,7 +282,7 @@ impl Replica {
                         // The local files stay until the fetch is complete, because they are the
                         // best remaining data if the other replica is lost now.
                         if self.fetch_beside(&other, end, epoch).await? {
-                            drop(copy);
+                            close(copy).await?;
                             copy = self.replace_files(from).await?;
                         } else {
                             ahead = end;
@@ -305,10 +312,13 @@ impl Replica {
         }
 
         match LogEnd::of(&copy) {
-            own if own < ahead => Err(TakeOverError::Behind {
-                position: own.position,
-                ahead: ahead.position,
-            }),
+            own if own < ahead => {
+                close(copy).await?;
+                Err(TakeOverError::Behind {
+                    position: own.position,
+                    ahead: ahead.position,
+                })
+            }
             _ => Ok(copy),
         }
     }
@@ -321,6 +331,15 @@ async fn blocking<T: Send + 'static>(
     let done = tokio::task::spawn_blocking(work).await;
     done.expect("it does not panic")
         .map_err(TakeOverError::Copy)
+}
+
+/// Drops a replica on a blocking thread, because that closes and unlocks its files.
+async fn close(copy: StoreReplica) -> Result<(), TakeOverError> {
+    blocking(move || {
+        drop(copy);
+        Ok(())
+    })
+    .await
 }
 
 /// The result of requesting the next part of another replica's log.

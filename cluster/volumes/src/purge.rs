@@ -123,17 +123,20 @@ pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Re
 /// Fails while this node keeps replicas that it does not run. They cannot be purged.
 async fn check_no_old_replicas(shared: &Shared) -> Result<(), String> {
     let dir = shared.config.dir.clone();
-    let list = move || io::Result::Ok((set_aside::damaged(&dir)?, set_aside::replicas(&dir)?));
+    let list = move || {
+        // A group that was abandoned before its bootstrap has left a directory without data.
+        let replicas = set_aside::replicas(&dir)?.into_iter();
+        let with_data: Vec<_> = replicas.filter(|(_, path)| has_data(path)).collect();
+        io::Result::Ok((set_aside::damaged(&dir)?, with_data))
+    };
     let listed = spawn_blocking(list).await;
     let listed = listed.map_err(|error| error.to_string())?;
     let (old, replicas) =
         listed.map_err(|error| format!("failed to list the volumes directory: {error}"))?;
     for ((volume, group), path) in replicas {
-        // A group that was abandoned before its bootstrap has left a directory without data.
         if shared
             .hosted(volume)
             .is_none_or(|hosted| hosted.group != group)
-            && has_data(&path)
         {
             return Err(format!(
                 "{} has a replica that is not in use; retry, and delete the directory if it remains",

@@ -198,8 +198,8 @@ impl State {
 
         match found {
             Some(item) => {
-                item.value.clear();
-                item.value.extend_from_slice(value);
+                // Reusing the buffer would keep the memory of a longer value, which no limit counts.
+                item.value = value.to_vec();
                 item.revision = index;
             }
             // Only a new key adds an entry, so a full map still accepts overwrites.

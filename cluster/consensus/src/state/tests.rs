@@ -191,3 +191,11 @@ fn invariants_hold_and_replicas_agree_in_random_histories() {
         assert_eq!(state, copy, "seed {seed}");
     }
 }
+
+#[test]
+fn shortened_value_frees_its_memory() {
+    let mut state = State::default();
+    state.apply(1, &put("k", &[1; 60_000], Expected::Absent));
+    state.apply(2, &put("k", b"done", Expected::Revision(1)));
+    assert_eq!(state.items["k"].value.capacity(), 4);
+}

@@ -26,8 +26,6 @@ pub(super) async fn call(
 ) -> Result<Response, AdminError> {
     // `STEP_TIMEOUT` is the limit for the purge of one store, which is the longest operation.
     let delivery_timeout = shared.state.config.delivery_timeout.min(STEP_TIMEOUT);
-    let started = Instant::now();
-    let mut failures = 0;
     let (action, limit) = match operation {
         Operation::Keys(..) => ("list the keys", delivery_timeout),
         Operation::Events(..) => ("read an entity", delivery_timeout),
@@ -35,36 +33,52 @@ pub(super) async fn call(
         Operation::Purge => ("purge the store", STEP_TIMEOUT),
     };
 
-    let mut unavailable_since = None;
-    let cause = loop {
-        let attempting = attempt(shared, kind, range, &operation, started + limit);
-        let cause = match timeout_at(started + limit, attempting).await {
+    let attempt = |deadline| attempt(shared, kind, range, &operation, deadline);
+    let repeated = repeat(&operation, limit, delivery_timeout, attempt).await;
+    repeated.map_err(|cause| {
+        AdminError::Unavailable(format!(
+            "failed to {action} of {kind} in range {range}: {cause}"
+        ))
+    })
+}
+
+/// Makes attempts for up to `limit`, of which the range may be unavailable for `delivery_timeout`.
+/// `attempt` gets the deadline. The error is the cause of the last failure.
+async fn repeat<F: Future<Output = Result<Response, Failed>>>(
+    operation: &Operation,
+    limit: Duration,
+    delivery_timeout: Duration,
+    mut attempt: impl FnMut(Instant) -> F,
+) -> Result<Response, String> {
+    let deadline = Instant::now() + limit;
+    let mut retries_end = None;
+    let mut failures = 0;
+    loop {
+        let begun = Instant::now();
+        let cause = match timeout_at(deadline, attempt(deadline)).await {
             Ok(Ok(response)) => return Ok(response),
             Ok(Err(Failed::NotStarted(cause))) => cause,
             // A second deletion could remove an entity that was created after the first. The other
             // operations can be repeated: a purge removes only data that was already deleted or
             // replaced.
             Ok(Err(Failed::Interrupted(cause))) if !matches!(operation, Operation::Delete(_)) => {
+                // The range was available while this attempt ran, which can take minutes.
+                retries_end = retries_end.map(|end| end + begun.elapsed());
                 cause
             }
-            Ok(Err(Failed::Interrupted(cause) | Failed::Error(cause))) => break cause,
-            Err(_) => break format!("its owner did not finish within {limit:?}"),
+            Ok(Err(Failed::Interrupted(cause) | Failed::Error(cause))) => return Err(cause),
+            Err(_) => return Err(format!("its owner did not finish within {limit:?}")),
         };
 
-        // A purge may run for longer, but its retries also end after the delivery timeout.
-        failures += 1;
-        let retry_at = Instant::now() + grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
-        let since = *unavailable_since.get_or_insert(Instant::now());
-
         // Giving up before the pause reports the last cause instead of a timeout.
-        if retry_at >= (since + delivery_timeout).min(started + limit) {
-            break cause;
+        failures += 1;
+        let pause = grown(BACKOFF_MIN, BACKOFF_MAX, 2.0, failures);
+        let end = *retries_end.get_or_insert(Instant::now() + delivery_timeout);
+        if Instant::now() + pause >= deadline.min(end) {
+            return Err(cause);
         }
-        sleep(retry_at - Instant::now()).await;
-    };
-
-    let error = format!("failed to {action} of {kind} in range {range}: {cause}");
-    Err(AdminError::Unavailable(error))
+        sleep(pause).await;
+    }
 }
 
 /// Sends the operation once to the current owner of `range`, which may be this node.
@@ -108,4 +122,40 @@ async fn attempt(
             Failed::Interrupted(format!("node {owner}: {error}"))
         }
     })?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DELIVERY_TIMEOUT: Duration = Duration::from_secs(10);
+
+    #[tokio::test(start_paused = true)]
+    async fn long_purge_is_retried_after_an_earlier_retry() {
+        let mut attempts = 0;
+        let attempt = |_| {
+            attempts += 1;
+            async move {
+                match attempts {
+                    1 => Err(Failed::NotStarted("the range is moving".into())),
+                    2 => {
+                        sleep(2 * DELIVERY_TIMEOUT).await;
+                        Err(Failed::Interrupted("the range has moved".into()))
+                    }
+                    _ => Ok(Response::default()),
+                }
+            }
+        };
+        let purged = repeat(&Operation::Purge, STEP_TIMEOUT, DELIVERY_TIMEOUT, attempt).await;
+        assert_eq!(purged.err(), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn purge_of_an_unavailable_range_ends_after_the_delivery_timeout() {
+        let begun = Instant::now();
+        let attempt = |_| async { Err(Failed::Interrupted("its link is broken".into())) };
+        let purged = repeat(&Operation::Purge, STEP_TIMEOUT, DELIVERY_TIMEOUT, attempt).await;
+        assert_eq!(purged.err().unwrap(), "its link is broken");
+        assert_eq!(begun.elapsed().as_secs(), 9);
+    }
 }

@@ -23,7 +23,7 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::join::join_all;
-use treewarden_base::lease::{LeaseError, Token};
+use treewarden_base::lease::{LeaseError, LeaseFuture, Token};
 use treewarden_base::task;
 use treewarden_cluster::membership::{NodeName, State};
 use treewarden_cluster::remote::SharedBytes;
@@ -33,6 +33,7 @@ use treewarden_runtime::{MessageContext, SystemEvent};
 
 use self::probation::Probation;
 use self::roster::Roster;
+use crate::ShardingConfig;
 use crate::allocator::{Allocator, Availability, BrokenLinks, Member, View};
 use crate::authority::AuthorityError;
 use crate::control::Control;
@@ -347,10 +348,10 @@ impl Term<'_> {
         } = &self.lease;
         let name = format!("sharding/{}/tokens", config.name);
         let owner = format!("{}/{}", self.holder(), self.changes);
-        let drawn = config.leases.acquire(&name, &owner, *ttl).await?;
-        config.leases.release(&name, &owner, drawn).await?;
+        let drawn = in_time(config, config.leases.acquire(&name, &owner, *ttl)).await?;
+        in_time(config, config.leases.release(&name, &owner, drawn)).await?;
         // If the term still lasts now, the next coordinator draws all its tokens after this one.
-        match config.leases.acquire(lease, holder, *ttl).await? {
+        match in_time(config, config.leases.acquire(lease, holder, *ttl)).await? {
             token if token == self.token => Ok(drawn),
             _ => Err(LeaseError::Held),
         }
@@ -372,7 +373,7 @@ impl Term<'_> {
         let attempts = suspects.into_iter().map(|node| async move {
             let lease = lease_name(&config.name, node.as_str());
             let acquire = config.leases.acquire(&lease, holder, config.session);
-            let token = timeout(config.session / 2, acquire).await.ok()?.ok()?;
+            let token = in_time(config, acquire).await.ok()?;
             Some((node.clone(), lease, token))
         });
         for attempt in join_all(attempts).await {
@@ -451,14 +452,10 @@ impl Term<'_> {
         let config = &self.shared.state.config;
         let holder = self.holder();
         let taken = std::mem::take(&mut self.taken);
-        let releases = taken.iter().map(|(lease, token)| {
-            timeout(
-                config.session / 2,
-                config.leases.release(lease, &holder, *token),
-            )
-        });
+        let releases = (taken.iter())
+            .map(|(lease, token)| in_time(config, config.leases.release(lease, &holder, *token)));
         for released in join_all(releases).await {
-            if !matches!(released, Ok(Ok(()))) {
+            if released.is_err() {
                 tracing::debug!(
                     "failed to release the session lease of a lost node; it will expire"
                 );
@@ -505,6 +502,16 @@ impl Term<'_> {
     }
 }
 
+/// Limits a request to the lease provider. The coordinator's own lease is renewed in the meantime,
+/// so no other node would replace a coordinator that waits for a lost response.
+async fn in_time<T>(config: &ShardingConfig, request: LeaseFuture<'_, T>) -> Result<T, LeaseError> {
+    let limit = config.session / 2;
+    timeout(limit, request).await.unwrap_or_else(|_| {
+        let why = format!("no response within {limit:?}");
+        Err(LeaseError::Unknown { why })
+    })
+}
+
 /// Returns the newest assignment that any node has. The previous coordinator may have sent it to
 /// only some nodes, so every node that may have a session must respond.
 ///
@@ -532,10 +539,10 @@ async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
         let name = member.id.name.as_str();
         let lease = lease_name(&config.name, name);
         let acquire = config.leases.acquire(&lease, holder, config.session);
-        match timeout(config.session / 2, acquire).await {
-            Ok(Ok(token)) => {
+        match in_time(config, acquire).await {
+            Ok(token) => {
                 // The node needs the lease for its next session. If this fails, the lease expires.
-                let _ = config.leases.release(&lease, holder, token).await;
+                let _ = in_time(config, config.leases.release(&lease, holder, token)).await;
                 Ok(None)
             }
             _ => Err(format!(

@@ -18,6 +18,8 @@ use crate::shared::Shared;
 use crate::table::{self, Assignment, Stage};
 
 const ANSWER_MAX: Duration = Duration::from_secs(1);
+/// The time between two checks whether this node can plan.
+const READY_POLL: Duration = Duration::from_millis(50);
 /// The TTL of the planner's lease.
 const PLANNER_TTL: Duration = Duration::from_secs(5);
 
@@ -25,6 +27,13 @@ const PLANNER_TTL: Duration = Duration::from_secs(5);
 pub(super) async fn plan(shared: Arc<Shared>) {
     let config = &shared.config;
     let name = format!("volumes/{}/planner", config.name);
+
+    // A node cannot plan until it has loaded the assignment table and opened its replicas. On a
+    // disk that hangs, it would hold the lease for as long as the fault lasts.
+    while shared.greeting().is_none() {
+        sleep(READY_POLL).await;
+    }
+
     loop {
         let owner = format!("{}/{:x}", shared.node.id(), fresh_seed());
         let held = hold(
@@ -43,11 +52,6 @@ pub(super) async fn plan(shared: Arc<Shared>) {
         let planning = async {
             loop {
                 sleep(POLL).await;
-                // This node has no greeting until it has loaded the whole assignment table.
-                if shared.greeting().is_none() {
-                    continue;
-                }
-
                 let (mut nodes, has_old_nodes) = candidates(shared.clone()).await;
                 // A node with a faulty disk counts as silent, so a spare node replaces it in time.
                 let disks = triage.poll(&config.consensus);

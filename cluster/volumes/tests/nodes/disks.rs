@@ -35,3 +35,54 @@ fn a_node_leads_no_volume_while_it_reports_a_faulty_disk() {
     part.run(publish(&part.node, None)).unwrap();
     part.sees(|_| leads(part));
 }
+
+/// A named pipe in place of a lock file makes the opening of its replica hang.
+#[cfg(unix)]
+#[test]
+fn node_whose_replicas_do_not_open_leaves_the_planning_to_others() {
+    let scratch = temp_dir();
+    let only_replica = Setup {
+        copies: 1,
+        ..PATIENT
+    };
+    let voter = Setup {
+        has_copies: false,
+        ..only_replica
+    };
+    let voters = start_with(&scratch, &["b", "c"], voter);
+    let first = Part::start("a", scratch.path(), &voters, only_replica);
+    first.sees(|report| {
+        let led = report.volumes.values().filter(|one| one.leader.is_some());
+        led.count() == usize::from(VOLUMES)
+    });
+    first.kill();
+
+    let replicas = std::fs::read_dir(scratch.path().join("a/volumes/files")).unwrap();
+    let locks: Vec<_> = (replicas.map(|replica| replica.unwrap().path().join("LOCK"))).collect();
+    for lock in &locks {
+        std::fs::remove_file(lock).unwrap();
+        let made = std::process::Command::new("mkfifo").arg(lock).status();
+        assert!(made.unwrap().success());
+    }
+
+    let leases = voters[0].consensus.leases();
+    let name = "volumes/test/planner";
+    let acquire = || voters[0].run(leases.acquire(name, "test", DEADLINE));
+    let mut token = None;
+    treewarden_test_support::until_blocking("the planner's lease expires", || {
+        token = acquire().ok();
+        token.is_some()
+    });
+    let releasing = leases.release(name, "test", token.unwrap());
+    voters[0].run(releasing).unwrap();
+
+    let _hanging = Part::start("a", scratch.path(), &voters, only_replica);
+    std::thread::sleep(Duration::from_secs(3));
+    assert!(acquire().is_ok());
+
+    // This ends the hanging call.
+    for lock in &locks {
+        let mut both_ends = std::fs::OpenOptions::new();
+        both_ends.read(true).write(true).open(lock).unwrap();
+    }
+}

@@ -375,6 +375,36 @@ mod tests {
     }
 
     #[test]
+    fn no_probe_period_is_skipped_while_a_member_is_reachable() {
+        let mut machine = machine();
+        for name in ["b", "c", "d", "e", "f", "g"] {
+            machine.merge(&Update {
+                name: NodeName::new(name).unwrap(),
+                boot: BootUid(1),
+                incarnation: 0,
+                claim: Claim::Alive,
+                record: Some(machine.record.clone()),
+                unknown: [].into(),
+            });
+        }
+
+        // Two rounds visit each member. All but one become unreachable.
+        for _ in 0..12 {
+            let (slot, target, _) = machine.next_target().unwrap();
+            if target.name.as_str() != "b" {
+                let accuser = NodeName::new("b").unwrap();
+                let claim = Claim::Unreachable { accuser };
+                machine.table.set_claim(slot, 0, claim, Duration::ZERO);
+            }
+        }
+
+        for _ in 0..100 {
+            let (_, target, _) = machine.next_target().expect("b is reachable");
+            assert_eq!(target.name.as_str(), "b");
+        }
+    }
+
+    #[test]
     fn largest_valid_durations_and_factors_do_not_overflow() {
         let changes: [fn(&mut Config); 16] = [
             |c| c.pause_threshold = Duration::ZERO,

@@ -213,7 +213,7 @@ impl Machine {
 
     /// Returns the row, ID and address of the member to probe. After `None`, the caller skips this
     /// probe period.
-    fn next_target(&mut self) -> Option<(RowIndex, NodeId, SocketAddr)> {
+    pub(super) fn next_target(&mut self) -> Option<(RowIndex, NodeId, SocketAddr)> {
         if self.table.group(Group::Live).is_empty() {
             return None;
         }
@@ -231,8 +231,9 @@ impl Machine {
 
         // Each member is probed once in a shuffled round, which bounds the time to detect a
         // failure. An unreachable member is skipped, because the contact timer pings it instead. It
-        // stays in the list, because it may return.
-        for _ in 0..=self.probes.order.len() {
+        // stays in the list, because it may return. The search covers the rest of this round and
+        // all of the next one, whose only reachable member may come last.
+        for _ in 0..2 * self.probes.order.len() {
             if self.probes.next >= self.probes.order.len() {
                 let table = &self.table;
                 self.probes.order.retain(|slot| {
