@@ -278,6 +278,17 @@ impl Operate {
     ///
     /// This method is cancel safe.
     pub async fn reading(&self) -> Arc<Reading> {
+        // In a task, a caller that stops polling cannot hold the lock on the latest reading.
+        let operate = self.clone();
+        match task::spawn(async move { operate.shared_reading().await }).await {
+            Ok(reading) => reading,
+            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+            // The runtime is shutting down, and is about to drop the caller too.
+            Err(_) => std::future::pending().await,
+        }
+    }
+
+    async fn shared_reading(&self) -> Arc<Reading> {
         let mut latest = self.shared.latest.lock().await;
         if let Some(reading) = &*latest
             && reading.instant.elapsed() < SHARED_FOR

@@ -317,3 +317,17 @@ async fn inspection_is_logged_at_any_level_and_its_data_is_not_kept() {
         "{events}"
     );
 }
+
+#[test]
+fn level_change_expires_while_the_pipe_is_blocked() {
+    let (_open, opened) = mpsc::channel();
+    let pipe = Blocked(opened, Lines::default(), false);
+    let logs = Logs::builder("shop").to(pipe).start().unwrap();
+    let _guard = treewarden_testkit::subscribe(tracing_subscriber::registry().with(logs.layer()));
+    info!("this line blocks the writer");
+
+    let scope = Scope::Target("shop".into());
+    let lasts = Duration::from_millis(10);
+    logs.change(scope, LevelFilter::DEBUG, lasts).unwrap();
+    until_blocking("the change expires", || logs.changes().is_empty());
+}

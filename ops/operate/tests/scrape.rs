@@ -199,3 +199,11 @@ async fn dropped_messages_are_counted_by_class() {
         12
     );
 }
+
+#[tokio::test]
+async fn reading_that_is_no_longer_polled_delays_no_other() {
+    let operate = treewarden_operate::Operate::attach(&treewarden_runtime::System::new("shop"));
+    let mut suspended = std::pin::pin!(operate.reading());
+    assert!(futures_util::poll!(&mut suspended).is_pending());
+    treewarden_test_support::soon(operate.reading()).await;
+}

@@ -1,7 +1,7 @@
 //! The queue of lines, and the thread that writes them.
 //!
-//! Logging never waits: a line that does not fit is dropped and counted. The same thread expires
-//! level changes, and sleeps otherwise.
+//! Logging never waits: a line that does not fit is dropped and counted. Another thread expires
+//! level changes, because a write can block for any time.
 
 use std::{
     io::Write,
@@ -31,14 +31,14 @@ pub struct LogCounts {
 
 enum Command {
     Line(Vec<u8>),
-    /// Recompute when the next level change expires.
-    CheckExpiry,
     /// Reply once all earlier lines have been written.
     Flush(Sender<()>),
 }
 
 pub(super) struct Writer {
     commands: Sender<Command>,
+    /// Makes the thread of the level changes recompute when the next one expires.
+    level_changes: Sender<()>,
     shared: Arc<Shared>,
 }
 
@@ -49,7 +49,7 @@ struct Shared {
     dropped: AtomicU64,
 }
 
-/// A callback on the writer thread that removes expired level changes, and returns the next expiry.
+/// A callback that removes expired level changes, and returns the next expiry.
 pub(super) type Expire = Box<dyn Fn(Instant) -> Option<Instant> + Send>;
 
 impl Writer {
@@ -68,8 +68,16 @@ impl Writer {
         });
         let thread = thread::Builder::new().name("treewarden-logs".to_owned());
         let owned = shared.clone();
-        thread.spawn(move || owned.write_all(&taken, &mut *to, &service, &expire))?;
-        Ok(Self { commands, shared })
+        thread.spawn(move || owned.write_all(&taken, &mut *to, &service))?;
+
+        let (level_changes, changed) = bounded(1);
+        let thread = thread::Builder::new().name("treewarden-levels".to_owned());
+        thread.spawn(move || expire_levels(&changed, &expire))?;
+        Ok(Self {
+            commands,
+            level_changes,
+            shared,
+        })
     }
 
     pub(super) fn write(&self, line: Vec<u8>) {
@@ -85,8 +93,8 @@ impl Writer {
     }
 
     pub(super) fn look(&self) {
-        // The send fails only if the thread has exited, in which case there is nothing to wake.
-        let _ = self.commands.send(Command::CheckExpiry);
+        // If the channel is full, the thread has already been woken.
+        let _ = self.level_changes.try_send(());
     }
 
     pub(super) fn flush(&self, at_most: Duration) -> bool {
@@ -102,43 +110,36 @@ impl Writer {
     }
 }
 
+/// Ends each level change when it is due, until the `Writer` is dropped.
+fn expire_levels(changed: &Receiver<()>, expire: &Expire) {
+    loop {
+        let woken = match expire(Instant::now()) {
+            Some(next_expiry) => changed.recv_deadline(next_expiry),
+            None => changed.recv().map_err(RecvTimeoutError::from),
+        };
+        if woken == Err(RecvTimeoutError::Disconnected) {
+            return;
+        }
+    }
+}
+
 impl Shared {
     /// Runs the writer thread until the `Writer` is dropped and the queue is empty.
-    fn write_all(
-        &self,
-        commands: &Receiver<Command>,
-        to: &mut dyn Write,
-        service: &Service,
-        expire: &Expire,
-    ) {
+    fn write_all(&self, commands: &Receiver<Command>, to: &mut dyn Write, service: &Service) {
         let mut reported_drops = 0;
-        let mut next_expiry = None;
-        loop {
-            let command = match next_expiry {
-                None => commands.recv().map_err(|_| RecvTimeoutError::Disconnected),
-                // `recv_deadline` returns a queued command even after the deadline, so it never
-                // times out during a flood of lines.
-                Some(at) if at <= Instant::now() => Err(RecvTimeoutError::Timeout),
-                Some(at) => commands.recv_deadline(at),
-            };
-
+        for command in commands {
             match command {
-                Ok(Command::Line(line)) => {
+                Command::Line(line) => {
                     self.write(to, &line);
                     self.queued_bytes.fetch_sub(line.len(), Ordering::Relaxed);
                     reported_drops = self.tell_dropped(to, service, reported_drops);
                 }
-                // `expire` ends the level changes that are due, and returns when the next one is.
-                Ok(Command::CheckExpiry) | Err(RecvTimeoutError::Timeout) => {
-                    next_expiry = expire(Instant::now())
-                }
-                Ok(Command::Flush(done)) => {
+                Command::Flush(done) => {
                     // The caller may have timed out.
                     let _ = to
                         .flush()
                         .and_then(|()| done.send(()).map_err(std::io::Error::other));
                 }
-                Err(RecvTimeoutError::Disconnected) => return,
             }
         }
     }

@@ -16,9 +16,10 @@ use super::{
 /// The prefix of a cluster node's path.
 const NODE: &str = "/node:";
 
-/// The name and the state of a node or member.
-fn seen(node: &NodeReading) -> (String, String) {
-    let name = node.path.rsplit('/').next().unwrap_or(&node.path);
+/// The name and the state of a node or member. The name is all of its path after `prefix`, and can
+/// contain any character.
+fn seen(node: &NodeReading, prefix: &str) -> (String, String) {
+    let name = node.path.strip_prefix(prefix).unwrap_or(&node.path);
     (name.into(), node.state.clone().into_owned())
 }
 
@@ -49,14 +50,15 @@ impl Collector {
             match slice.path.strip_prefix(NODE) {
                 Some(name) => {
                     if let Some(node) = nodes.iter_mut().find(|node| node.name == name) {
-                        node.members.extend(slice.nodes.iter().map(seen));
+                        let prefix = format!("{}/", slice.path);
+                        let members = slice.nodes.iter().map(|member| seen(member, &prefix));
+                        node.members.extend(members);
                     }
                 }
                 None => {
                     let is_node = |node: &NodeReading| node.kind == "node";
                     nodes.extend(slice.nodes.iter().filter(|node| is_node(node)).map(|node| {
-                        let (name, state) = seen(node);
-                        let name = name.trim_start_matches("node:").into();
+                        let (name, state) = seen(node, NODE);
                         ClusterNode {
                             name,
                             state,

@@ -114,3 +114,16 @@ async fn breaker_emits_one_event_on_open_and_one_on_close() {
     assert_eq!((closed.count, closed.is_trouble()), (1, false));
     assert_eq!(event(&operate, "guard.blocked").await.count, 1);
 }
+
+#[tokio::test]
+async fn reading_has_the_whole_names_of_a_node_and_its_members() {
+    let system = super::watch::system("shop");
+    let first = Node::start(&system, config("eu/a")).await.unwrap();
+    let second = config("eu/node:b").seeds([first.local_addr()]);
+    let _second = Node::start(&System::new("other"), second).await.unwrap();
+    until_async("it has a member", async || !first.members().is_empty()).await;
+
+    let reading = Operate::attach(&system).reading().await;
+    assert_eq!(reading.nodes[0].name, "eu/a");
+    assert_eq!(reading.nodes[0].members[0].0, "eu/node:b");
+}
