@@ -98,6 +98,12 @@ enum Template {
     Cluster,
 }
 
+/// The lines that follow the command in the systemd unit of a durable service.
+const ARENAS: &str = "
+# glibc's allocator otherwise keeps freed memory in up to eight arenas for each core.
+Environment=MALLOC_ARENA_MAX=2
+";
+
 impl Template {
     /// Returns the names and texts of the files.
     ///
@@ -105,10 +111,11 @@ impl Template {
     fn files(self) -> Vec<(&'static str, String)> {
         match self {
             Self::Plain => FILES.map(|(file, text)| (file, text.to_owned())).into(),
-            // An app shares the systemd unit, but takes no settings file as its argument.
+            // An app shares the systemd unit, but takes no settings file as its argument, and
+            // bounds its arenas.
             Self::Durable => Vec::from(DURABLE_FILES.map(|(file, text)| {
                 let text = text.replace("my_durable_service", "my_service");
-                (file, text.replace(" /etc/my-service.toml", ""))
+                (file, text.replace(" /etc/my-service.toml\n", ARENAS))
             })),
             Self::Cluster => Vec::from(
                 CLUSTER_FILES

@@ -40,6 +40,16 @@ fn durable_service_uses_app_and_has_its_own_name() {
     assert!(shop.join("my-shop.service").exists());
     assert_has_no_placeholders(&shop);
 
+    for (file, setting) in [
+        ("Dockerfile", "\nENV MALLOC_ARENA_MAX=2\n"),
+        ("my-shop.service", "\nEnvironment=MALLOC_ARENA_MAX=2\n"),
+        ("compose.yaml", "FAST_FAILOVER: \"true\""),
+        ("kubernetes-postgres.yaml", "FAST_FAILOVER, value: \"true\""),
+    ] {
+        let text = fs::read_to_string(shop.join(file)).unwrap();
+        assert!(text.contains(setting), "{text}");
+    }
+
     let refused = new(scratch.path(), &[&"s".repeat(49), "--durable"]);
     assert_eq!(refused.status.code(), Some(2), "{refused:?}");
 }

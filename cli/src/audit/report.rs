@@ -55,9 +55,9 @@ impl Finding {
 pub struct Report {
     /// All findings, including the accepted ones, worst first.
     pub findings: Vec<Finding>,
-    /// The number of further findings that the nodes omitted.
+    /// The least number of further findings that the nodes omitted. Nodes can omit the same ones.
     pub left_out: u64,
-    /// The accepted entries that match no finding.
+    /// The accepted entries that match no finding, and cannot match an omitted one.
     pub unused: Vec<Accepted>,
 }
 
@@ -70,7 +70,7 @@ impl Report {
         // Findings are equal if they have the same name and path. The text is that of the first
         // node. `left_out` counts the findings beyond a node's limit for each rule.
         for Answer { addr, body } in answers {
-            left_out += body["left_out"].as_u64().unwrap_or(0);
+            left_out = left_out.max(body["left_out"].as_u64().unwrap_or(0));
             for body in body["findings"].as_array().into_iter().flatten() {
                 let key = |body: &Value| (body["name"].clone(), body["path"].clone());
                 match findings
@@ -102,6 +102,8 @@ impl Report {
             let path = finding.text("path");
             // An entry that has expired still counts as used.
             unused.retain(|accepted| !accepted.is_about(&name, &path));
+            // Only a rule that has findings can have further ones that were omitted.
+            unused.retain(|accepted| left_out == 0 || accepted.finding != name);
             // If several entries accept a finding, the one that expires last applies.
             let about = accepted.iter().filter(|entry| entry.is_about(&name, &path));
             finding.accepted = about.max_by_key(|entry| entry.until).cloned();
@@ -252,6 +254,22 @@ mod tests {
             "{text}"
         );
         assert!(report.has_new());
+    }
+
+    #[test]
+    fn omitted_findings_count_once_and_keep_their_accepted_entries() {
+        let today = Date::from_calendar_date(2027, Month::June, 15).expect("a day");
+        let body = json!({ "left_out": 10, "findings": [finding("NoBound", "high", "/other")] });
+        let answers = ["a:1", "b:1", "c:1"].map(|node| Answer::new(node, body.clone()));
+        let misspelled = Accepted {
+            finding: "NoBund".into(),
+            ..accepted(15)
+        };
+
+        let report = Report::new(&answers, &[accepted(15), misspelled], today);
+        assert_eq!(report.left_out, 10);
+        let unused: Vec<_> = report.unused.iter().map(|entry| &entry.finding).collect();
+        assert_eq!(unused, ["NoBund"]);
     }
 
     #[test]

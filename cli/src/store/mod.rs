@@ -172,12 +172,16 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             app,
             target: true,
             ..
-        } => targets::take_over(&url.to_string_lossy(), schema.as_deref(), &app)?,
+        } => {
+            let (url, schema) = place::with_schema(url, schema.clone());
+            targets::take_over(&url.to_string_lossy(), schema.as_deref(), &app)?
+        }
         Verb::TakeOver {
             url, app, cluster, ..
         } => {
+            let (url, schema) = place::with_schema(url, schema.clone());
             // This is the schema that an app uses by default.
-            let schema = schema.clone().unwrap_or_else(|| app.replace('-', "_"));
+            let schema = schema.unwrap_or_else(|| app.replace('-', "_"));
             let place = StoreLocation::new(url, Some(&schema), None)?;
             schemas::take_over(&place, &app, cluster.as_deref())?
         }

@@ -30,6 +30,33 @@ pub(super) enum StoreLocation {
     },
 }
 
+/// A store as messages show it: `URL, schema SCHEMA` or `URL, schema SCHEMA, name NAME`. Commands
+/// accept both forms, so that an operator can copy them.
+struct Printed<'a> {
+    url: &'a str,
+    schema: &'a str,
+    name: Option<&'a str>,
+}
+
+impl<'a> Printed<'a> {
+    fn parse(place: &'a OsStr) -> Option<Self> {
+        let (url, rest) = place.to_str()?.split_once(", schema ")?;
+        let (schema, name) = match rest.split_once(", name ") {
+            Some((schema, name)) => (schema, Some(name)),
+            None => (rest, None),
+        };
+        Some(Self { url, schema, name })
+    }
+}
+
+/// Returns the URL of `place`, and the schema from the option `--schema` or else from `place`.
+pub(super) fn with_schema(place: OsString, schema: Option<String>) -> (OsString, Option<String>) {
+    match Printed::parse(&place) {
+        Some(printed) => (printed.url.into(), schema.or(Some(printed.schema.into()))),
+        None => (place, schema),
+    }
+}
+
 impl StoreLocation {
     /// Parses an argument that is a directory or a PostgreSQL URL. `schema` and `name` are the
     /// options `--schema` and `--name`, which select one store in the database.
@@ -48,16 +75,9 @@ impl StoreLocation {
             };
         }
 
-        // Messages show a store as `URL, schema SCHEMA` or `URL, schema SCHEMA, name NAME`. Both
-        // forms are accepted, so that an operator can copy them into a command.
-        let printed = place.to_str().and_then(|url| url.split_once(", schema "));
-        if let (Some((url, printed)), None) = (printed, schema) {
-            return match printed.split_once(", name ") {
-                Some((schema, printed)) => {
-                    Self::new(url.into(), Some(schema), name.or(Some(printed)))
-                }
-                None => Self::new(url.into(), Some(printed), name),
-            };
+        if let (Some(printed), None) = (Printed::parse(&place), schema) {
+            let name = name.or(printed.name);
+            return Self::new(printed.url.into(), Some(printed.schema), name);
         }
 
         let schema = checked_schema(schema)?;

@@ -72,7 +72,7 @@ pub(super) fn take_over(url: &str, schema: Option<&str>, app: &str) -> Result<An
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let freed = runtime.block_on(freeing).map_err(|cause| {
+    let Freeing { freed, denied } = runtime.block_on(freeing).map_err(|cause| {
         let error = StorageError::new(
             StorageErrorKind::Failed,
             format!("take over the target: {cause}"),
@@ -80,18 +80,38 @@ pub(super) fn take_over(url: &str, schema: Option<&str>, app: &str) -> Result<An
         about(address.place().as_ref())(BackupError::Store(error))
     })?;
 
-    let text = format!(
+    let mut text = format!(
         "freed: {}\nThe next service of the app gets them, unless their owner is still running.\n",
         freed.join(", ")
     );
-    Ok(Answer::fine(text, json!({ "app": app, "freed": freed })))
+    if !denied.is_empty() {
+        text += &format!("{}\n", denial(&denied));
+    }
+    let json = json!({ "app": app, "freed": freed, "denied": denied });
+    Ok(Answer::fine(text, json))
 }
 
-/// Lets any service claim the objects of an app, and returns their names. Without `schema`, it
-/// searches all schemas. It fails if it finds no object.
+/// The result of [`free`].
+#[derive(Default)]
+struct Freeing {
+    /// The names of the objects.
+    freed: Vec<String>,
+    /// The tables that may hold further objects, and that the role may not change.
+    denied: Vec<String>,
+}
+
+fn denial(tables: &[String]) -> String {
+    format!(
+        "not changed, for lack of the privilege: {}; if the app uses them, repeat this with their owner's role",
+        tables.join(", ")
+    )
+}
+
+/// Lets any service claim the objects of an app. Without `schema`, it searches all schemas. It
+/// fails if it frees no object.
 ///
 /// `schema` and `app` become part of the SQL text, so they must have passed [`checked`].
-async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<String>, String> {
+async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Freeing, String> {
     let client = address.connect().await.map_err(|error| error.to_string())?;
     let query = async |sql: String| {
         let rows = client.query_typed(&sql, &[]).await;
@@ -100,21 +120,28 @@ async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<
 
     // This finds the tables that hold the records of owners. The empty name matches every schema.
     let tables = format!(
-        "SELECT quote_ident(nspname), relname = 'inbox_lane' FROM pg_catalog.pg_class AS tables
+        "SELECT quote_ident(nspname), relname::text,
+            has_schema_privilege(schemas.oid, 'USAGE') AND has_table_privilege(tables.oid, 'UPDATE')
+        FROM pg_catalog.pg_class AS tables
         JOIN pg_catalog.pg_namespace AS schemas ON schemas.oid = relnamespace
-        WHERE relname IN ('inbox_lane', '{CURSORS}') AND '{}' IN ('', nspname)
-        AND has_table_privilege(tables.oid, 'UPDATE')",
+        WHERE relname IN ('inbox_lane', '{CURSORS}') AND '{}' IN ('', nspname)",
         schema.unwrap_or_default()
     );
 
     // The first word of an owner's record identifies its service, and `ANY_SERVICE` in that place
     // makes every service eligible. An inbox keeps that record in the column `app` of `OWNER_LANE`,
     // while its other lanes have the name of the app there.
-    let mut freed = Vec::new();
+    let mut freeing = Freeing::default();
     for table in query(tables).await? {
         let schema: &str = table.get(0);
-        let is_inbox: bool = table.get(1);
-        let update = if is_inbox {
+        let name: &str = table.get(1);
+        let may_change: bool = table.get(2);
+        if !may_change {
+            freeing.denied.push(format!("{schema}.{name}"));
+            continue;
+        }
+
+        let update = if name == "inbox_lane" {
             format!(
                 "UPDATE {schema}.inbox_lane SET app = regexp_replace(app, '^[^ ]*', '{ANY_SERVICE}')
                 WHERE lane = {OWNER_LANE} AND '{app}' IN (SELECT app FROM {schema}.inbox_lane)
@@ -130,15 +157,19 @@ async fn free(address: &Address, schema: Option<&str>, app: &str) -> Result<Vec<
             )
         };
         for row in query(update).await? {
-            freed.push(format!("{schema}.{}", row.get::<_, &str>(0)));
+            let object: &str = row.get(0);
+            freeing.freed.push(format!("{schema}.{object}"));
         }
     }
 
-    if freed.is_empty() {
-        return Err(format!(
-            "it has no inbox or read model of the app {app} that this role can change; check the \
-             URL and --schema, and start the app first"
-        ));
+    if !freeing.freed.is_empty() {
+        return Ok(freeing);
     }
-    Ok(freed)
+    let remedy = match &freeing.denied[..] {
+        [] => "check the URL and --schema, and start the app first".into(),
+        denied => denial(denied),
+    };
+    Err(format!(
+        "it has no inbox or read model of the app {app} that this role can change; {remedy}"
+    ))
 }

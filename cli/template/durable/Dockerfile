@@ -14,6 +14,8 @@ USER 65532:65532
 # Mount a volume at /data that this user can write, or set TREEWARDEN__DATABASE_URL. The image has no
 # such directory on purpose: files in a container are lost when it is replaced.
 ENV TREEWARDEN__DATA_DIR=/data TREEWARDEN__OPERATE=0.0.0.0:9464
+# glibc's allocator otherwise keeps freed memory in up to eight arenas for each core.
+ENV MALLOC_ARENA_MAX=2
 EXPOSE 8080 9464
 # Platforms such as Cloud Run set PORT. With exec, the service itself gets SIGTERM. Give it time to
 # stop: docker stop -t 120

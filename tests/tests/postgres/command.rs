@@ -200,4 +200,37 @@ fn take_over_names_the_previous_owner_and_refuses_the_wrong_deployment() {
             "{args:?}: {said}"
         );
     }
+
+    // This is the form in which messages name a store.
+    let printed = format!("{url}, schema my_shop");
+    let (code, said) = store(&["take-over", &printed, "--app", "shop"]);
+    assert!(code == 0 && said.contains("app \"bank\""), "{said}");
+}
+
+#[test]
+fn take_over_of_a_target_names_the_tables_that_it_may_not_change() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    for schema in ["own", "foreign_schema"] {
+        server.sql(&format!(
+            "CREATE SCHEMA {schema}; GRANT USAGE ON SCHEMA {schema} TO trusted;
+            CREATE TABLE {schema}.treewarden_read_models AS
+            SELECT 'shop' AS app, '$owner/orders' AS name, 'service 1' AS cursor"
+        ));
+    }
+    server
+        .sql("ALTER ROLE trusted NOSUPERUSER; GRANT ALL ON own.treewarden_read_models TO trusted");
+
+    let url = server.trusted_url_at(server.port);
+    let take_over = |place: &str| store(&["take-over", place, "--app", "shop", "--target"]);
+    let (code, said) = take_over(&url);
+    assert!(code == 0 && said.contains("freed: own.orders"), "{said}");
+    assert!(
+        said.contains("foreign_schema.treewarden_read_models"),
+        "{said}"
+    );
+
+    let (code, said) = take_over(&format!("{url}, schema own"));
+    assert!(code == 0 && !said.contains("foreign_schema"), "{said}");
 }
