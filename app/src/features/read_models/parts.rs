@@ -57,6 +57,11 @@ impl<T> Parts<T> {
         }
     }
 
+    /// Returns a receiver that is notified when a part starts or stops.
+    pub(super) fn changes(&self) -> watch::Receiver<BTreeMap<Range, Arc<Part<T>>>> {
+        self.by_home.subscribe()
+    }
+
     pub(super) fn insert(
         self: &Arc<Self>,
         ranges: Ranges,

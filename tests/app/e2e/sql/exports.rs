@@ -419,6 +419,50 @@ async fn refused_rows_are_reported_and_retried_and_hold_back_no_others() {
 }
 
 #[tokio::test]
+async fn refused_event_stays_reported_after_its_entity_has_deleted_it() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let target = PostgresTarget::new(&server.url()).unwrap();
+    let build = move |app: &mut App| {
+        let trimmed = app.entities::<Trimmed>()?;
+        let options = ReadModelOptions::new("events").without_deleted();
+        Ok((app.export_events(&trimmed, options, &target)?, trimmed))
+    };
+    let mut app = TestCluster::start(1, build).await.unwrap();
+    let (export, trimmed) = app.node(0);
+    trimmed.of(1).count().await.unwrap();
+    retry(|| export.caught_up()).await;
+
+    server.sql("ALTER TABLE events ADD CHECK (sequence <> 2)");
+    for _ in 0..20 {
+        trimmed.of(1).count().await.unwrap();
+        retry(|| export.caught_up()).await;
+    }
+    until_reported(app.system(0), "has deleted its event 2").await;
+
+    app.kill(0);
+    app.restart(0).await.unwrap();
+    until_reported(app.system(0), "has deleted its event 2").await;
+
+    // The report has the statement with which an operator accepts the loss.
+    let problem = app
+        .system(0)
+        .health()
+        .read()
+        .into_iter()
+        .find_map(|problem| {
+            let detail = problem.detail?;
+            Some(detail[detail.find("DELETE")?..detail.rfind("';")? + 1].to_owned())
+        });
+    server.sql(&problem.unwrap());
+    until("the health recovers", || {
+        !health(app.system(0)).contains("refuses")
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn export_follows_migrations_and_rollbacks_in_place() {
     let Some(server) = Server::start() else {
         return;

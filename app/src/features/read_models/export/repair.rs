@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tokio_postgres::types::Type;
 use treewarden_base::join::try_join_all;
 use treewarden_base::sync::MutexExt;
@@ -25,6 +25,7 @@ use crate::features::read_models::view::latest_rows;
 /// The number of keys that one transaction of a sweep checks.
 const SWEEP_KEYS: usize = 512;
 const MAINTAIN_EVERY: Duration = Duration::from_secs(5);
+const START_PAUSE: Duration = Duration::from_millis(250);
 
 /// A row to correct. `event` is 0 for a state, and for the deletion of events.
 struct Stale {
@@ -37,19 +38,27 @@ impl Export {
         store.journal(format!("{}/{key}", self.entity_type))
     }
 
-    /// Returns the row that the table should have now, or a deletion if it should have none.
-    async fn present(&self, store: &Store, Stale { key, event }: &Stale) -> Result<Row, Failure> {
+    /// Returns the row that the table should have now, or a deletion if it should have none. Returns
+    /// `None` for an event that its entity has deleted after a snapshot.
+    async fn present(
+        &self,
+        store: &Store,
+        Stale { key, event }: &Stale,
+    ) -> Result<Option<Row>, Failure> {
         let journal = self.journal(store, key);
         let mut sequence = journal.load().await?;
 
         // `event` is 0 for a state, and for a request to delete events. In an export of events, 0
         // is never stored, so the rows beyond the end of the journal are deleted.
         let is_stored = (journal.first_sequence().max(1)..=sequence).contains(event);
+        if !is_stored && (1..=sequence).contains(event) {
+            return Ok(None);
+        }
 
         // The sequence number 0 means that the entity does not exist. The deletion then removes all
         // its rows.
         if sequence == 0 || self.table.has_events && !is_stored {
-            return Ok(Row::delete_after(key, sequence));
+            return Ok(Some(Row::delete_after(key, sequence)));
         }
 
         // The entity can be deleted during the read. The caller then starts again.
@@ -76,16 +85,28 @@ impl Export {
             }
             Source::View(view, json) => match latest_rows(view, &[key]).await?.first() {
                 Some(row) => Value::new(None, &|| json(row)),
-                None => return Ok(Row::delete_after(key, 0)),
+                None => return Ok(Some(Row::delete_after(key, 0))),
             },
         };
 
-        Ok(Row {
+        Ok(Some(Row {
             key: key.clone(),
             sequence,
             time: journal.written_at(sequence).await?,
             value: Some(value),
-        })
+        }))
+    }
+
+    /// Describes a refused event that can no longer be exported.
+    fn loss(&self, Stale { key, event }: &Stale) -> Result<String, Failure> {
+        let cursors = &self.table.cursors;
+        Ok(format!(
+            "key {key:?}: the entity has deleted its event {event}, so only a backup has it; \
+             accept that with DELETE FROM {} WHERE app = '{}' AND name = '{}'",
+            cursors.table()?,
+            cursors.app,
+            self.table.refusal(key, *event)
+        ))
     }
 
     /// Writes the present for some rows of a store, and describes those that are refused.
@@ -98,14 +119,27 @@ impl Export {
         let correcting = cursors.transact(|transaction, _| {
             Box::pin(async {
                 part.lock(transaction).await?;
-                let mut reads = Vec::new();
-                for row in stale {
-                    let note = self.table.refusal(&row.key, row.event);
+                let reads = stale.iter().map(|row| self.present(&part.store, row));
+                let present = try_join_all(reads.collect::<Vec<_>>()).await?;
+
+                // The note of a lost event stays, so that it is reported until an operator acts.
+                let mut rows = Vec::new();
+                let mut causes = Vec::new();
+                for (stale, row) in stale.iter().zip(present) {
+                    let Some(row) = row else {
+                        causes.push(self.loss(stale)?);
+                        continue;
+                    };
+                    let note = self.table.refusal(&stale.key, stale.event);
                     cursors.remove_note(transaction, &note).await?;
-                    reads.push(self.present(&part.store, row));
+                    rows.push(row);
                 }
-                let rows = try_join_all(reads).await?;
-                self.table.write(transaction, &rows, Origin::Present).await
+                causes.extend(
+                    self.table
+                        .write(transaction, &rows, Origin::Present)
+                        .await?,
+                );
+                Ok(causes)
             })
         });
         correcting.await
@@ -221,8 +255,14 @@ impl Export {
 /// Keeps checking the table, and retrying its refused rows.
 pub(super) async fn maintain(database: Arc<Database<Export>>, parts: PostgresParts<Export>) {
     let export = &database.writer;
+    let mut changes = parts.changes();
     loop {
-        sleep(MAINTAIN_EVERY).await;
+        // A store that has just started here may have refused rows, which the health must show at
+        // once. Stores start together, and the pause lets them share one pass.
+        let _ = timeout(MAINTAIN_EVERY - START_PAUSE, changes.changed()).await;
+        sleep(START_PAUSE).await;
+        changes.mark_unchanged();
+
         // The projections report a start that fails.
         if database.open().await.is_err() {
             continue;
