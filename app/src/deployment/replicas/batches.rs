@@ -9,7 +9,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
-use treewarden_persistence::storage::cluster_table::{Entry, Request};
+use treewarden_persistence::storage::cluster_table::{EVICTION_SILENCE, Entry, Request, Verb};
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use crate::deployment::schema::Schema;
@@ -23,6 +23,12 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// to join the next statement, because waiting behind it would double their time.
 const SLOW_STATEMENT: Duration = Duration::from_millis(200);
 const PAUSE_FOR_RENEWALS: Duration = Duration::from_millis(10);
+
+/// A renewal can wait behind one statement, so this much keeps it well within the silence that
+/// allows an eviction.
+const PROMPT_STATEMENT: Duration = Duration::from_millis(EVICTION_SILENCE.as_millis() as u64 / 3);
+/// After a slow or failed statement, this many prompt ones give the peers time for their renewals.
+const PROMPT_NEEDED: u32 = 3;
 
 /// How long the last three successful statements have taken.
 type Latencies = Mutex<[Duration; 3]>;
@@ -90,6 +96,8 @@ async fn run(
     // The database assigns new revisions above this one, so they keep increasing even if a failover
     // has lost the newest rows.
     let mut highest = 0;
+    // The number of prompt statements that must still follow the last slow or failed one.
+    let mut prompt_missing = 0;
     while let Some(first) = queue.recv().await {
         // The batch collects requests until the earliest of them is due.
         let mut due = first.due;
@@ -104,6 +112,15 @@ async fn run(
         // The request of a caller that has given up, for example during an outage, must not take
         // effect later.
         batch.retain(|call| !call.reply.is_closed());
+
+        // While the renewals of this replica are late, those of a running peer can be late too. The
+        // check is here, because a request can wait behind the first slow statement.
+        if prompt_missing > 0 {
+            for refused in batch.extract_if(.., |call| call.request.verb == Verb::Evict) {
+                // The caller may have given up.
+                let _ = refused.reply.send(Ok(Vec::new()));
+            }
+        }
         if batch.is_empty() {
             continue;
         }
@@ -113,7 +130,14 @@ async fn run(
             .map(|call| (call.request, call.reply))
             .unzip();
         let sent = Instant::now();
-        let replies = match schema.exchange(requests, highest).await {
+        let exchanged = schema.exchange(requests, highest).await;
+        prompt_missing = if exchanged.is_ok() && sent.elapsed() <= PROMPT_STATEMENT {
+            u32::saturating_sub(prompt_missing, 1)
+        } else {
+            PROMPT_NEEDED
+        };
+
+        let replies = match exchanged {
             Ok(replies) => {
                 let mut latencies = latencies.locked();
                 latencies.rotate_right(1);

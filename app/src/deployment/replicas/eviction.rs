@@ -1,7 +1,9 @@
 //! Asks the database to evict the peers that seem to have crashed.
 //!
 //! Safety does not depend on this module. A firewall can make a running replica look dead, so the
-//! database agrees only if the replica has also stopped renewing its session.
+//! database agrees only if the replica has also stopped renewing its session. A slow database
+//! delays the renewals of all replicas, so no request is [sent](super::batches) while the
+//! statements of this one are slow.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
