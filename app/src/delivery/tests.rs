@@ -735,6 +735,45 @@ async fn identical_work_shares_a_trial_only_once_it_is_durable() {
     assert!(first.is_ok() && second.is_ok());
 }
 
+#[tokio::test]
+async fn suspect_does_not_share_a_trial_whose_record_cannot_be_written() {
+    let (messaging, store) = messaging().await;
+    let holds = messaging.range(Range(0), &store).holds.clone();
+    holds.load().await.unwrap();
+    store.close().await.unwrap();
+
+    let admit = || holds.admit(|| Subject::recovery("probes/a"), Suspicion::Crashed);
+    let (first, second) = tokio::join!(admit(), admit());
+    assert!(first.is_err() && second.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn excused_activity_does_not_run_beside_the_last_trial_of_another() {
+    let excused = Subject::delivery("activity/export", 1);
+    let last = Subject::delivery("activity/export", 2);
+    for (first, second) in [(&excused, &last), (&last, &excused)] {
+        let (messaging, store) = messaging().await;
+        let holds = messaging.range(Range(0), &store).holds.clone();
+        holds.load().await.unwrap();
+
+        let mut crashed = Suspect::after(&last, None, 0);
+        while !crashed.is_last_chance() {
+            crashed = Suspect::after(&last, Some(&crashed), 0);
+        }
+        let long_run = Suspect::after(&excused, None, 0).excuse().unwrap();
+        holds.change(|state| state.stored.suspects = vec![crashed, long_run]);
+
+        let admit = async |subject: &Subject| {
+            let admitting = holds.admit(|| subject.clone(), Suspicion::Interrupted);
+            admitting.await
+        };
+        let running = admit(first).await;
+        assert!(running.is_ok());
+        tokio::time::sleep(Duration::from_secs(3600)).await;
+        assert!(admit(second).await.is_err());
+    }
+}
+
 /// Grants each turn after one yield, and counts the leases that are not yet released.
 #[derive(Default)]
 struct CountedTurns {

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, TryAcquireError, mpsc};
 use tokio::time::{Instant, sleep_until};
 use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
@@ -158,11 +158,20 @@ impl Holds {
             (before, running, has_waited)
         });
         // A request and its handler both ask for admission, and share one trial. So do identical
-        // messages, and one of those can ask before the record is durable. It therefore waits for
-        // the write, but runs even if the write fails.
+        // messages, and one of those can ask before the record is durable or after the trial has
+        // ended. Like the first, it runs without a record only if it would need no turn.
         if let Some(running) = running {
             let trial = Trial(running.upgrade());
-            let _ = self.save().await;
+            let is_recorded = self.save().await.is_ok() && trial.0.is_some();
+            let needs_record = before.is_some_and(|record| match suspicion {
+                Suspicion::Call => record.is_quarantined(),
+                Suspicion::Crashed => true,
+                // The record counts one crash in advance.
+                _ => record.crashes > 1 || self.quarantine.all_wait,
+            });
+            if needs_record && !is_recorded {
+                return Err(self.wait(subject, "its attempt is not recorded".into()));
+            }
             return Ok(trial);
         }
 
@@ -183,12 +192,38 @@ impl Holds {
             (None, _) => return Ok(Trial::default()),
         };
 
-        match self.begin(&subject, before, needs_turn).await {
+        // An activity waits for the long turn even if it could run without a record.
+        let record = Suspect::after(&subject, before.as_ref(), now_ms());
+        let Ok(long_turn) = self.take_long_turn(&record) else {
+            return Err(self.wait(subject, "another suspect activity is running".into()));
+        };
+
+        match self.begin(record, before, needs_turn, long_turn).await {
             Err(why) if needs_turn => Err(self.wait(subject, why)),
             // Work that needs no turn has no counted crash. If its trial cannot start, for example
             // on a full disk, it runs without a record.
             begun => Ok(begun.unwrap_or_default()),
         }
+    }
+
+    /// Takes the part of the long turn that the run with this record needs, if any.
+    ///
+    /// Activities with excused crashes run for longer than a turn, so the activities beside a fatal
+    /// one have the same crashes. They share the long turn, but the last run of any activity takes
+    /// all of it, so that its crash is its own.
+    fn take_long_turn(
+        &self,
+        record: &Suspect,
+    ) -> Result<Option<OwnedSemaphorePermit>, TryAcquireError> {
+        let shares = if record.is_quarantined() && record.subject.is_activity() {
+            LONG_TURN_SHARES
+        } else if record.excused > 0 {
+            1
+        } else {
+            return Ok(None);
+        };
+        let long_turn = self.quarantine.long_turn.clone();
+        long_turn.try_acquire_many_owned(shares).map(Some)
     }
 
     /// Starts a trial by storing a record that counts a crash in advance. `record.is_quarantined()`
@@ -197,30 +232,12 @@ impl Holds {
     /// `before` is the earlier record of the work. The error is the reason why the work must wait.
     async fn begin(
         self: &Arc<Self>,
-        subject: &Subject,
+        record: Suspect,
         before: Option<Suspect>,
         needs_turn: bool,
+        long_turn: Option<OwnedSemaphorePermit>,
     ) -> Result<Trial, String> {
-        let record = Suspect::after(subject, before.as_ref(), now_ms());
-
-        // Activities with excused crashes run for longer than a turn, so the activities beside a
-        // fatal one have the same crashes. They share the long turn, but a last run takes all of
-        // it, so that its crash is its own.
-        let shares = if record.is_quarantined() {
-            LONG_TURN_SHARES
-        } else {
-            1
-        };
-        let long_turn = (record.excused > 0).then(|| {
-            self.quarantine
-                .long_turn
-                .clone()
-                .try_acquire_many_owned(shares)
-        });
-        let long_turn = long_turn
-            .transpose()
-            .map_err(|_| "another suspect activity is running")?;
-
+        let subject = &record.subject;
         let mut turn = None;
         // A recovery would otherwise wait for the turn of the command that waits for it.
         if needs_turn && !self.is_part_of_a_turn(subject) {
