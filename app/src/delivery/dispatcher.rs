@@ -11,6 +11,7 @@ use std::time::Duration;
 use futures_util::future::{AbortHandle, abortable};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{FutureExt, StreamExt};
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, sleep_until};
@@ -312,8 +313,27 @@ impl Dispatcher<'_> {
         let holds = &self.state.holds;
         let name = &*self.name;
         let limit = self.work.handover_limit(self.shared, name);
-        let mut own = self.queue.with(|queue, _| queue.in_flight());
-        holds.change(|holds| own.retain(|&id| holds.hand_over(name, id, limit)));
+
+        let mut own = Vec::new();
+        for id in self.queue.with(|queue, _| queue.in_flight()) {
+            own.extend(holds.change(|holds| holds.hand_over(name, id, limit)));
+        }
+        if self.terms.is_long {
+            handover::pass_on_leases(holds, self.queue, name, &own);
+        }
+
+        // The task starts before the write. If the write fails or this future is dropped, the
+        // handovers may still be stored, and the task must withdraw them.
+        let (stored, is_stored) = oneshot::channel();
+        let calls = handover::Calls {
+            shared: self.shared.clone(),
+            range: self.state.range,
+            outbox: name.into(),
+            own,
+            attempts: std::mem::take(&mut self.attempts),
+        };
+        task::spawn(calls.finish(is_stored, self.shared.get::<Messaging>().drain.calling()));
+
         let outcomes = async {
             while self.unwritten.is_writing() {
                 plumbing::write(&mut self.unwritten, &self.journals, Instant::now());
@@ -321,16 +341,9 @@ impl Dispatcher<'_> {
             }
             Ok(())
         };
-        // After an error the calls are cancelled, because the next owner does not wait for them.
         tokio::try_join!(holds.save(), outcomes)?;
-        task::spawn(handover::finish(
-            self.shared.clone(),
-            self.state.range,
-            name.into(),
-            own,
-            std::mem::take(&mut self.attempts),
-            self.shared.get::<Messaging>().drain.calling(),
-        ));
+        // The task has ended if there are no calls.
+        let _ = stored.send(());
         Ok(())
     }
 

@@ -74,6 +74,9 @@ pub(crate) struct Handover {
     /// How long the record waits from then on.
     pub(crate) wait: Duration,
     pub(crate) outcome: Option<Attempted>,
+    /// What was left of an activity's lease when its range moved on. A renewal clears it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) lease_left: Option<Duration>,
 }
 
 impl Handover {
@@ -106,6 +109,7 @@ mod tests {
                 at_ms: 100_000,
                 wait: seconds(40),
                 outcome,
+                lease_left: None,
             };
             handover.remaining(now * 1000, seconds(uptime)).as_secs()
         };

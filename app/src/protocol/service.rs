@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) const TRIAL: &str = "deliveries/trial";
 pub(crate) const REPORT: &str = "deliveries/report";
+pub(crate) const WITHDRAW: &str = "deliveries/withdraw";
 pub(crate) const VERDICT: &str = "deliveries/verdict";
 pub(crate) const REPLIES: &str = "deliveries/replies";
 pub(crate) const RENEW: &str = "activities/renew";

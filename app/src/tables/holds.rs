@@ -189,6 +189,13 @@ impl State {
             .find(|handover| handover.is_of(outbox, id))
     }
 
+    pub(crate) fn set_lease_left(&mut self, outbox: &str, id: u64, left: Option<Duration>) {
+        let mut handovers = self.stored.handovers.iter_mut();
+        if let Some(handover) = handovers.find(|handover| handover.is_of(outbox, id)) {
+            handover.lease_left = left;
+        }
+    }
+
     pub(crate) fn remove_handover(&mut self, outbox: &str, id: u64) {
         self.stored
             .handovers
@@ -203,16 +210,22 @@ impl State {
             at_ms: now_ms(),
             wait,
             outcome,
+            lease_left: None,
         });
     }
 
-    /// Notes a call that continues here. Returns `false` if it runs on an earlier owner instead.
-    pub(crate) fn hand_over(&mut self, outbox: &str, id: u64, timeout: Duration) -> bool {
-        let is_own = self.handover(outbox, id).is_none();
-        if is_own {
-            self.set_handover(outbox, id, timeout.min(DELAY_MAX) + REPORT_MARGIN, None);
+    /// Notes a call that continues here. Returns `None` if it runs on an earlier owner instead.
+    pub(crate) fn hand_over(
+        &mut self,
+        outbox: &str,
+        id: u64,
+        timeout: Duration,
+    ) -> Option<Handover> {
+        if self.handover(outbox, id).is_some() {
+            return None;
         }
-        is_own
+        self.set_handover(outbox, id, timeout.min(DELAY_MAX) + REPORT_MARGIN, None);
+        self.handover(outbox, id).cloned()
     }
 
     /// Returns whether a call counts as running on an earlier owner.

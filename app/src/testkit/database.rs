@@ -31,7 +31,8 @@ impl<T: Send + 'static> TestCluster<T> {
 }
 
 impl TestDatabase {
-    /// Starts an outage, during which all requests fail. It loses no commit.
+    /// Starts an outage, during which no request succeeds. It loses no commit. As on PostgreSQL, the
+    /// stores retry their reads and commits for two minutes.
     pub fn stop(&self) {
         Simulation::note("database: stopped");
         self.world.database.locked().is_down = true;

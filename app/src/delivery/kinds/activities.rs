@@ -15,8 +15,8 @@ use crate::entity::Run;
 use crate::node::Shared;
 use crate::protocol::inspection::{Listed, Stage};
 use crate::protocol::{
-    ActivityTimer, COMPACT, Cause, Compact, Ended, Envelope, IS_PENDING, QueueKind, RENEW, Record,
-    Renewal, Sender, Started, envelope, failure, name_of,
+    ActivityTimer, COMPACT, Cause, Compact, Ended, Envelope, Handover, IS_PENDING, QueueKind,
+    RENEW, Record, Renewal, Sender, Started, envelope, failure, name_of,
 };
 use crate::scheduler::{Applied, Pending, Policy, QueueEvent, Terms};
 use crate::tables::{Queue, RangeState, serve_range};
@@ -191,6 +191,14 @@ pub(crate) fn serve(wiring: &mut Wiring) {
 
             // This extends the lease for which the attempt on this owner waits.
             *run.renewed.locked() = Some(tokio::time::Instant::now());
+
+            // If the range moved after this reply, the stored remainder would end the lease early.
+            let holds = &state.holds;
+            let is_shortened = |handover: &Handover| handover.lease_left.is_some();
+            if holds.read(|holds| holds.handover(&name, id).is_some_and(is_shortened)) {
+                holds.change(|holds| holds.set_lease_left(&name, id, None));
+            }
+            holds.save().await?;
 
             // The earlier owner must stop if an operator has interrupted its attempt, or if this
             // owner has stopped waiting for it.

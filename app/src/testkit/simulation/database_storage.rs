@@ -1,6 +1,7 @@
 //! [`DatabaseStorage`]: one store in the simulated database.
 
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use tokio::sync::SetOnce;
 use tokio::time::sleep;
@@ -21,6 +22,10 @@ use crate::deployment::schema::Schema;
 const FILE_LENGTH: u64 = 64 << 10;
 /// The same for the sweep of rows.
 const SEGMENT_BYTES: u64 = 4 << 10;
+/// How long a read or a commit of rows waits for the end of an outage, as on PostgreSQL.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(120);
+const RETRY_PAUSE_FIRST: Duration = Duration::from_millis(5);
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(1);
 
 type Result<T> = std::result::Result<T, StorageError>;
 
@@ -91,15 +96,32 @@ impl Handle {
         self.request(|stores, _| request(self.find(stores)?))
     }
 
-    /// Like [`with_store`](Self::with_store), without blocking.
+    /// Waits for the end of an outage, with the pauses of the real backend's retries. A commit can
+    /// thus take effect long after its caller has given up.
+    async fn until_reachable(&self) {
+        let database = &self.connection.world.database;
+        let mut waited = Duration::ZERO;
+        let mut pause = RETRY_PAUSE_FIRST;
+        while waited + pause <= RETRY_TIMEOUT && !database.locked().is_reachable(Via::Pool) {
+            sleep(pause).await;
+            waited += pause;
+            pause = (2 * pause).min(RETRY_PAUSE_MAX);
+        }
+    }
+
+    /// Like [`with_store`](Self::with_store), without blocking. It outlasts a short outage.
     fn with_rows<'a, T: Send>(
         &'a self,
         request: impl FnOnce(&mut Stored) -> Result<T> + Send + 'a,
     ) -> StorageFuture<'a, T> {
         Box::pin(async move {
             sleep(self.connection.latency()).await;
+            self.until_reachable().await;
             let response = self.execute(|stores, _| request(self.find(stores)?));
             sleep(self.connection.latency()).await;
+            if response.is_ok() {
+                self.until_reachable().await;
+            }
             self.receive(response)
         })
     }

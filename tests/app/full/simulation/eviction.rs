@@ -366,3 +366,103 @@ fn evicted_replica_without_links_gets_no_peer_drained() {
         assert_eq!(keys.map(|key| cluster.owner(key)), [Some(0), Some(1)]);
     });
 }
+
+/// Resets the links of a replica for a second, under load. Returns the slowest write.
+async fn slowest_write_in_a_link_fault(settings: &'static [bool], latency: Duration) -> Duration {
+    let mut cluster = start(settings).await;
+    cluster.database().unwrap().set_latency(latency);
+    sleep(5 * SECOND).await;
+
+    let meters = cluster.node(0).meters.clone();
+    let writes = join_all((0..KEYS).map(async |key| {
+        sleep(key * SECOND / 4).await;
+        let started = Instant::now();
+        meters.of(key).count().await.unwrap();
+        started.elapsed()
+    }));
+    let fault = async {
+        sleep(Duration::from_millis(Simulation::random(1000..2000))).await;
+        cluster.inject(2, NodeFault::RejectsTcp);
+        sleep(SECOND).await;
+        cluster.repair(2).await.unwrap();
+    };
+    let (writes, ()) = tokio::join!(writes, fault);
+
+    for node in 0..3 {
+        let mut metrics = cluster.system(node).metrics().read();
+        metrics.retain(|family| family.name == "app_replica_evictions_total");
+        assert_eq!(metrics[0].samples[0].value, 0.0, "{latency:?}");
+    }
+    writes.into_iter().max().unwrap()
+}
+
+#[test]
+fn link_fault_evicts_no_replica_however_slow_the_database_is() {
+    for millis in [90, 180, 400, 700] {
+        seeds().run(async || {
+            let latency = Duration::from_millis(millis);
+            let slowest = slowest_write_in_a_link_fault(&[true; 3], latency).await;
+            println!("{latency:?}: {slowest:?}");
+            assert!(
+                slowest < 2 * SECOND + 4 * latency,
+                "{latency:?}: {slowest:?}"
+            );
+        });
+    }
+}
+
+fn starts_of_the_activity(cluster: &Cluster, node: usize) -> usize {
+    let events = cluster.node(node).outside.events("activity");
+    events.iter().filter(|event| *event == "starts").count()
+}
+
+#[test]
+fn calls_that_a_restart_of_the_database_has_cancelled_are_repeated_soon() {
+    for outage in [3 * SECOND, 10 * SECOND] {
+        seeds().run(async || {
+            let cluster = start(&[true; 2]).await;
+            let meter = cluster.node(0).meters.of(key_of(&cluster, 1));
+            meter.call_outside().await.unwrap();
+            sleep(SECOND).await;
+
+            let database = cluster.database().unwrap();
+            database.stop();
+            sleep(outage).await;
+            database.resume();
+            sleep(12 * SECOND).await;
+
+            // A call has either continued and finished by now, or has started again.
+            for caller in ["activity", "outbox"] {
+                let events = cluster.node(0).outside.events(caller);
+                assert_eq!(events, ["starts", "ends", "starts"], "{caller} {outage:?}");
+            }
+        });
+    }
+}
+
+#[test]
+fn moves_do_not_prolong_the_wait_for_an_attempt_on_a_lost_replica() {
+    seeds().run(async || {
+        let mut cluster = start(&[true; 2]).await;
+        let meter = cluster.node(0).meters.of(key_of(&cluster, 1));
+        meter.call_outside().await.unwrap();
+        sleep(SECOND).await;
+
+        // The attempt continues on replica 1 after its range has left, until the kill.
+        assert_eq!(cluster.node(1).sharding.drain(5 * SECOND).await, 0);
+        cluster.kill(1);
+        let killed = Instant::now();
+
+        let mut owner = 0;
+        for _ in 0..2 {
+            sleep(8 * SECOND).await;
+            let next = cluster.add().await.unwrap();
+            cluster.stop(std::mem::replace(&mut owner, next)).await;
+        }
+        while starts_of_the_activity(&cluster, owner) < 2 {
+            sleep(SECOND).await;
+        }
+        let waited = killed.elapsed().as_secs();
+        assert!((20..40).contains(&waited), "{waited} s");
+    });
+}

@@ -92,8 +92,10 @@ fn database_loses_only_the_commits_that_its_standby_lacks() {
         sleep(SECOND).await;
         assert_eq!(total(app.node(0), 1).await, 5);
 
+        // A store retries its commit for two minutes, also after the caller has given up.
         database.stop();
         add(app.node(0), 1, 1).await.unwrap_err();
+        sleep(120 * SECOND).await;
         database.resume();
         assert_eq!(total(app.node(0), 1).await, 5);
     });
