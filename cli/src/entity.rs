@@ -183,6 +183,8 @@ impl Page<'_> {
         for field in [
             "error",
             "idempotency_key",
+            "finished_steps",
+            "failed_steps",
             "step",
             "step_key",
             "content",

@@ -21,12 +21,12 @@ use treewarden_resilience::rate::Rate;
 use treewarden_runtime::{Failure, Panic};
 
 use super::attempt::{Attempt, ERROR_BYTES_MAX, EntityRequest};
-use super::endings::{MOVED_LEASE, extension, log_timeout, set_timeout, timed_out};
+use super::endings::{MOVED_LEASE, emit_failure, extension, log_timeout, set_timeout, timed_out};
 use super::slots::Slot;
 use crate::client::{CALLING_ACTIVITY, Caller, HEARTBEAT};
 use crate::entity::{
-    ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, UndecodableReport,
-    report_once,
+    ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, Saver,
+    UndecodableReport, report_once,
 };
 use crate::node::Shared;
 use crate::protocol::inspection::abbreviated;
@@ -285,6 +285,7 @@ impl Activity<'_> {
         let id = self.attempt.begin.id;
         let error = queue.and_then(|shared| shared.with(|queue, _| queue.returned_error(id)));
         log_timeout(
+            &self.attempt.shared,
             self.function.name(),
             &self.reporter.started.entity,
             error.as_deref(),
@@ -573,6 +574,7 @@ impl Activity<'_> {
             self.attempt.failures,
             saved,
         );
+        let saver = cx.saver.clone();
         let calling = match (self.function.call)(cx, &input) {
             Ok(calling) => calling,
             Err(error) => {
@@ -593,7 +595,7 @@ impl Activity<'_> {
         tokio::select! {
             biased;
             () = lost => failure(Cause::Waiting, "failed to renew its slot of cluster_concurrency"),
-            attempted = self.call(calling, report) => attempted,
+            attempted = self.call(calling, &saver, report) => attempted,
         }
     }
 
@@ -617,7 +619,12 @@ impl Activity<'_> {
     }
 
     /// Runs the function with its breaker and its timeout. Sets `report` if no attempt follows.
-    async fn call(&self, calling: Calling, report: &mut Option<Report>) -> Attempted {
+    async fn call(
+        &self,
+        calling: Calling,
+        saver: &Saver,
+        report: &mut Option<Report>,
+    ) -> Attempted {
         let options = &self.function.options;
         let now = || Instant::now().into_std();
         let breaker = options.breaker.as_deref();
@@ -686,6 +693,13 @@ impl Activity<'_> {
         if let Some(permit) = permit {
             permit.finish(result.as_ref().is_err_and(|error| !error.is_permanent), now);
         }
+
+        // An attempt that has failed before any new step may just not have reached the stored ones.
+        let has_advanced = self.reporter.has_advanced.load(Ordering::Relaxed);
+        if has_advanced || result.as_ref().err().is_none_or(|error| error.is_permanent) {
+            saver.warn_of_skipped_steps(self.function.name());
+        }
+
         let error = match result {
             Ok(outcome) => {
                 *report = Some(Report::Outcome(ActivityStage::Done, outcome));
@@ -698,7 +712,7 @@ impl Activity<'_> {
         let text = abbreviated(&error.cause, ERROR_BYTES_MAX);
         let attempts = self.attempt.begin.attempt;
         // An attempt that has saved new progress restarts the count of failures.
-        let failures = if self.reporter.has_advanced.load(Ordering::Relaxed) {
+        let failures = if has_advanced {
             1
         } else {
             self.attempt.failures + 1
@@ -713,6 +727,7 @@ impl Activity<'_> {
                 activity = self.function.name(), entity = self.reporter.started.entity,
                 attempts, error = text, "an activity has failed, and is not retried"
             );
+            emit_failure(&self.attempt.shared, self.function.name());
             *report = Some(if has_timed_out {
                 timed_out(None)
             } else {

@@ -4,15 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::timeout;
+use treewarden_operate::keys;
 use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
-use treewarden_runtime::Failure;
+use treewarden_runtime::{Failure, Severity, SystemEvent};
 
 use super::attempt::Attempt;
 use crate::base::DELAY_MAX;
 use crate::client::ask_or_fail;
 use crate::entity::{Function, Functions};
 use crate::node::Shared;
-use crate::protocol::{ActivityStage, ActivityTimer, Origin, Outcome, Record, Report, Subject};
+use crate::protocol::{
+    ActivityStage, ActivityTimer, Origin, Outcome, QueueKind, Record, Report, Subject,
+};
 use crate::supervision::has_type_of;
 use crate::tables::{Holds, Queue, append, stored_timer};
 
@@ -40,11 +43,24 @@ pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> 
 }
 
 /// Names the entity of an activity that has reached its total timeout.
-pub(super) fn log_timeout(activity: &str, entity: &str, error: Option<&str>) {
+pub(super) fn log_timeout(shared: &Shared, activity: &str, entity: &str, error: Option<&str>) {
     tracing::warn!(
         target: "treewarden::app",
         activity, entity, error, "an activity has failed to finish within its total_timeout"
     );
+    emit_failure(shared, activity);
+}
+
+/// Emits the event with which the dashboard reports activities that have given up. Its text is
+/// always the same, so that any number of them is merged into one event.
+pub(super) fn emit_failure(shared: &Shared, activity: &str) {
+    shared.system.emit_event(|| {
+        let queue = QueueKind::Activity.queue(activity);
+        let path = format!("app/{}/{queue}", shared.name);
+        let text = "an activity has failed or timed out, and is not retried";
+        SystemEvent::new(path, keys::app_queue::ACTIVITY_FAILED_EVENT, text)
+            .severity(Severity::Error)
+    });
 }
 
 /// Returns the outcome at the total timeout, given the error that the last attempt has returned.
@@ -159,7 +175,7 @@ pub(super) async fn may_fire(
 
     // Retries of this timer do not log the timeout again.
     if left.is_none() && attempt.begin.attempt == 1 {
-        log_timeout(timer.function, entity, error.as_deref());
+        log_timeout(&attempt.shared, timer.function, entity, error.as_deref());
     }
     let report = match left {
         Some(left) => Report::Extend(left),

@@ -336,6 +336,10 @@ impl RangeState {
         if !is_endless(timer.delay) {
             listed.timeout_at = Some(now_ms() + timer.delay.as_millis() as u64);
         }
+        if let Some(steps) = timer.steps() {
+            listed.finished_steps = steps.succeeded();
+            listed.failed_steps = steps.failed();
+        }
         if let Some(saved) = timer.activity.and_then(|awaited| awaited.progress) {
             let bulk = BulkProgress::decode(BulkProgress::NAME, 1, &saved.value);
             listed.progress_at = saved.at_ms;

@@ -11,6 +11,7 @@ use crate::protocol::command_history::{
 use crate::protocol::{
     ActivityTimer, Origin, REQUEST, Record, Report, command_name, declared_name,
 };
+use crate::transaction::Concluded;
 
 /// An event for a history or its marker.
 pub(super) struct Append {
@@ -113,13 +114,13 @@ pub(super) fn deleted_history(
     Some(journal)
 }
 
-/// Describes a command. `request` is the timer of the request whose reply it receives.
+/// Describes a command. `request` is the request whose outcome it receives.
 pub(super) fn entry_of(
     command: &[u8],
     origin: Option<&Origin>,
-    request: Option<&str>,
+    request: Option<&Concluded>,
 ) -> HistoryEntry {
-    let mut outcome = None;
+    let mut outcome = request.map(|request| request.stage);
     let (origin, source) = match origin {
         Some(Origin::Call {
             operator: Some(operator),
@@ -127,7 +128,7 @@ pub(super) fn entry_of(
         }) => (EntryOrigin::Operator, Some(&**operator)),
         // A message that completes a request is shown as the outcome of that request.
         Some(Origin::Message(_) | Origin::Pipelined(..)) => {
-            match request.and_then(ActivityTimer::parse) {
+            match request.and_then(|request| ActivityTimer::parse(&request.timer)) {
                 Some(request) => (EntryOrigin::Request, Some(request.name)),
                 None => (EntryOrigin::Message, None),
             }
@@ -162,6 +163,7 @@ pub(super) fn entry_of(
         origin,
         source: source.map(String::from),
         outcome: outcome.map(|stage| stage.name().into()),
+        error: request.and_then(|request| request.error.clone()),
         ..HistoryEntry::default()
     }
 }

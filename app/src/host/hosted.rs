@@ -270,12 +270,11 @@ impl<E: DurableEntity> Hosted<E> {
         // A deletion gets none, because it deletes the history too.
         let mut entry = None;
         if steps.history.is_some() && (must_write || has_effects) && !cx.draft.deletes {
-            let request = concluded.as_ref().map(|ended| &*ended.timer);
             entry = Some(Box::new(HistoryEntry {
                 trace,
                 is_rolled_back: cx.draft.rolls_back,
                 has_no_effects: !has_effects,
-                ..entry_of(to_run, origin.as_ref(), request)
+                ..entry_of(to_run, origin.as_ref(), concluded.as_ref())
             }));
             let preparing = steps.prepare_entry(
                 entity,

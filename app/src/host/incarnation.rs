@@ -280,8 +280,8 @@ impl Incarnation {
         Ok(reply)
     }
 
-    /// Reads what an entry of the history needs: the end of its journal, and the error of a failed
-    /// activity. Most commands need neither.
+    /// Reads what an entry of the history needs: the end of its journal, and the error and the
+    /// steps of a failed activity. Most commands need neither.
     ///
     /// Returns `None` if there is nothing to read, so that such a command allocates no future.
     pub(super) fn prepare_entry<'a>(
@@ -294,11 +294,13 @@ impl Incarnation {
         let entry = entry?;
         let history = self.history.as_mut()?;
 
-        // The timer that delivers the failure of an activity also stores its error.
+        // The timer that delivers the failure of an activity also stores its error and its steps.
         let failure_timer = match origin {
-            Some(Origin::Timer { name, .. }) => ActivityTimer::parse(name)
-                .is_some_and(|timer| timer.stage == ActivityStage::Failed)
-                .then_some(name),
+            Some(Origin::Timer {
+                name, is_result, ..
+            }) => ActivityTimer::parse(name)
+                .filter(|activity| activity.outcome(*is_result) != ActivityStage::Done)
+                .map(|activity| (name, activity)),
             _ => None,
         };
         if history.is_loaded() && failure_timer.is_none() {
@@ -308,10 +310,14 @@ impl Incarnation {
         let store = store();
         let recorder = self.recorder.as_mut();
         Some(Box::pin(async move {
-            if let Some((name, recorder)) = failure_timer.zip(recorder) {
+            if let Some(((name, activity), recorder)) = failure_timer.zip(recorder) {
                 let timer = recorder.timer(&entity.address(), name).await;
                 let timer = timer.map_err(|refusal| abort(recorder, refusal))?;
-                entry.error = timer.and_then(|timer| timer.outcome_error());
+                let timer = timer.unwrap_or_default();
+                let steps = recorder.final_steps(entity.shared().get(), activity, &timer);
+                entry.error = timer.outcome_error();
+                entry.finished_steps = steps.succeeded();
+                entry.failed_steps = steps.failed();
             }
             if history.is_loaded() {
                 return Ok(());

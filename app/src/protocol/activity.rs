@@ -9,10 +9,13 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::{CodecError, cbor};
 
+use super::inspection::{LISTED_MAX, abbreviated};
 use super::{
     Answer, Batch, COMPACT, Envelope, QueueKind, Record, Timer, internal, is_internal, text_of,
 };
 
+/// The most bytes that are shown of the name of a step.
+const STEP_NAME_BYTES: usize = 100;
 const TIMER_PREFIX: &str = "$activity/";
 /// The start of the last header of an activity's call to its own entity. Its key follows. No text
 /// has these bytes, so the host finds the header without decoding the others.
@@ -174,6 +177,7 @@ impl fmt::Display for ActivityTimer<'_> {
 pub(crate) struct Awaited {
     /// The start and the end of the outcome within the timer's command.
     pub(super) outcome: (usize, usize),
+    /// After an outcome other than `Done`, it has only the [names of the steps](Timer::with_steps).
     pub(crate) progress: Option<Saved>,
     /// The range of each call's receiver, if this is a request with a timeout.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -205,6 +209,42 @@ pub(crate) struct Steps {
     pub(crate) returned: BTreeSet<String>,
 }
 
+impl Record for Steps {
+    const NAME: &str = "steps";
+}
+
+impl Steps {
+    /// Returns `None` if the function has saved its own progress instead.
+    pub(crate) fn of_progress(progress: &[u8]) -> Option<Self> {
+        cbor::decode(progress).ok()
+    }
+
+    /// Lists the steps that have returned a value, for an operator.
+    pub(crate) fn succeeded(&self) -> Option<String> {
+        let steps = self.finished.iter().filter(|(_, result)| result.is_ok());
+        listed_steps(steps.map(|(name, _)| name))
+    }
+
+    /// Lists the steps that have an error, for an operator.
+    pub(crate) fn failed(&self) -> Option<String> {
+        let steps = self.finished.iter().filter(|(_, result)| result.is_err());
+        listed_steps(steps.map(|(name, _)| name))
+    }
+}
+
+/// Joins the first names with commas, and counts the others. Returns `None` if there are none.
+pub(crate) fn listed_steps<'a>(mut names: impl Iterator<Item = &'a String>) -> Option<String> {
+    let first = names.by_ref().take(LISTED_MAX);
+    let first: Vec<_> = first
+        .map(|name| abbreviated(name, STEP_NAME_BYTES))
+        .collect();
+    match (first.len(), names.count()) {
+        (0, _) => None,
+        (_, 0) => Some(first.join(", ")),
+        (_, more) => Some(format!("{} and {more} more", first.join(", "))),
+    }
+}
+
 impl Awaited {
     /// Returns the parts of its timer's command before and after the outcome.
     pub(crate) fn around(&self, command: &Bytes) -> [Bytes; 2] {
@@ -232,6 +272,31 @@ impl Timer {
         self.delay = timeout.unwrap_or(Duration::MAX);
         if let Some(awaited) = &mut self.activity {
             awaited.is_suspended = timeout.is_none();
+        }
+        self
+    }
+
+    /// Returns the stored steps of an activity.
+    pub(crate) fn steps(&self) -> Option<Steps> {
+        Steps::of_progress(&self.activity.as_ref()?.progress.as_ref()?.value)
+    }
+
+    /// Keeps the names of an ended activity's steps, for the history of its entity.
+    pub(crate) fn with_steps(mut self, mut steps: Steps) -> Self {
+        if let Some(awaited) = &mut self.activity
+            && !steps.finished.is_empty()
+        {
+            for result in steps.finished.values_mut() {
+                match result {
+                    Ok(value) => value.clear(),
+                    Err(error) => error.clear(),
+                }
+            }
+            awaited.progress = Some(Saved {
+                step: 0,
+                value: steps.encode().into(),
+                at_ms: None,
+            });
         }
         self
     }

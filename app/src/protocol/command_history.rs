@@ -38,6 +38,12 @@ pub(crate) struct HistoryEntry {
     pub(crate) outcome: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) error: Option<String>,
+    /// The steps of an activity whose outcome is not `Done`, separated by commas. The failed ones
+    /// include those that were interrupted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) finished_steps: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) failed_steps: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_rolled_back: bool,
     /// Whether it has stored no event, state or other effect.

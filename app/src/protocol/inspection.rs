@@ -68,6 +68,9 @@ pub(crate) struct Listed {
     /// The unfinished steps of an activity, and their idempotency keys, separated by commas.
     pub(crate) step: Option<String>,
     pub(crate) step_key: Option<String>,
+    /// The stored steps that have a value, and those that have a permanent error, in the same form.
+    pub(crate) finished_steps: Option<String>,
+    pub(crate) failed_steps: Option<String>,
     pub(crate) error: Option<String>,
     /// When an activity has last saved its progress, in Unix milliseconds.
     pub(crate) progress_at: Option<u64>,

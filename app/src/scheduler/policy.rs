@@ -128,6 +128,11 @@ pub(crate) trait Policy: Any + Send {
         None
     }
 
+    /// Returns the steps of a record that have started on this node, and have not finished.
+    fn open_steps(&self, pending: &Pending, id: u64) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns since when the most delayed record has been waiting, in Unix milliseconds.
     fn oldest_ms(&self, pending: &Pending) -> Option<u64> {
         pending.records.oldest_ms()

@@ -63,6 +63,12 @@ impl Scheduler {
             .or_else(|| self.attempt_error(id))
     }
 
+    /// Returns the unfinished steps of the activity with this key.
+    pub(crate) fn open_steps(&self, key: u128) -> Vec<String> {
+        let of_record = |id| self.policy.open_steps(&self.pending, id);
+        self.id_of_key(key).map_or_else(Vec::new, of_record)
+    }
+
     pub(crate) fn target(&self, id: u64) -> String {
         self.policy.target(&self.pending, id)
     }

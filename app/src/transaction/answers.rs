@@ -119,6 +119,9 @@ pub(crate) struct Concluded {
     pub(crate) cause: CauseId,
     /// The name of the timer, which must end with that command.
     pub(crate) timer: String,
+    pub(crate) stage: ActivityStage,
+    /// The error in the outcome, if it is a failure.
+    pub(crate) error: Option<String>,
 }
 
 impl Recorder {
@@ -163,7 +166,10 @@ impl Recorder {
             stage = ActivityStage::Failed;
         }
 
+        let has_failed = stage == ActivityStage::Failed;
         Ok(Some(Concluded {
+            stage,
+            error: has_failed.then(|| timer.outcome_error()).flatten(),
             command: timer.command,
             cause: CauseId::of_outcome(key, stage),
             timer: name,

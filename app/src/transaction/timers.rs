@@ -8,8 +8,8 @@ use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, now_ms, numbers};
 
 use super::{Admission, Recorder, Writes, load, unavailable};
 use crate::protocol::{
-    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Recode,
-    Record, Refusal, Report, Subject, Timer, TimerEnded, is_internal,
+    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, REQUEST,
+    Recode, Record, Refusal, Report, Steps, Subject, Timer, TimerEnded, is_internal,
 };
 use crate::scheduler::running_activity;
 use crate::tables::{Messaging, stored_timer};
@@ -29,9 +29,12 @@ pub(super) fn conclude(
     stage: ActivityStage,
     outcome: &[u8],
 ) {
+    let steps = timer.steps().filter(|_| stage != ActivityStage::Done);
     let timer = Timer {
         delay: Duration::ZERO,
-        ..timer.with_outcome(outcome)
+        ..timer
+            .with_outcome(outcome)
+            .with_steps(steps.unwrap_or_default())
     };
     changes.insert(name.to_string(), None);
     changes.insert(ActivityTimer { stage, ..name }.to_string(), Some(timer));
@@ -120,6 +123,24 @@ impl Recorder {
         }
     }
 
+    /// Returns the stored steps of an activity that is ending. Its unfinished steps count as failed.
+    pub(crate) fn final_steps(
+        &self,
+        messaging: &Messaging,
+        activity: ActivityTimer<'_>,
+        timer: &Timer,
+    ) -> Steps {
+        let mut steps = timer.steps().unwrap_or_default();
+        // A request has no queue, and `added_queue` would create one.
+        if activity.function != REQUEST {
+            let queue = self.state.added_queue(messaging, &activity.queue());
+            for name in queue.with(|queue, _| queue.open_steps(activity.key)) {
+                steps.finished.entry(name).or_insert(Err(String::new()));
+            }
+        }
+        steps
+    }
+
     /// Makes all activities with the name `wanted` end with `Outcome::Cancelled`. That also
     /// replaces another outcome that the entity has not handled yet.
     pub(super) async fn cancel_activities(
@@ -191,7 +212,7 @@ impl Recorder {
 
         let mut changes = TimerChanges::new();
         let mut writes = Writes::default();
-        let mut end = |timer: Timer, stage, outcome: Bytes| -> Result<(), Refusal> {
+        let mut end = |mut timer: Timer, stage, outcome: Bytes| -> Result<(), Refusal> {
             // The entity of a cleanup was deleted, so no handler receives the outcome.
             if parsed.is_cleanup() {
                 let ended = ActivityTimer { stage, ..parsed };
@@ -204,6 +225,9 @@ impl Recorder {
             // might ever decode the stored timer.
             if stage == ActivityStage::Done {
                 recode(&timer.clone().with_outcome(&outcome).command).map_err(Refusal::unfit)?;
+            } else {
+                let steps = self.final_steps(messaging, parsed, &timer);
+                timer = timer.with_steps(steps);
             }
             conclude(&mut changes, parsed, timer, stage, &outcome);
             Ok(())

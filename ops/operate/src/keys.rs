@@ -67,6 +67,8 @@ pub mod app_queue {
     pub const QUEUE: &str = "queue";
     /// The label for the outcome of an activity.
     pub const OUTCOME: &str = "outcome";
+    /// The event for an activity that has failed or timed out, and is not retried.
+    pub const ACTIVITY_FAILED_EVENT: &str = "activity.failed";
 }
 
 /// The metric of queries to the indexes of views.

@@ -147,6 +147,11 @@ impl Policy for Activities {
         self.run(pending, id)?.last_error()
     }
 
+    fn open_steps(&self, pending: &Pending, id: u64) -> Vec<String> {
+        let names = |run: &Arc<Run>| run.open_steps.locked().keys().cloned().collect();
+        self.run(pending, id).map_or_else(Vec::new, names)
+    }
+
     /// An activity counts only while it is neither running nor being retried.
     fn oldest_ms(&self, pending: &Pending) -> Option<u64> {
         let is_waiting =

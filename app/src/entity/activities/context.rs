@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -15,7 +15,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_resilience::IdempotencyKey;
 
 use super::broadcaster::Broadcaster;
-use super::{ActivityError, Reporter, encode_any};
+use super::{ActivityError, Reporter, encode_any, in_own_task};
 use crate::entity::{DurableEntity, Entities, IntoKey};
 use crate::protocol::broadcasts::{Item, encode_value};
 use crate::protocol::{Report, Saved, Steps};
@@ -54,15 +54,25 @@ const PROGRESS_BYTES_MAX: usize = 64 << 10;
 /// ```
 pub struct ActivityContext {
     pub(crate) reporter: Arc<Reporter>,
-    broadcaster: tokio::sync::Mutex<Broadcaster>,
+    broadcaster: Arc<tokio::sync::Mutex<Broadcaster>>,
     key: u128,
     attempt: u32,
     failures: u32,
-    progress: Option<Bytes>,
-    step: AtomicU64,
-    /// They are read from the progress at the first step.
-    pub(super) steps: tokio::sync::Mutex<Option<Steps>>,
+    pub(crate) saver: Arc<Saver>,
     writer: OnceLock<ProgressWriter>,
+}
+
+/// Writes the progress of one attempt.
+pub(crate) struct Saver {
+    pub(super) reporter: Arc<Reporter>,
+    /// The progress of the earlier attempts.
+    pub(super) earlier: Option<Bytes>,
+    /// The number of the latest write.
+    number: AtomicU64,
+    /// The durable steps. They are read from the progress at the first step.
+    pub(super) steps: Mutex<Option<Steps>>,
+    /// It orders the writes of concurrent steps.
+    pub(super) turn: tokio::sync::Mutex<()>,
 }
 
 /// The method with which an attempt writes its progress.
@@ -123,16 +133,21 @@ impl ActivityContext {
         failures: u32,
         saved: Option<Saved>,
     ) -> Self {
+        let saver = Saver {
+            reporter: reporter.clone(),
+            number: AtomicU64::new(saved.as_ref().map_or(0, |progress| progress.step)),
+            earlier: saved.map(|progress| progress.value),
+            steps: Mutex::default(),
+            turn: Default::default(),
+        };
         Self {
             reporter,
-            broadcaster: Default::default(),
-            steps: Default::default(),
+            broadcaster: Arc::default(),
+            saver: Arc::new(saver),
             writer: OnceLock::new(),
             key,
             attempt,
             failures,
-            step: AtomicU64::new(saved.as_ref().map_or(0, |progress| progress.step)),
-            progress: saved.map(|progress| progress.value),
         }
     }
 
@@ -189,7 +204,7 @@ impl ActivityContext {
     /// that can decode its progress. An error that has only its text is an ordinary error.
     #[doc(alias = "heartbeat_details")]
     pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
-        let decoded = self.progress.as_deref().map(cbor::decode).transpose();
+        let decoded = self.saver.earlier.as_deref().map(cbor::decode).transpose();
         let decoded = decoded.map_err(|error| error.to_string());
         *self.reporter.undecodable.locked() = decoded.as_ref().err().cloned();
         decoded.map_err(ProgressError::Format)
@@ -212,7 +227,7 @@ impl ActivityContext {
         progress: &T,
     ) -> BoxFuture<'_, Result<(), ProgressError>> {
         let claimed = self.claim_progress(ProgressWriter::SaveProgress);
-        self.save(claimed.and_then(|()| encode_any(progress)))
+        self.saver.save(claimed.and_then(|()| encode_any(progress)))
     }
 
     /// Fails if the other method has been used, because each would overwrite the other's value.
@@ -240,37 +255,48 @@ impl ActivityContext {
         Box::pin(async move {
             let item = item.map_err(ActivityError::permanent)?;
             self.heartbeat();
-            let _waiting = self.reporter.heartbeat.waiting();
-            self.broadcaster
-                .lock()
-                .await
-                .send(&self.reporter, item)
-                .await;
+
+            let reporter = self.reporter.clone();
+            let broadcaster = self.broadcaster.clone();
+            let sending = async move {
+                let _waiting = reporter.heartbeat.waiting();
+                broadcaster.lock().await.send(&reporter, item).await;
+            };
+            in_own_task(sending).await;
             Ok(())
         })
     }
+}
 
+/// Returns encoded progress, unless it cannot be stored.
+fn checked(encoded: Result<Bytes, CodecError>) -> Result<Bytes, ProgressError> {
+    let value = encoded.map_err(|error| ProgressError::Format(error.to_string()))?;
+    if value.len() > PROGRESS_BYTES_MAX {
+        return Err(ProgressError::TooLarge {
+            bytes: value.len(),
+            bytes_max: PROGRESS_BYTES_MAX,
+        });
+    }
+    Ok(value)
+}
+
+impl Saver {
     pub(super) fn save(
         &self,
         encoded: Result<Bytes, CodecError>,
     ) -> BoxFuture<'_, Result<(), ProgressError>> {
         Box::pin(async move {
-            let value = encoded.map_err(|error| ProgressError::Format(error.to_string()))?;
-            if value.len() > PROGRESS_BYTES_MAX {
-                return Err(ProgressError::TooLarge {
-                    bytes: value.len(),
-                    bytes_max: PROGRESS_BYTES_MAX,
-                });
-            }
-            let step = self.step.fetch_add(1, Ordering::Relaxed) + 1;
-            let is_new = self.progress.as_ref() != Some(&value);
+            let value = checked(encoded)?;
+            let step = self.number.fetch_add(1, Ordering::Relaxed) + 1;
+            let is_new = self.earlier.as_ref() != Some(&value);
             let at_ms = Some(now_ms());
-            self.heartbeat();
+
+            self.reporter.heartbeat.beat();
             let _waiting = self.reporter.heartbeat.waiting();
             self.reporter
                 .report(&Report::Progress(Saved { step, value, at_ms }))
                 .await;
-            self.heartbeat();
+            self.reporter.heartbeat.beat();
             self.reporter
                 .has_advanced
                 .fetch_or(is_new, Ordering::Relaxed);

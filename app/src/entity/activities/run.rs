@@ -1,14 +1,18 @@
 //! [`Run`]: what the queue of an activity shares with its attempts, and the reports of those.
 
 use std::collections::BTreeMap;
+use std::future::pending;
+use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::{Notify, OwnedSemaphorePermit, watch};
+use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_resilience::IdempotencyKey;
 use treewarden_runtime::Failure;
 
@@ -134,6 +138,31 @@ impl Reporter {
             ))
             .await;
         }
+    }
+}
+
+/// Runs `work` in a task, which is cancelled if this future is dropped.
+///
+/// The function of an activity can stop polling a future without dropping it, as in the body of a
+/// loop over a buffered stream. A lock inside that future would block the function forever.
+pub(super) async fn in_own_task<T: Send + 'static>(
+    work: impl Future<Output = T> + Send + 'static,
+) -> T {
+    struct AbortOnDrop(AbortHandle);
+
+    impl Drop for AbortOnDrop {
+        fn drop(&mut self) {
+            self.0.abort();
+        }
+    }
+
+    let running = task::spawn(work);
+    let _abort = AbortOnDrop(running.abort_handle());
+    match running.await {
+        Ok(output) => output,
+        Err(error) if error.is_panic() => resume_unwind(error.into_panic()),
+        // The runtime is shutting down. The work is not done, so the function must not continue.
+        Err(_) => pending().await,
     }
 }
 

@@ -1,6 +1,7 @@
 //! The steps of an activity, whose results are its progress.
 
 use std::future::pending;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -10,17 +11,18 @@ use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_resilience::IdempotencyKey;
 
-use super::{ActivityContext, ActivityError, ProgressWriter, encode_any};
+use super::{ActivityContext, ActivityError, ProgressWriter, Saver, encode_any, in_own_task};
 use crate::protocol::inspection::abbreviated;
-use crate::protocol::{CauseId, StepResult, Steps};
+use crate::protocol::{CauseId, StepResult, Steps, listed_steps};
 
 const ERROR_BYTES_MAX: usize = 1024;
+const REPEATED_NAME: &str = "an earlier step has this name; in a loop, add an index to it";
 
 impl Steps {
     /// Without this check, a loop would silently skip all of its steps but the first.
     fn note_returned(&mut self, name: &str) -> Result<(), CodecError> {
         if !self.returned.insert(name.into()) {
-            return Err("an earlier step has this name; in a loop, add an index to it".into());
+            return Err(REPEATED_NAME.into());
         }
         Ok(())
     }
@@ -78,7 +80,7 @@ impl ActivityContext {
     {
         // The outer error is a bug of the program, and the inner one is that of `run`.
         let running = async {
-            let result = match self.stored_step(name).await? {
+            let result = match self.stored_step(name)? {
                 Some(stored) => stored,
                 None => {
                     let result = match run(self.start_step(name)).await.map_err(Into::into) {
@@ -113,24 +115,19 @@ impl ActivityContext {
         pending().await
     }
 
-    fn stored_step<'a>(
-        &'a self,
-        name: &'a str,
-    ) -> BoxFuture<'a, Result<Option<StepResult>, CodecError>> {
-        Box::pin(async move {
-            self.claim_progress(ProgressWriter::Step)?;
-            let mut loaded = self.steps.lock().await;
-            let steps = match &mut *loaded {
-                Some(steps) => steps,
-                None => loaded.insert(self.progress()?.unwrap_or_default()),
-            };
+    fn stored_step(&self, name: &str) -> Result<Option<StepResult>, CodecError> {
+        self.claim_progress(ProgressWriter::Step)?;
+        let mut loaded = self.saver.steps.locked();
+        let steps = match &mut *loaded {
+            Some(steps) => steps,
+            None => loaded.insert(self.progress()?.unwrap_or_default()),
+        };
 
-            let stored = steps.finished.get(name).cloned();
-            if stored.is_some() {
-                steps.note_returned(name)?;
-            }
-            Ok(stored)
-        })
+        let stored = steps.finished.get(name).cloned();
+        if stored.is_some() {
+            steps.note_returned(name)?;
+        }
+        Ok(stored)
     }
 
     /// Shows the step to operators, and returns its key.
@@ -148,17 +145,45 @@ impl ActivityContext {
         result: &'a StepResult,
     ) -> BoxFuture<'a, Result<(), CodecError>> {
         Box::pin(async move {
-            // The lock orders the writes of concurrent steps. The copy keeps a step unfinished if
-            // this future is dropped.
-            let mut current = self.steps.lock().await;
-            let mut steps = current.clone().unwrap_or_default();
-            steps.note_returned(name)?;
-            steps.finished.insert(name.into(), result.clone());
+            let adding = self.saver.clone().add_step(name.into(), result.clone());
+            in_own_task(adding).await?;
 
-            self.save(encode_any(&steps)).await?;
-            *current = Some(steps);
-            self.reporter.run.open_steps.locked().remove(name);
-            Ok(())
+            // The name is used only now, so a step whose future was dropped can be asked for again.
+            let mut steps = self.saver.steps.locked();
+            steps.get_or_insert_default().note_returned(name)
         })
+    }
+}
+
+impl Saver {
+    /// Stores the result of a step. If this future is dropped, the step stays unfinished.
+    async fn add_step(self: Arc<Self>, name: String, result: StepResult) -> Result<(), CodecError> {
+        let _turn = self.turn.lock().await;
+        let mut steps = self.steps.locked().clone().unwrap_or_default();
+        if steps.finished.insert(name.clone(), result).is_some() {
+            return Err(REPEATED_NAME.into());
+        }
+        self.save(encode_any(&steps)).await?;
+
+        self.steps.locked().get_or_insert_default().finished = steps.finished;
+        self.reporter.run.open_steps.locked().remove(&name);
+        Ok(())
+    }
+
+    /// Warns of the steps of earlier attempts that this attempt has not asked for. If a release has
+    /// renamed them, they have run again under their new names.
+    pub(crate) fn warn_of_skipped_steps(&self, activity: &str) {
+        let Some(earlier) = self.earlier.as_deref().and_then(Steps::of_progress) else {
+            return;
+        };
+        let returned = self.steps.locked().clone().unwrap_or_default().returned;
+        let skipped = earlier.finished.keys();
+        if let Some(steps) = listed_steps(skipped.filter(|name| !returned.contains(*name))) {
+            tracing::warn!(
+                target: "treewarden::app",
+                activity, entity = self.reporter.started.entity, steps,
+                "an attempt has not asked for stored steps; if they were renamed, they have run again"
+            );
+        }
     }
 }

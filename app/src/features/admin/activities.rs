@@ -150,6 +150,12 @@ fn line(activity: &Listed) -> String {
     if let Some((step, key)) = activity.step.as_ref().zip(activity.step_key.as_ref()) {
         facts.push(format!("step {step:?} with the key {key}"));
     }
+    if let Some(steps) = &activity.finished_steps {
+        facts.push(format!("finished steps {steps:?}"));
+    }
+    if let Some(steps) = &activity.failed_steps {
+        facts.push(format!("failed steps {steps:?}"));
+    }
 
     facts.join(", ")
 }

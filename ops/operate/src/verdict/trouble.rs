@@ -286,6 +286,11 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
             "It rejoins automatically unless that is disabled; see docs/concepts/partitions.md.",
         ),
 
+        keys::app_queue::ACTIVITY_FAILED_EVENT => (
+            "has activities that have given up".into(),
+            "The log names their entities and errors. `treewarden entity` shows what each has done.",
+        ),
+
         _ if course.is_down => (
             format!("is down: {crashes}"),
             "It restarts after its backoff. Fix the cause in the error.",

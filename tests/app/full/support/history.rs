@@ -41,7 +41,7 @@ fn history_shows_why_an_activity_gave_up_also_after_a_crash() {
                 "pay call",
                 "plan call",
                 "ask call",
-                "paid request credit",
+                "paid request credit done",
                 "remind timer t0",
                 "paid activity charge failed bank answered 503",
             ];
@@ -64,6 +64,17 @@ fn history_shows_why_an_activity_gave_up_also_after_a_crash() {
             }
         });
     }
+}
+
+#[test]
+fn history_shows_why_a_request_has_failed() {
+    simulate_small(async || {
+        let (app, _) = start(single(), hourly()).await;
+        bill(&app, "k").fetch(2 << 20).await.unwrap();
+        sleep(5 * SECOND).await;
+        let failed = "fetched request render failed the command has taken effect, but its reply";
+        assert_has(&timeline(&app, "k").await[1], failed);
+    });
 }
 
 #[test]

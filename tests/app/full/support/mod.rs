@@ -117,6 +117,16 @@ impl Bill {
 
     pub fn gathered(&self, _outcome: Outcome<Vec<u64>>) {}
 
+    pub fn render(&self, bytes: usize) -> String {
+        "x".repeat(bytes)
+    }
+
+    pub fn fetch(&self, cx: &mut Context<Self>, bytes: usize) {
+        cx.request(cx.of::<Self>("x").render(bytes), BillClient::fetched);
+    }
+
+    pub fn fetched(&self, _outcome: Outcome<String>) {}
+
     pub fn plan(&self, cx: &mut Context<Self>, count: u32, delay: Duration) {
         for number in 0..count {
             cx.timer(format!("t{number}"), delay, cx.myself().remind());

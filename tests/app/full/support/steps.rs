@@ -1,5 +1,9 @@
 //! The steps of an activity, and the saga of the book.
 
+use std::pin::pin;
+
+use futures_util::future::join;
+use futures_util::{StreamExt, stream};
 use treewarden::resilience::IdempotencyKey as Key;
 use treewarden::testkit::LogCapture;
 
@@ -141,6 +145,11 @@ enum Script {
     Unfinished,
     Counting,
     Null,
+    InLoop,
+    Suspended,
+    Renamed,
+    GivesUp,
+    Declined,
 }
 
 async fn scripted(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
@@ -174,6 +183,33 @@ async fn scripted(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
         Script::Retyped if cx.attempt() == 1 => _ = step("a").await?,
         Script::Retyped => _ = text(1).await,
         Script::Unfinished => _ = tokio::join!(step("bank"), step("a")).0?,
+        Script::InLoop => {
+            let named = async |name: String| cx.step(&name, |key| world.call(&name, key)).await;
+            let uploads = stream::iter(0..6).map(|number| named(format!("upload {number}")));
+            let mut uploads = uploads.buffer_unordered(3).enumerate();
+            while let Some((number, upload)) = uploads.next().await {
+                upload?;
+                named(format!("record {number}")).await?;
+            }
+            return Ok(0);
+        }
+        Script::Suspended => {
+            let instant = |name| cx.step(name, async |_| Ok::<_, Failure>(()));
+            let mut suspended = pin!(join(instant("a"), cx.broadcast(&1)));
+            assert!(futures_util::poll!(&mut suspended).is_pending());
+            instant("b").await?;
+            cx.broadcast(&2).await?;
+            let (step, broadcast) = suspended.await;
+            return step.and(broadcast).map(|()| 0);
+        }
+        Script::Renamed if cx.attempt() == 1 => _ = step("charge").await?,
+        Script::Renamed => return step("pay").await.map(u64::from),
+        Script::GivesUp => _ = (step("b").await?, step("a").await?),
+        Script::Declined => {
+            step("a").await?;
+            let decline = async |_| Err(ActivityError::permanent("sold out"));
+            return cx.step("ship", decline).await;
+        }
         Script::Counting if cx.failures() < 2 => Err("not yet")?,
         Script::Counting => {
             step("a").await?;
@@ -264,4 +300,59 @@ fn finished_step_resets_the_failures_but_not_the_number_of_the_attempt() {
         let (app, _) = run(Script::Counting).await;
         assert_eq!(outcomes(&app, "k").await, [Outcome::Done(30)]);
     });
+}
+
+#[test]
+fn future_that_is_not_polled_holds_up_no_other_step_or_broadcast() {
+    for (script, calls) in [(Script::InLoop, 12), (Script::Suspended, 0)] {
+        simulate_small(async || {
+            let (app, world) = run(script).await;
+            assert_eq!(outcomes(&app, "k").await, [Outcome::Done(0)]);
+            assert_eq!(world.calls().len(), calls);
+        });
+    }
+}
+
+#[test]
+fn attempt_that_skips_a_stored_step_logs_a_warning() {
+    for (script, is_logged) in [(Script::Renamed, true), (Script::GivesUp, false)] {
+        simulate_small(async || {
+            let logs = LogCapture::start(tracing::Level::WARN);
+            let (app, world) = run(script).await;
+            world.set_down(&[]);
+            sleep(60 * SECOND).await;
+            assert_eq!(outcomes(&app, "k").await.len(), 1);
+
+            let logs = format!("{:?}", logs.take());
+            assert_eq!(logs.contains("has not asked for"), is_logged, "{logs}");
+        });
+    }
+}
+
+#[test]
+fn report_and_history_name_the_finished_and_the_failed_steps() {
+    let steps = |shown: &Value| json!([shown["finished_steps"], shown["failed_steps"]]);
+    for (script, is_discarded, shown) in [
+        (Script::GivesUp, false, json!(["a, b", "bank"])),
+        (Script::GivesUp, true, json!(["a, b", "bank"])),
+        (Script::Declined, false, json!(["a", "ship"])),
+    ] {
+        simulate_small(async || {
+            let (mut app, _) = run(script).await;
+            if let Script::GivesUp = script {
+                let row = row(&app, "k").await;
+                assert_eq!([&row["finished_steps"], &row["step"]], ["a, b", "bank"]);
+                if is_discarded {
+                    let id = format!("pending:{}", row["id"].as_str().unwrap());
+                    act(&app, CHARGES, "discard", &id).await.unwrap();
+                }
+            }
+
+            sleep(HOUR / 6).await;
+            app.kill(0);
+            app.restart(0).await.unwrap();
+            let report = report(&app, "k").await;
+            assert_eq!(steps(&report["history"][0]), shown, "{report}");
+        });
+    }
 }

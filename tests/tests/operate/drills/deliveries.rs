@@ -138,6 +138,7 @@ async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
 async fn activity_that_gives_up_raises_an_alert() {
     let app = start_shop().await;
     let series = r#"treewarden_app_activity_outcomes_total{app="test",queue="activity/charge",outcome="failed"}"#;
+    let operate = Operate::attach(app.system(0));
     let mut watch = Watch::new();
     watch.pass(
         2,
@@ -151,6 +152,11 @@ async fn activity_that_gives_up_raises_an_alert() {
     assert!(watch.fires("ActivitiesFailed"));
     watch.pass(15, &text);
     assert!(!watch.fires("ActivitiesFailed"));
+
+    // The overview mentions it too.
+    let mut findings = operate.verdict().await.findings;
+    findings.retain(|finding| &*finding.path == "app/test/activity/charge");
+    assert_eq!(findings[0].what, "has activities that have given up");
 }
 
 /// A read model that waits for its database.

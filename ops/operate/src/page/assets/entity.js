@@ -81,12 +81,17 @@ function deliveries(report, id, title) {
     const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.schedule && `cron ${it.schedule}`, it.attempts && plural(it.attempts, "attempt"), it.progress_at && `last progress ${span(report.at - it.progress_at)} ago`, it.counts, `ID ${it.id}`, it.trace && `trace ${it.trace}`];
     const retries = [it.attempts_left && `${plural(it.attempts_left, "attempt")} left`, it.next_at && `next attempt in ${span(Math.max(it.next_at - report.at, 0))}`,
       it.timeout_at && `times out in ${span(Math.max(it.timeout_at - report.at, 0))}`, it.idempotency_key && `idempotency key ${it.idempotency_key}`,
-      it.step_key && `step ${it.step} with the key ${it.step_key}`];
+      ...stepsOf(it), it.step_key && `step ${it.step} with the key ${it.step_key}`];
     return item([badge(it.stage === "dead" ? "dead letter" : it.stage, ["waiting", "running"].includes(it.stage)), " ", make("b", {}, it.name), " ", ...peer], it.actions,
       quiet(facts.filter(Boolean).join(" · ")), quiet(retries.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error), contentOf(it));
   });
   const notes = [listing?.total > items?.length && `the first ${items.length} of ${count(listing.total)}`, listing?.is_partial && "some ranges did not answer"];
   return part(id, title, items, notes.filter(Boolean).join("; "));
+}
+
+/** Returns the facts about the steps of an activity. */
+function stepsOf({ finished_steps, failed_steps }) {
+  return [finished_steps && `finished steps: ${finished_steps}`, failed_steps && `failed steps: ${failed_steps}`];
 }
 
 function storedParts({ stored, current, at }) {
@@ -103,7 +108,7 @@ function storedParts({ stored, current, at }) {
 function timeline({ history, at }) {
   const entries = history?.map((it) => {
     const outcome = it.outcome ? badge(it.outcome.replace("_", " "), it.outcome === "done") : null;
-    const facts = [`${new Date(it.at).toLocaleString()} (${span(Math.max(at - it.at, 0))} ago)`, it.is_rolled_back && "rolled back", it.trace && `trace ${it.trace}`];
+    const facts = [`${new Date(it.at).toLocaleString()} (${span(Math.max(at - it.at, 0))} ago)`, it.is_rolled_back && "rolled back", ...stepsOf(it), it.trace && `trace ${it.trace}`];
     return item([make("b", {}, it.name), ` from ${it.origin} `, make("bdi", {}, it.source), " ", outcome], null,
       quiet(facts.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error));
   });
