@@ -5,6 +5,7 @@
 //!
 //! Only the projection writes. Queries run concurrently with it.
 
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -28,6 +29,8 @@ use crate::protocol::{CHECKPOINT, Checkpoint, Definition, RowData, RowId, Span, 
 const RESPONSE_BYTES: usize = 4 << 20;
 /// How often a query that waits for a build checks the projection.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
+/// A read of the checkpoint that takes longer has met an outage.
+const READ_MAX: Duration = Duration::from_secs(1);
 
 pub(super) struct Table {
     journals: Journals,
@@ -286,7 +289,7 @@ impl Table {
             return Err(Failure::msg(error));
         }
 
-        let started = Instant::now();
+        let mut started = Instant::now();
 
         // This is the generation in which the projection was last seen to have caught up. A batch
         // does not always mark the end of a build: a store may have no events, and the batches of a
@@ -304,9 +307,22 @@ impl Table {
                 }
             };
 
-            // A query does not wait for a build that is failing.
-            let is_failing = projection.failure().is_some() && !self.follows_outage().await?;
-            if is_failing || started.elapsed() >= wait {
+            // A query does not wait for a build that is failing or slow, unless an outage of the
+            // storage explains that. A database holds up a read during an outage.
+            let is_late = started.elapsed() >= wait;
+            let mut gives_up = false;
+            if is_late || projection.failure().is_some() {
+                let mut checking = pin!(self.follows_outage());
+                match timeout(READ_MAX, &mut checking).await {
+                    Ok(follows_outage) => gives_up = !follows_outage? || is_late,
+                    Err(_) => {
+                        checking.await?;
+                        self.state.locked().has_met_outage = true;
+                        started = Instant::now();
+                    }
+                }
+            }
+            if gives_up {
                 self.state.locked().has_met_outage = false;
                 let why = why_behind(projection);
                 return Err(Failure::msg(format!("the view is being built, and {why}")));
@@ -336,7 +352,7 @@ impl Table {
         generation: u64,
         ids: Vec<RowId>,
     ) -> Result<Vec<Option<RowData>>, Failure> {
-        let mut reads = std::pin::pin!(self.journals.read_rows(generation, ids));
+        let mut reads = pin!(self.journals.read_rows(generation, ids));
         let mut rows = Vec::new();
         let mut bytes = 0;
         while bytes < RESPONSE_BYTES
