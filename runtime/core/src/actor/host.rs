@@ -137,6 +137,10 @@ pub trait Observer: Send + Sync + 'static {
         self.on_life(event);
     }
 
+    /// Is called when an incarnation has handled its last message, before it waits for its tasks
+    /// and runs [`Actor::stopped`](crate::Actor::stopped). It must not block.
+    fn on_stopping(&self) {}
+
     /// Returns whether a shutdown may leave the address behind if it hangs. Its blocking work must
     /// then not keep the process from exiting. The default is `false`.
     fn may_abandon(&self) -> bool {

@@ -214,6 +214,13 @@ impl Core {
         }
     }
 
+    /// Tells the observer that the cleanup of an incarnation begins.
+    pub(super) fn report_stopping(&self) {
+        if let Some(observer) = self.observer() {
+            observer.on_stopping();
+        }
+    }
+
     /// Reports to the observer. The run loop calls this outside user code, and reads `commands`
     /// afterwards. Returns `false` if there is no observer, in which case the address has only one
     /// incarnation.

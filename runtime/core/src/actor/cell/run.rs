@@ -234,6 +234,8 @@ where
             }
         };
 
+        cell.core.report_stopping();
+
         // The tasks finish before the cleanup, and may still turn an orderly exit into a failure.
         let Instance { actor, cx } = &mut instance;
         let stopping = async {
